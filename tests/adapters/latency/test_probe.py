@@ -41,3 +41,12 @@ def test_response_time_is_unknown_if_every_probe_times_out() -> None:
     for now in range(10):
         log.add(Probe(2_000.0, has_timed_out=True), now)
     assert log.summarise(10, 1) is None
+
+
+def test_response_log_reports_ktui_as_busy_and_keeps_earlier_times_if_a_probe_is_not_timed() -> None:
+    log = ResponseLog()
+    for now in range(10):
+        log.add(Probe(2.0), now)
+    log.add(Probe(None), 10)
+    assert log.error == "ktui was too busy to time the responses"
+    assert log.summarise(10, 1).upper_quartile_ms == 2

@@ -284,3 +284,8 @@ def test_metrics_server_listens_on_ipv4_if_ipv6_is_unavailable(monkeypatch: pyte
 
     monkeypatch.setattr(socket, "socket", Ipv4Only)
     assert reachable_hosts(HOST) == [HOST]
+
+
+def test_broker_metrics_are_omitted_until_the_brokers_are_loaded() -> None:
+    assert "kafka_broker" not in text_of(c=page(of=ClusterSnapshot()))
+    assert "kafka_broker" in text_of(c=page())

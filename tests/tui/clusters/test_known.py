@@ -9,16 +9,21 @@ import time
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import NO_BROKER, ReadFailure
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.live.feed import Feed
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.tunnels.login_gate import login_gate_for
 from ktui.adapters.watching import day
 from ktui.adapters.watching.state_store import WatchStateStore
 from ktui.tui.clusters.known import KnownClusters
-from ktui.tui.clusters.summary import ClusterHealth
+from ktui.tui.clusters.summary import ClusterHealth, ClusterSummary
+from ktui.tui.clusters.watched import NOT_RESPONDING, _evaluate_health
 from ktui.tui.profiles.connection import profile_connection_config
 from tests.adapters.client.connections.authenticating_cluster import Cluster
 from tests.adapters.client.connections.stub import running
@@ -26,6 +31,7 @@ from tests.support.clients.independent import wait_until
 from tests.support.clusters.foreign import Foreign
 from tests.support.network.non_kafka_servers import black_hole, closed_port
 from tests.support.patience import PATIENCE_S
+from tests.tui.builders import NOW, small
 from tests.tui.clusters.known_clusters import (
     TYPED_PASSWORD,
     KnownClustersFactory,
@@ -33,6 +39,7 @@ from tests.tui.clusters.known_clusters import (
     profile,
     wait_for_summary,
 )
+from tests.tui.scripted_feed import ScriptedFeed
 
 __all__ = ["make_known_clusters"]
 
@@ -225,3 +232,13 @@ def test_writable_ad_hoc_cluster_is_removed_from_the_list_when_the_user_switches
     known.lend(Feed(typed), "other:1", has_options=True).take_back()
     known.lend(feed_of(known, "a"), "")
     assert list(known.by_name) == ["a"]
+
+
+def test_recovered_cluster_is_shown_as_not_responding_until_its_new_state_arrives() -> None:
+    poll = SimpleNamespace(last_error=lambda: None)
+    feed = ScriptedFeed(cluster=SimpleNamespace(target=ConnectionConfig(), poll=poll))
+    outage = replace(small(), faults=(ReadFailure(*NO_BROKER, "timed out", NOW, blocks=True),))
+    summary = ClusterSummary("a", ClusterHealth.SILENT, picture=ClusterState(outage), trouble=NOT_RESPONDING)
+
+    assert _evaluate_health(summary, feed) == summary
+    assert _evaluate_health(replace(summary, picture=ClusterState(small())), feed).is_answering

@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from types import SimpleNamespace
+from unittest.mock import patch
 
 import pytest
 
@@ -360,3 +361,16 @@ def test_safe_to_stop_summary_gives_the_total_number_of_partitions_that_would_go
         summarize_stop_impact(StopVerdict(1, NodeRole.BROKER, (behind,), (alone,)))
         == "3 partitions of 2 topics would be offline"
     )
+
+
+async def test_hidden_safe_to_stop_screen_polls_only_if_the_bell_is_enabled(brokers: Brokers) -> None:
+    async with opened(small()) as ui:
+        view = ui.app.pages.view
+        await ui.press("escape")
+        assert not view.is_shown
+        with patch.object(poller.StopVerdictPoller, "refresh_if_due") as refresh:
+            view._track_in_background()
+            view.run_command("tell-me")
+            refresh.assert_not_called()
+            view._track_in_background()
+            refresh.assert_called_once()

@@ -14,8 +14,10 @@ from ktui.adapters.polling import topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducers
 from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.views.topic import group_rows
 from ktui.tui.views.topic.tabs import TABS
 from ktui.tui.views.topics.edit_config import EditConfigForm
+from tests.tui import group_builders
 from tests.tui.builders import NOW, small, topic, without_broker_2
 from tests.tui.harness import console
 from tests.tui.views.topic.summary_values import value
@@ -193,3 +195,14 @@ async def test_config_filter_selects_the_exact_name_rather_than_a_longer_match(m
         await ui.app.push_screen(form := EditConfigForm([ConfigOwner.topic("orders")], {}, "retention.ms"))
         await ui.press("2", "d")
         assert (form.values()["key"], form.values()["value"]) == ("retention.ms", "2d")
+
+
+def test_member_count_is_shown_as_loading_until_the_group_is_described() -> None:
+    column = [spec.key for spec in group_rows.COLUMNS].index("members")
+
+    def member_count(**details: object) -> str:
+        return group_rows.row("billing", "orders", group_builders.view(details=details)).cells[column].text
+
+    assert member_count() == "…"
+    assert member_count(billing=replace(group_builders.BILLING, seen=None)) == "…"
+    assert member_count(billing=group_builders.BILLING) == "2"

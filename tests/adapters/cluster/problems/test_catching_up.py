@@ -98,3 +98,10 @@ def test_lagging_broker_is_not_reported_if_its_under_replicated_topics_are_ignor
 
 def test_under_replication_is_reported_per_topic_if_the_user_ignores_lagging_brokers() -> None:
     assert len(counted(check(cluster(*LAGGING), "broker-catching-up"))) == 5
+
+
+def test_followers_are_blamed_instead_of_the_leader_if_each_partition_has_a_follower_in_sync() -> None:
+    problems = check(cluster(with_isr("a", (1, 2)), with_isr("b", (1, 3)), topic("healthy", 6)))
+
+    assert problems.by_key["under-replicated:a"].reason == "out of sync on broker 3"
+    assert problems.by_key["under-replicated:b"].reason == "out of sync on broker 2"

@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 import struct
+from itertools import count
 
+import pytest
+
+from ktui.adapters.common import steps
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.history.generations import GroupMetadataRecord, build_generations
 from ktui.adapters.groups.history.model import Generation
@@ -26,3 +30,12 @@ def test_group_history_shows_a_switch_to_the_consumer_protocol_as_one_event() ->
         GroupMetadataRecord(4, 50, CLASSIC, None), GroupMetadataRecord(5, 51, EPOCH, IN_EPOCH_7)
     )
     assert (removed.is_deleted, made.new_type) == (True, None)
+
+
+def test_building_generations_yields_each_time_a_step_runs_out_of_time(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    clock = count(step=0.6 * steps.STEP_S)  # a step lasts for two records
+    monkeypatch.setattr(steps, "perf_counter", lambda: next(clock))
+    records = [GroupMetadataRecord(offset, 50, EPOCH, IN_EPOCH_7) for offset in range(6)]
+    assert len(list(build_generations(records, 0, {}, is_complete=True))) == 3

@@ -486,3 +486,9 @@ def test_overview_events_keep_their_order_when_the_clock_is_set_back() -> None:
     shown = replace(facts(small()), timeline=scripted.reducer.timeline.view, now=scripted.now + 3600)
     rows = lines(event_panel(shown, 70, 6))
     assert [(row[0], "later" in row) for row in rows] == [("≈", True), ("≈", False)]
+
+
+def test_group_panel_shows_no_members_if_the_only_group_is_empty_and_has_no_lag() -> None:
+    idle = detail("idle", part(0, 5, 5, member=None), members=())
+    groups = view(listed("idle", "Empty"), details={"idle": idle})
+    assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == ["1 group, no members"]

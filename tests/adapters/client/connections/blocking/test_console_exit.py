@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import sys
+import threading
 from pathlib import Path
 
 import pytest
 
+from ktui.adapters.client.connections.blocking import slots
 from ktui.adapters.client.connections.blocking.guard import unanswered_brokers
 from tests.adapters.client.connections.blocking.guard_helpers import CLUSTER_ID, until
 from tests.adapters.client.connections.blocking.zookeeper_brokers import stub_cluster
@@ -69,3 +71,15 @@ async def test_console_waits_for_a_pending_zookeeper_backed_request_before_it_ex
                 console.kill()
             await console.communicate()
     assert unanswered_brokers(CLUSTER_ID) == []
+
+
+def test_slot_lock_is_refused_and_stays_free_while_the_process_exits(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    lock, exiting = slots.FileLock(tmp_path / "1.json"), threading.Event()
+    monkeypatch.setattr(slots, "_EXITING", exiting)
+    exiting.set()
+    assert not lock.try_acquire()
+    exiting.clear()
+    assert lock.try_acquire()
+    lock.release()

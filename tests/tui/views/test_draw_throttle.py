@@ -1,0 +1,22 @@
+"""The interval between redraws on a busy machine."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+
+from ktui.tui.views.draw_throttle import MAX_DRAW_INTERVAL_S, DrawThrottle
+from tests.tui.scripted_feed import Clocks
+
+
+def test_redraw_interval_doubles_up_to_the_maximum_while_timers_fire_late() -> None:
+    clocks, timers, intervals = Clocks(), [], []
+    owner = SimpleNamespace(set_timer=lambda *timer: timers.append(timer))
+    throttle = DrawThrottle(owner, lambda: False, clocks.monotonic)
+    throttle.draw_now()
+    for _ in range(5):
+        throttle.request_draw()
+        delay_s, fire = timers.pop()
+        clocks.passed += delay_s + 1
+        fire()
+        intervals.append(throttle.gap_s)
+    assert intervals == [0.2, 0.4, 0.8, 1.6, MAX_DRAW_INTERVAL_S]
