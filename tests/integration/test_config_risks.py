@@ -48,7 +48,9 @@ HARMLESS: Final = {
 
 
 def warnings_of(key: str) -> list[str]:
-    return [warning.text for warning in config_warnings({}, {key: None})]
+    """Return the warnings for deleting an override. A cordon is risky only when it is set."""
+    value = "*" if key == "cordoned.log.dirs" else None
+    return [warning.text for warning in config_warnings({}, {key: value})]
 
 
 def test_every_dynamic_kafka_config_has_a_risk_warning_or_is_listed_as_harmless() -> None:
