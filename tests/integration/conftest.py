@@ -45,8 +45,8 @@ TOPOLOGIES: Final = {
 class SharedSandboxes:
     """Runs at most one sandbox, and stops it when a test requests another topology.
 
-    The brokers are restarted after a test fails. Otherwise a stuck broker, such as a coordinator that never finishes
-    loading, would fail all later tests.
+    The sandbox is replaced after a test fails. Otherwise a stuck server, such as a coordinator that never finishes
+    loading or a controller that rejects every registration, would fail all later tests.
     """
 
     def __init__(self, directory: Path, *, are_recorded: bool) -> None:
@@ -55,13 +55,13 @@ class SharedSandboxes:
         self._current: Sandbox | None = None
         self._topology = ""
         self._recorder: Recorder | None = None
-        self._needs_restart = False
+        self._has_failed = False
 
     def record_failure(self) -> str:
-        """Schedule a restart of the brokers, and return the servers' latest warnings."""
+        """Schedule the sandbox's replacement, and return the servers' latest warnings."""
         if self._current is None:
             return ""
-        self._needs_restart = True
+        self._has_failed = True
         logs = sorted((self._directory / self._topology / "logs").glob("*.log"))
         lines = [
             f"{log.stem}: {line}" for log in logs for line in log.read_text(errors="replace").splitlines()
@@ -71,10 +71,7 @@ class SharedSandboxes:
 
     def of(self, topology: str) -> Sandbox:
         """Return a running sandbox with one of the `TOPOLOGIES`, starting it if necessary."""
-        if self._needs_restart and self._current is not None and topology == self._topology:
-            restart_brokers(self._current)
-            self._needs_restart = False
-        if self._current is None or topology != self._topology:
+        if self._current is None or self._has_failed or topology != self._topology:
             self.stop()
             spec = replace(TOPOLOGIES[topology], data_dir=self._directory / topology)
             self._current = Sandbox(spec, is_guarded=True)
@@ -100,7 +97,7 @@ class SharedSandboxes:
         if self._current is not None:
             self._current.down(deletes_data=True)
             self._current = None
-            self._needs_restart = False
+            self._has_failed = False
 
 
 SHARED: Final = pytest.StashKey[SharedSandboxes]()
@@ -163,7 +160,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Attach the servers' warnings to a failure, and schedule a restart of the brokers."""
+    """Attach the servers' warnings to a failure, and schedule the sandbox's replacement."""
     report = yield
     sandboxes = getattr(item, "funcargs", {}).get("sandboxes")
     if report.failed and sandboxes is not None and (warnings := sandboxes.record_failure()):

@@ -54,14 +54,14 @@ def collect_states(live: Live) -> list[LogState]:
 
 @pytest.fixture
 def changes(cluster: Sandbox) -> Iterator[LogWorkload]:
-    changes = LogWorkload(cluster.bootstrap_servers, seed=int(time.time()))
+    changes = LogWorkload(cluster.bootstrap_servers, seed=1)
     yield changes
     changes.clean()
 
 
 @pytest.fixture
 def work(healed: Sandbox) -> Iterator[LogWorkload]:
-    work = LogWorkload(healed.bootstrap_servers, seed=int(time.time()))
+    work = LogWorkload(healed.bootstrap_servers, seed=2)
     yield work
     work.clean()
 
@@ -205,7 +205,7 @@ def _create_at(port: int, name: str) -> None:
 
 
 def test_event_from_the_metadata_log_has_a_timestamp_and_a_log_offset(cluster: Sandbox) -> None:
-    work = LogWorkload(cluster.bootstrap_servers, seed=int(time.time()))
+    work = LogWorkload(cluster.bootstrap_servers, seed=3)
     with Live(log_target(cluster)) as live:
         live.wait(is_followed, 60)
         events = collect_events(live)
