@@ -87,6 +87,10 @@ class LogWorkload:
             (("min.insync.replicas", "2"), ("retention.ms", "86400000"), ("cleanup.policy", "compact"))
         )
         operation = rng.choice((AlterConfigOpType.SET, AlterConfigOpType.SET, AlterConfigOpType.DELETE))
+        if name == "min.insync.replicas" and not self._is_in_sync(resource.name):
+            # This would clear the ELR. Once such a topic is deleted, Kafka 4.4's controller fails whenever a former
+            # member registers after a crash: "Topic ID ... existed in isrMembers, but not in the topics map".
+            return
         resource.add_incremental_config(ConfigEntry(name, value, incremental_operation=operation))
         self._admin.incremental_alter_configs([resource])[resource].result(RESPONSE_TIMEOUT_S)
 
@@ -109,6 +113,12 @@ class LogWorkload:
             except KafkaException:
                 continue
         self._configure_brokers(None)
+
+    def _is_in_sync(self, name: str) -> bool:
+        topic = self._admin.list_topics(timeout=RESPONSE_TIMEOUT_S).topics.get(name)
+        return topic is not None and all(
+            each.leader >= 0 and len(each.isrs) == len(each.replicas) for each in topic.partitions.values()
+        )
 
     def _configure_brokers(self, retention_ms: str | None) -> None:
         """Set a cluster-wide broker default, which librdkafka cannot do."""
