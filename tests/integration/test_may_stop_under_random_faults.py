@@ -64,7 +64,7 @@ def test_stopping_a_node_reported_as_safe_to_stop_causes_no_outage_under_random_
                 break
             chance = random.Random(f"{SEED} {topology} {number}")
             real = Real.of(sandbox, tmp_path / f"state-{number}")
-            partitions = create_topics(real.client, chance, f"round{number}")
+            partitions = create_topics(real, chance, f"round{number}")
             for action, name in faults:
                 sandbox.inject_fault(action, name)
             print(f"round {number}: {[f'{action} {name}' for action, name in faults]}")  # noqa: T201
@@ -91,12 +91,13 @@ def fault_plans(chance: random.Random, nodes: Sequence[NodeStatus]) -> list[list
     return plans
 
 
-def create_topics(client: Librdkafka, chance: random.Random, prefix: str) -> list[Partition]:
+def create_topics(real: Real, chance: random.Random, prefix: str) -> list[Partition]:
     partitions: list[Partition] = []
-    brokers = sorted(client.brokers())
+    # The metadata can briefly lack brokers whose sessions expired while ZooKeeper was hung.
+    brokers = sorted(node.id for node in running(real.cluster, Role.BROKER))
     for suffix, (factor, min_isr) in (("lenient", (3, 1)), ("random", chance.choice(SHAPES))):
         topic, assignment = f"{prefix}.{suffix}", [chance.sample(brokers, factor) for _ in range(2)]
-        client.create(topic, assignment=assignment, settings={"min.insync.replicas": str(min_isr)})
+        real.client.create(topic, assignment=assignment, settings={"min.insync.replicas": str(min_isr)})
         partitions += [Partition(topic, index, tuple(ids), min_isr) for index, ids in enumerate(assignment)]
     return partitions
 
