@@ -278,6 +278,12 @@ def test_log_compaction_does_not_affect_message_rates(cluster: Sandbox) -> None:
         live.wait(is_fully_loaded)
         live.wait_for_rates([name])
         wait_until(is_compacted, 60, "most records are compacted away")
+        # The rate is also zero until the last transaction has been sampled.
+        wait_until(
+            lambda: counted(live.rates.topics.tiers[0], live.rates.topics.slots[name]) > 0.8 * written,
+            30,
+            "the written records are counted",
+        )
         wait_until(lambda: live.rates.per_s(name) == 0, 30, "all is still")
         rates = live.rates.topics
     counts = counted(rates.tiers[0], rates.slots[name])

@@ -33,6 +33,8 @@ async def test_user_can_return_from_the_topic_picker_to_the_running_tail(
         assert tails.last.spec.topic == busiest
         await publish_tail(ui, tails.last, [record(2, value=b"no 2;")])
         await ui.press("1", "8")
+        assert "no 2;" in ui.text
+        await ui.press("8")
         assert "Select a topic" in ui.text
         await ui.press("8")
         assert "no 2;" in ui.text
