@@ -9,6 +9,7 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from uuid import uuid4
 
 import pytest
 
@@ -90,3 +91,36 @@ def test_search_of_an_offline_partition_reports_its_result_as_incomplete(
     summary = json.loads((tmp_path / "err").read_text().splitlines()[-1])
     assert (summary["complete"], summary["partitions_read"]) == (False, [])
     assert [(gap["kind"], gap["partitions"]) for gap in summary["gaps"]] == [("unavailable", [0])]
+
+
+@pytest.mark.kraft
+def test_tail_reads_a_partition_whose_new_leader_withholds_the_end_offset(
+    healed: Sandbox, tmp_path: Path
+) -> None:
+    """From Kafka 3.7 on, the high watermark does not move while a partition is under min ISR."""
+    name, servers = f"withheld-{uuid4().hex[:8]}", healed.bootstrap_servers
+    client = Librdkafka(servers)
+    client.create(name, assignment=[[1, 2]], settings={"min.insync.replicas": "2"})
+    replicated = write_keys(healed, name, b"replicated")
+    healed.inject_fault(FaultAction.STOP, "broker-2")
+    unreplicated = TrackingProducer(servers, name, **{"acks": 1, "enable.idempotence": False})
+    unreplicated.write(b"c42", b"unreplicated")
+    unreplicated.flush()
+    healed.inject_fault(FaultAction.STOP, "broker-1")
+    healed.inject_fault(FaultAction.RESTART, "broker-1")
+    expected = [sent for sent in replicated.sent if sent.key == b"c42"]
+
+    with Watched(healed, TailSpec(name, EARLIEST, parse_filter("key=c42", 0))) as watched:
+        view = watched.wait(lambda view: view.counts.matched)
+        assert_same(view, expected)
+        assert not view.is_complete
+        with json_tail(healed, tmp_path, name, "--key", "c42") as process:
+            assert process.wait(2 * SERVER_PATIENCE_S) == 2
+        assert json.loads((tmp_path / "out").read_text())["offset"] == expected[0].offset
+        summary = json.loads((tmp_path / "err").read_text().splitlines()[-1])
+        assert [(gap["kind"], gap["partitions"]) for gap in summary["gaps"]] == [("unavailable", [0])]
+
+        healed.up()
+        view = watched.wait(lambda view: view.counts.matched == 2 and view.is_complete)
+        assert_same(view, [*expected, *unreplicated.sent])
+    client.delete(name)

@@ -21,6 +21,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.reading._deletion import DeletionEvidence
+from ktui.adapters.records.reading._unconfirmed_end import confirm_ends
 from ktui.adapters.records.reading.budget import prime_allocator
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
@@ -45,6 +46,8 @@ _UNKNOWN_TOPIC_GRACE_S: Final = 1.0
 """The time that a topic must be unknown to count as missing, because a broker may not know about it yet."""
 _GIVE_UP_AFTER_S: Final = 15.0
 """The time that a bounded tail waits for unreadable partitions once all others are done."""
+_LAST_ATTEMPT_S: Final = 3.0
+"""The last part of that time. It is longer than the backoff, so that every partition gets an attempt in it."""
 _NO_LEADER: Final = "there is currently no leader"
 _MAX_FAILURES_PER_EPOCH: Final = 5
 """The number of consecutive failures after which a lower leader epoch is accepted. By then, it is not just
@@ -122,8 +125,9 @@ class TailEngine:
             context.wake.clear()
             await self._refresh_metadata()
             if context.stopped is None:
-                await assign_start_offsets(context, self._lookup)
+                await assign_start_offsets(context, self._lookup, is_last_attempt=self._is_about_to_give_up())
                 await reset_out_of_range(context, self._lookup)
+                await confirm_ends(context, self._lookup)
                 await adjust_starts_for_gaps(context, self._pool)
             if context.stopped is None and self._needs_sampling():
                 await self._learn_partitioner()
@@ -335,13 +339,20 @@ class TailEngine:
         selected = [cursor for cursor in context.cursors.values() if cursor.is_read]
         remaining = [cursor for cursor in selected if not cursor.is_done or cursor.pending_from is not None]
         if not remaining and not context.is_delivering:
-            context.finish(StopReason.END, "Reached the end.")
+            if unconfirmed := [cursor for cursor in selected if cursor.confirm_end_at is not None]:
+                context.fail(UnreadablePartitionsError(unconfirmed))
+            else:
+                context.finish(StopReason.END, "Reached the end.")
         elif remaining and all(cursor.is_truncated or self._is_blocked(cursor) for cursor in remaining):
             self._idle_since = now if self._idle_since is None else self._idle_since
             if now - self._idle_since > _GIVE_UP_AFTER_S:
                 self._give_up(remaining)
         else:
             self._idle_since = None
+
+    def _is_about_to_give_up(self) -> bool:
+        since = self._idle_since
+        return since is not None and _loop_time() - since > _GIVE_UP_AFTER_S - _LAST_ATTEMPT_S
 
     def _give_up(self, remaining: list[PartitionCursor]) -> None:
         """End truncated partitions at their current position, and fail the tail if others remain unread."""
@@ -411,7 +422,7 @@ class UnreadablePartitionsError(AdapterError):
     def __init__(self, cursors: list[PartitionCursor]) -> None:
         first = cursors[0]
         more = f" (and {len(cursors) - 1} more)" if len(cursors) > 1 else ""
-        reason = first.trouble or _NO_LEADER
+        reason = first.unread_reason or _NO_LEADER
         super().__init__(f"Partition {first.partition}{more} could not be read to the end: {reason}.")
 
 

@@ -14,6 +14,7 @@ from ktui.aliases import method_aliases
 
 SILENCE_TIMEOUT_S: Final = 2.0
 """The time that records of other partitions wait for a silent partition, to keep timestamp order."""
+_END_UNCONFIRMED: Final = "its new leader does not report the end offset until the ISR recovers"
 
 
 @method_aliases(
@@ -98,6 +99,8 @@ class PartitionCursor:
     """The number of records scanned since `start`."""
     _probed: RecordSet | None = None
     """The records that a probe for gaps has just fetched from the start, so that the reader need not fetch them."""
+    confirm_end_at: float | None = None
+    """The loop time at which to list the end again, if it is only a lower bound. `first_end` is None meanwhile."""
 
     def node(self, now: float) -> int:
         """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""
@@ -109,6 +112,12 @@ class PartitionCursor:
     def is_done(self) -> bool:
         """Return whether everything up to the stop offset has been fetched."""
         return self.stop is not None and self.position is not None and self.position >= self.stop
+
+    @property
+    def unread_reason(self) -> str | None:
+        """Return what keeps the partition from being read to its real end, if anything."""
+        is_short = self.is_done and self.confirm_end_at is not None
+        return self.trouble or (_END_UNCONFIRMED if is_short else None)
 
     @property
     def is_read_through(self) -> bool:
@@ -210,7 +219,7 @@ class PartitionCursor:
             end,
             self.is_read,
             node if node >= 0 else None,
-            self.trouble,
+            self.unread_reason,
             self.is_read_through,
             self.held_back,
             self.lost,

@@ -26,6 +26,11 @@ from ktui.adapters.common.errors import (
     WrongClusterError,
 )
 from ktui.adapters.records.reading._late_start import WHY_UNKNOWN, TailBeginning, earlier_end
+from ktui.adapters.records.reading._unconfirmed_end import (
+    fetch_unconfirmed_ends,
+    is_withheld,
+    mark_unconfirmed,
+)
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.lookup import TopicLookup, _by_leader
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor, format_partitions
@@ -48,10 +53,13 @@ class NoTimestampsError(NotSupportedError):
         )
 
 
-async def assign_start_offsets(run: TailContext, lookup: TopicLookup) -> None:
+async def assign_start_offsets(
+    run: TailContext, lookup: TopicLookup, *, is_last_attempt: bool = False
+) -> None:
     """Look up and set the start offset of each partition that has a leader but no position.
 
-    Partitions that fail are retried later.
+    Partitions that fail are retried later. A bounded tail fails with an unconfirmed end, so it accepts one only
+    on its last attempt.
     """
     now = asyncio.get_running_loop().time()
     run.beginning = run.beginning or TailBeginning()
@@ -72,27 +80,43 @@ async def assign_start_offsets(run: TailContext, lookup: TopicLookup) -> None:
         _list_end_offsets(lookup, leaders, lane, reads_committed=committed),
         _look_up_start_time(run, lookup, leaders, lane),
     )
+    accepts_unconfirmed = run.spec.follows or is_last_attempt
+    fetched = (
+        await fetch_unconfirmed_ends(run, lookup, earliest, watermarks, latest) if accepts_unconfirmed else {}
+    )
+    watermarks = {**watermarks, **{key: one.header.high_watermark for key, one in fetched.items()}}
+    latest = {**latest, **{key: one.readable_end for key, one in fetched.items()}}
+    listed_at = {**listed_at, **dict.fromkeys(fetched, asyncio.get_running_loop().time())}
     earlier_ends = await _look_up_earlier_ends(run, lookup, cursors, latest, listed_at)
     if generation != run.generation:
         return
-    if untimed := sorted(key for key, result in at_time.items() if isinstance(result, UntimedRecordsError)):
-        run.note(
-            f"{format_partitions(untimed)}: the records have no timestamps, so they cannot be found by time. "
-            f"{_USE_OFFSET_HINT}."
-        )
+    _note_untimed_partitions(run, at_time)
     since = {
         key: _start_offset(result, watermarks.get(key)) for key, result in at_time.items()
     } | earlier_ends
     for cursor in cursors:
         _initialize_cursor(run, cursor, (earliest, watermarks, latest, since), start)
-        result = at_time.get(cursor.partition)
-        if cursor.position is None or cursor.is_added:
-            continue
-        if isinstance(result, InconclusiveLookupError):
-            cursor.why_start_unknown = result.reason
-        elif cursor.partition in earlier_ends and cursor.position != cursor.log_start:
-            cursor.why_start_unknown = WHY_UNKNOWN
+        _mark_unknown_start(cursor, at_time.get(cursor.partition), is_late=cursor.partition in earlier_ends)
+    mark_unconfirmed(run, [one for one in cursors if one.partition in fetched and one.position is not None])
     run.is_dirty = True
+
+
+def _mark_unknown_start(cursor: PartitionCursor, at_time: TimeResult | None, *, is_late: bool) -> None:
+    """Record why a partition's start may be wrong: an inconclusive lookup, or an end that was listed too late."""
+    if cursor.position is None or cursor.is_added:
+        return
+    if isinstance(at_time, InconclusiveLookupError):
+        cursor.why_start_unknown = at_time.reason
+    elif is_late and cursor.position != cursor.log_start:
+        cursor.why_start_unknown = WHY_UNKNOWN
+
+
+def _note_untimed_partitions(run: TailContext, at_time: Mapping[int, TimeResult]) -> None:
+    if untimed := sorted(key for key, result in at_time.items() if isinstance(result, UntimedRecordsError)):
+        run.note(
+            f"{format_partitions(untimed)}: the records have no timestamps, so they cannot be found by time. "
+            f"{_USE_OFFSET_HINT}."
+        )
 
 
 async def reset_out_of_range(run: TailContext, lookup: TopicLookup) -> None:
@@ -180,7 +204,10 @@ async def _look_up_earlier_ends(
     if not leaders:
         return {}
     results = await lookup._records_at_time(leaders, beginning.lookup_ms, run.topic_id, Lane.READ)
-    return {partition: earlier_end(result, ends[partition]) for partition, result in results.items()}
+    return {
+        partition: ends[partition] if is_withheld(result) else earlier_end(result, ends[partition])
+        for partition, result in results.items()
+    }
 
 
 async def _look_up_start_time(

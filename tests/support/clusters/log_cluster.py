@@ -64,6 +64,8 @@ class FakePartition:
     local_start: int = 0
     """Earlier offsets are in tiered storage. A fetch of them returns no records unless it waits long enough."""
     remote_read_s: float = float("inf")
+    withholds_end: bool = False
+    """Whether the leader is new, and its high watermark has not yet reached its log end (KIP-207)."""
 
     @property
     def high_watermark(self) -> int:
@@ -250,6 +252,8 @@ class LogCluster:
             log = self.topics[topic.name][wanted.partition_index]
             if log.leader != broker:
                 return {"error_code": ErrorCode.NOT_LEADER_OR_FOLLOWER}
+            if wanted.timestamp == OffsetSpec.LATEST and log.withholds_end:
+                return {"error_code": ErrorCode.OFFSET_NOT_AVAILABLE}
             if wanted.timestamp == OffsetSpec.LATEST:
                 return {"offset": log.last_stable if request.isolation_level else log.high_watermark}
             if wanted.timestamp == _EARLIEST_LOCAL:
@@ -259,6 +263,8 @@ class LogCluster:
                 return {"offset": log.log_start}
             self.lookups.append(wanted.timestamp)
             found = log.newest() if wanted.timestamp == _MAX_TIMESTAMP else log.search(wanted.timestamp)
+            if found is None and log.withholds_end:
+                return {"error_code": ErrorCode.OFFSET_NOT_AVAILABLE}
             return dict(zip(("offset", "timestamp"), found or (-1, -1), strict=True))
 
         partitions = [{"partition_index": one.partition_index, **offset(one)} for one in topic.partitions]

@@ -1,0 +1,124 @@
+"""A tail reads a partition whose new leader withholds its end offset, and does not call the result complete."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from ktui.adapters.records.reading.start import start_tail
+from ktui.adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.tail_spec import Isolation, TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Latest, Offset, Start
+from tests.support.clusters.log_cluster import FakePartition, LogCluster
+from tests.support.virtual_time import run_virtual
+
+STARTS = [(EARLIEST, 0), (Offset(1), 1), (LastRecords(2), 3)]
+
+
+def after_election() -> tuple[LogCluster, FakePartition]:
+    """Return a cluster with five readable records in a partition whose leader withholds the end offset."""
+    cluster = LogCluster()
+    (log,) = cluster.create("t")
+    log.append([(b"k", b"v")] * 5)
+    log.withholds_end = True
+    return cluster, log
+
+
+def recover(log: FakePartition) -> None:
+    """Let the high watermark pass two more records."""
+    log.append([(b"k", b"v")] * 2)
+    log.withholds_end = False
+
+
+@pytest.mark.parametrize(("start", "first"), STARTS)
+def test_bounded_tail_returns_the_readable_records_and_fails_if_the_end_offset_stays_unavailable(
+    start: Start, first: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def run() -> None:
+        cluster, _ = after_election()
+        tail = await start_tail(cluster, TailSpec("t", start, follows=False))
+        await asyncio.sleep(16)
+        assert [record.offset for record in tail.view.window] == list(range(first, 5))
+        assert tail.view.stopped is StopReason.FAILED
+        assert [(gap.kind, gap.partitions) for gap in tail.view.account.gaps] == [("unavailable", (0,))]
+
+    run_virtual(run(), monkeypatch)
+
+
+def test_bounded_tail_returns_exactly_the_last_n_records_if_the_end_offset_is_only_briefly_unavailable(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async def run() -> None:
+        cluster, log = after_election()
+        tail = await start_tail(cluster, TailSpec("t", LastRecords(2), follows=False))
+        await asyncio.sleep(10)
+        recover(log)
+        await asyncio.sleep(5)
+        assert [record.offset for record in tail.view.window] == [5, 6]
+        assert (tail.view.stopped, tail.view.is_complete) == (StopReason.END, True)
+
+    run_virtual(run(), monkeypatch)
+
+
+@pytest.mark.parametrize(("start", "first"), STARTS)
+def test_following_tail_shows_the_readable_records_at_once_and_is_incomplete_until_the_isr_recovers(
+    start: Start, first: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def run() -> None:
+        cluster, log = after_election()
+        tail = await start_tail(cluster, TailSpec("t", start))
+        await asyncio.sleep(1)
+        assert [record.offset for record in tail.view.window] == list(range(first, 5))
+        await asyncio.sleep(60)
+        assert [(gap.kind, gap.partitions) for gap in tail.view.account.gaps] == [("unread", (0,))]
+        assert not tail.view.account.is_read_through
+        recover(log)
+        await asyncio.sleep(10)
+        assert [record.offset for record in tail.view.window] == list(range(first, 7))
+        assert (tail.view.is_complete, tail.view.account.is_read_through) == (True, True)
+
+    run_virtual(run(), monkeypatch)
+
+
+def test_tail_from_latest_reports_the_partition_as_unavailable_while_the_end_offset_is_withheld(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async def run() -> None:
+        cluster, _ = after_election()
+        tail = await start_tail(cluster, TailSpec("t", Latest()))
+        await asyncio.sleep(30)
+        assert [gap.kind for gap in tail.view.account.gaps] == ["unavailable"]
+
+    run_virtual(run(), monkeypatch)
+
+
+def test_tail_hides_an_open_transaction_while_the_end_offset_is_withheld(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async def run() -> None:
+        cluster, log = after_election()
+        log.begin_transaction()
+        tail = await start_tail(cluster, TailSpec("t", LastRecords(2), isolation=Isolation.READ_COMMITTED))
+        await asyncio.sleep(1)
+        assert ([record.offset for record in tail.view.window], tail.view.counts.held_back) == ([3, 4], 1)
+
+    run_virtual(run(), monkeypatch)
+
+
+def test_following_tail_that_started_without_a_leader_reads_the_last_n_records_from_the_new_leader(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async def run() -> None:
+        cluster, log = after_election()
+        log.batches.clear()
+        log.append_at(*[1_000] * 5)
+        log.leader = -1
+        tail = await start_tail(cluster, TailSpec("t", LastRecords(2)))
+        await asyncio.sleep(10)
+        log.leader, log.leader_epoch = 2, 1
+        await asyncio.sleep(5)
+        assert [record.offset for record in tail.view.window] == [3, 4]
+        assert [gap.kind for gap in tail.view.account.gaps] == ["start-unknown", "unread"]
+
+    run_virtual(run(), monkeypatch)
