@@ -58,6 +58,9 @@ from ktui.adapters.common.errors import (
 from ktui.frozen import frozen
 
 _DELETED_TOPICS_DIRECTORY: Final = "deleted-topics"
+_NO_CONTROLLER_WARNING: Final = (
+    "The cluster has no active controller. This change may time out, and still take effect after an election."
+)
 _DECIDED_BY_PLAN: Final = frozenset(
     {
         GuardName.PERMISSION,
@@ -157,6 +160,8 @@ class ChangeExecutor:
             draft = await self._draft(context, change)
             missing = await self._missing_permissions(draft.change)
         plan = self._complete_plan(draft, identity, missing)
+        if draft.receiver is None and self.snapshot().has_no_controller:
+            plan = replace(plan, warnings=(_NO_CONTROLLER_WARNING, *plan.warnings))
         reminder = self._last_attempt(plan.operation, plan.cluster_id, plan.subject).reminder()
         return plan if reminder is None else replace(plan, warnings=(reminder, *plan.warnings))
 
