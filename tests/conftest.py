@@ -46,6 +46,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 def pytest_configure(config: pytest.Config) -> None:
     """Hide the user's settings, and exclude tests on real servers from a plain `pytest` run."""
+    reject_missing_paths(config)
     for name in list(os.environ):
         if name in HIDDEN or (name.startswith(HIDDEN_PREFIXES) and not name.startswith("KTUI_TEST_")):
             del os.environ[name]
@@ -61,6 +62,13 @@ def pytest_configure(config: pytest.Config) -> None:
     has_no_paths = config.args_source is not pytest.Config.ArgsSource.ARGS
     if has_no_paths and not config.option.markexpr:
         config.option.markexpr = " and ".join(f"not {marker}" for marker in REAL_SERVERS)
+
+
+def reject_missing_paths(config: pytest.Config) -> None:
+    """Raise pytest's own error for a mistyped path. With several workers, pytest would only say "no tests ran"."""
+    for argument in config.args:
+        if not (config.invocation_params.dir / argument.partition("::")[0]).exists():
+            raise pytest.UsageError(f"file or directory not found: {argument}")
 
 
 def pytest_unconfigure(config: pytest.Config) -> None:

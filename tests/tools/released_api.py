@@ -139,8 +139,9 @@ def main(command: str, *files: str) -> None:
         return
     if command == "find":
         (name,) = files
-        found = find(name)
-        sys.stdout.write("".join(f"{path}\n" for path in found) or f"{name} is not a released name\n")
+        if not (found := find(name)):
+            sys.exit(f"{name} is not a released name")
+        sys.stdout.write("".join(f"{path}\n" for path in found))
         return
     for path, released in load(*files).items():
         if problem := breakage(path, released):
