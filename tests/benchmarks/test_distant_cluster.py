@@ -15,10 +15,10 @@ import pytest
 from ktui import __version__
 from ktui.adapters.sandbox.security.secured_files import ADMIN, read_passwords
 from ktui.adapters.sandbox.spec import SandboxMode
+from tests.benchmarks.peers.clusters import BenchCluster, with_topics
 from tests.benchmarks.peers.commands import SEARCHED, fill
 from tests.benchmarks.peers.consoles import open_console, until_first_row
 from tests.benchmarks.peers.exporters import make_groups
-from tests.benchmarks.peers.places import BenchCluster, with_topics
 from tests.benchmarks.peers.remote import RECORDS, commands_by_row
 from tests.benchmarks.peers.runs import Command, in_parallel, run
 from tests.benchmarks.peers.tools import Tool
@@ -46,14 +46,14 @@ class Distant:
     """A cluster behind a delaying proxy, with one bootstrap address for each listener."""
 
     cluster: Secured
-    place: BenchCluster
+    bench_cluster: BenchCluster
     link: SlowLink
     plaintext: str
     sasl_ssl: str
 
     def seconds(self, tool: str, row: str, *options: str) -> float:
         """Run a tool's command for a row of the comparison, and check its output."""
-        arguments, expected, times = commands_by_row(self.place)[row][tool]
+        arguments, expected, times = commands_by_row(self.bench_cluster)[row][tool]
         program = shlex.join(ktui() if tool == "ktui" else [str(KCAT)])
         connection = shlex.join(options or ("-b", self.plaintext))
         line = f"{program} {arguments} {connection} <<< record && echo succeeded"
@@ -64,9 +64,9 @@ class Distant:
     def first_row_s(self) -> float:
         """Return the console's time to its first topic row with TLS and SCRAM."""
         console = Tool("ktui", __version__, (*ktui(), "-c", str(self.cluster.way("scram-sha-512"))))
-        place = replace(self.place, servers=self.sasl_ssl)
-        with open_console(console, place) as terminal:
-            return until_first_row(console, place, terminal)
+        bench_cluster = replace(self.bench_cluster, servers=self.sasl_ssl)
+        with open_console(console, bench_cluster) as terminal:
+            return until_first_row(console, bench_cluster, terminal)
 
     def kcat_with_login_s(self) -> float:
         """Return the time of `kcat -L` with TLS and PLAIN, plus the one round trip that SCRAM would add.
@@ -90,14 +90,14 @@ def distant(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Distant]:
     cluster = Secured(SandboxMode.KRAFT, folder, state, brokers=3)
     try:
         cluster.sandbox.up()
-        place = with_topics(cluster.sandbox, SandboxMode.KRAFT)
-        make_groups(place)
-        fill(place.servers, SEARCHED, 1, RECORDS)
+        bench_cluster = with_topics(cluster.sandbox, SandboxMode.KRAFT)
+        make_groups(bench_cluster)
+        fill(bench_cluster.servers, SEARCHED, 1, RECORDS)
         with SlowLink(ROUND_TRIP_S) as link:
-            link.route(place.coordinators)
-            plaintext = link.route(place.servers)
+            link.route(bench_cluster.coordinators)
+            plaintext = link.route(bench_cluster.servers)
             sasl_ssl = link.route(cluster.at("SASL"), pem=cluster.file("server.pem"))
-            yield Distant(cluster, place, link, plaintext.split(",")[0], sasl_ssl.split(",")[0])
+            yield Distant(cluster, bench_cluster, link, plaintext.split(",")[0], sasl_ssl.split(",")[0])
     finally:
         cluster.sandbox.down(deletes_data=True, at_once=True)
 

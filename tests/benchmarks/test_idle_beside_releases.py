@@ -12,8 +12,8 @@ import psutil
 import pytest
 
 from ktui.adapters.sandbox.spec import SandboxMode
+from tests.benchmarks.peers.clusters import small
 from tests.benchmarks.peers.exporters import make_groups
-from tests.benchmarks.peers.places import small
 from tests.benchmarks.process_costs import resident_mb
 from tests.benchmarks.released_code import extract
 from tests.benchmarks.socket_bytes import SS, SocketBytes
@@ -72,16 +72,18 @@ def usages(tmp_path_factory: pytest.TempPathFactory) -> Usages:
         for commit in (CPU_REFERENCE, TRAFFIC_REFERENCE)
     }
     sources[CURRENT] = ROOT / "src"
-    with small(SandboxMode.KRAFT) as place, ExitStack() as stack:
-        make_groups(place)
+    with small(SandboxMode.KRAFT) as cluster, ExitStack() as stack:
+        make_groups(cluster)
         consoles = {}
         for version, screen in CONSOLES:  # Compiling modules takes memory, so a first run leaves that behind.
-            with _open(sources[version], tmp_path_factory.mktemp("home"), place.servers, screen) as terminal:
+            with _open(
+                sources[version], tmp_path_factory.mktemp("home"), cluster.servers, screen
+            ) as terminal:
                 terminal.wait_for("● OK", 60)
                 time.sleep(2)
         for version, screen in CONSOLES:
             home = tmp_path_factory.mktemp("home")
-            terminal = stack.enter_context(_open(sources[version], home, place.servers, screen))
+            terminal = stack.enter_context(_open(sources[version], home, cluster.servers, screen))
             terminal.wait_for("● OK", 60)
             consoles[version, screen] = terminal, SocketBytes(terminal.pid)
         time.sleep(SETTLED_S)

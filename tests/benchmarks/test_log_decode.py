@@ -16,7 +16,7 @@ from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.reference_log import ReferenceReader
 from tests.benchmarks.log_storm import BROKERS, DEAD, LogStorm
-from tests.benchmarks.peers.least import seconds_to_receive
+from tests.benchmarks.peers.baselines import seconds_to_receive
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench

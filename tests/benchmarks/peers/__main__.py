@@ -12,12 +12,12 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.sandbox.spec import SandboxMode
-from tests.benchmarks.peers import commands, consoles, exporters, least, many, remote
+from tests.benchmarks.peers import baselines, commands, consoles, exporters, fan_out, remote
+from tests.benchmarks.peers.clusters import BENCH_CLUSTERS, READY_S, BenchCluster
 from tests.benchmarks.peers.curves import CURVES, chart_svg
 from tests.benchmarks.peers.figures import Figures
-from tests.benchmarks.peers.places import PLACES, READY_S, BenchCluster
 from tests.benchmarks.peers.table import lines, with_figures
-from tests.benchmarks.peers.tools import FOLDER, Tool, find_tools
+from tests.benchmarks.peers.tools import PEERS_DIR, Tool, find_tools
 from tests.support.clients.independent import wait_until
 from tests.support.programs.terminal import ROOT
 
@@ -27,64 +27,64 @@ FIGURES: Final = ROOT / "docs" / "benchmarks.json"
 
 def main() -> None:
     """Measure on each cluster, and then print the tables."""
-    given = _arguments()
+    options = _arguments()
     began = time.monotonic()
 
-    def say(text: str) -> None:
+    def log(text: str) -> None:
         sys.stderr.write(f"{time.monotonic() - began:6.0f} s  {text}\n")
         sys.stderr.flush()
 
-    tools, versions = find_tools(say)
-    figures = Figures(given.json, versions, keeps_others=bool(given.only))
+    tools, versions = find_tools(log)
+    figures = Figures(options.json, versions, keeps_others=bool(options.only))
     failed = []
-    for name in given.only or PLACES:
-        say(f"starting a cluster: {name}")
+    for name in options.only or BENCH_CLUSTERS:
+        log(f"starting a cluster: {name}")
         try:
-            with PLACES[name]() as place:
-                measure(tools, place, figures, say)
+            with BENCH_CLUSTERS[name]() as cluster:
+                measure(tools, cluster, figures, log)
         except Exception:  # noqa: BLE001 - the other clusters can still be measured
-            say(traceback.format_exc())
+            log(traceback.format_exc())
             failed.append(f"--only {name}")
-    if given.write and not failed:
-        write(given.json)
-    say("done")
+    if options.write and not failed:
+        write(options.json)
+    log("done")
     print("\n".join(lines(figures.document)))
     if failed:
-        sys.exit(f"Not all was measured, and the manual is unchanged. For the rest, add: {' '.join(failed)}")
+        sys.exit(f"Some clusters failed, so the manual is unchanged. To retry them, add: {' '.join(failed)}")
 
 
 def measure(
-    tools: Mapping[str, Tool], place: BenchCluster, figures: Figures, say: Callable[[str], None]
+    tools: Mapping[str, Tool], cluster: BenchCluster, figures: Figures, log: Callable[[str], None]
 ) -> None:
     """Run every measurement that applies to this cluster."""
-    figures.begin(place)
-    runs = 5 if place.is_small else 3
-    if place.rtt_s:
-        remote.measure(tools, place, figures, 3)
+    figures.begin(cluster)
+    runs = 5 if cluster.is_small else 3
+    if cluster.rtt_s:
+        remote.measure(tools, cluster, figures, 3)
         return
-    if not place.servers:
-        least.compare_zookeeper_load(place, figures, runs)
+    if not cluster.servers:
+        baselines.compare_zookeeper_load(cluster, figures, runs)
         return
-    say(f"{place.name}: commands")
-    commands.measure_listing(tools, place, figures, runs)
-    if not place.is_small:
-        least.compare_status(tools["ktui"], place, figures, runs)
+    log(f"{cluster.name}: commands")
+    commands.measure_listing(tools, cluster, figures, runs)
+    if not cluster.is_small:
+        baselines.compare_status(tools["ktui"], cluster, figures, runs)
     else:
-        commands.controller(tools, place, figures)
-        commands.dead_address(tools, place, figures, 3)
-    if place.is_small and place.mode is SandboxMode.KRAFT:
-        say(f"{place.name}: a key among {commands.RECORDS:,} records")
-        commands.search(tools, place, figures, 2)
-        least.compare_search(tools["ktui"], place, figures, 7)
-        least.compare_offsets(figures)
-    say(f"{place.name}: consoles")
-    consoles.measure([tools[name] for name in consoles.CONSOLES if name in tools], place, figures, runs)
-    if place.is_small and place.mode is SandboxMode.KRAFT:
-        say(f"{place.name}: many clusters, metrics, many topics")
-        wait_until(place.is_in_sync, READY_S, "all replicas are in sync again")
-        many.clusters(tools, place, figures, runs)
-        exporters.measure(tools, place, figures)
-        many.topics(tools, place, figures, runs)
+        commands.controller(tools, cluster, figures)
+        commands.dead_address(tools, cluster, figures, 3)
+    if cluster.is_small and cluster.mode is SandboxMode.KRAFT:
+        log(f"{cluster.name}: a key among {commands.RECORDS:,} records")
+        commands.search(tools, cluster, figures, 2)
+        baselines.compare_search(tools["ktui"], cluster, figures, 7)
+        baselines.compare_offsets(figures)
+    log(f"{cluster.name}: consoles")
+    consoles.measure([tools[name] for name in consoles.CONSOLES if name in tools], cluster, figures, runs)
+    if cluster.is_small and cluster.mode is SandboxMode.KRAFT:
+        log(f"{cluster.name}: many clusters, metrics, many topics")
+        wait_until(cluster.is_in_sync, READY_S, "all replicas are in sync again")
+        fan_out.measure_status(tools, cluster, figures, runs)
+        exporters.measure(tools, cluster, figures)
+        fan_out.measure_search(tools, cluster, figures, runs)
 
 
 def write(measured: Path) -> None:
@@ -99,10 +99,12 @@ def write(measured: Path) -> None:
 def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="dev.py bench-peers", description=__doc__)
     parser.add_argument(
-        "--only", choices=PLACES, action="append", help="this cluster, and no other; may be repeated"
+        "--only", choices=BENCH_CLUSTERS, action="append", help="measure only this cluster (repeatable)"
     )
-    parser.add_argument("--json", type=Path, default=FOLDER / "figures.json", help="where the figures go")
-    parser.add_argument("--write", action="store_true", help="put them into the manual too")
+    parser.add_argument(
+        "--json", type=Path, default=PEERS_DIR / "figures.json", help="write the results to this file"
+    )
+    parser.add_argument("--write", action="store_true", help="also update the manual")
     return parser.parse_args()
 
 

@@ -12,8 +12,8 @@ from typing import Any, Final
 from confluent_kafka import Producer
 
 from ktui.adapters.sandbox.spec import SandboxMode
+from tests.benchmarks.peers.clusters import BenchCluster
 from tests.benchmarks.peers.figures import Figures
-from tests.benchmarks.peers.places import BenchCluster
 from tests.benchmarks.peers.runs import WAIT_S, Command, Words, in_parallel, time_interleaved
 from tests.benchmarks.peers.tools import Tool
 from tests.support.clients.independent import Librdkafka, PlainZooKeeper, quorum_leader, wait_until
@@ -35,10 +35,12 @@ KILLED: Final = 1
 """The broker that is first in the bootstrap list."""
 
 
-def listings(tools: Mapping[str, Tool], place: BenchCluster, *, is_whole: bool) -> dict[str, Command]:
+def listings(tools: Mapping[str, Tool], cluster: BenchCluster, *, is_whole: bool) -> dict[str, Command]:
     """Return each tool's command to list all partitions. Unless `is_whole`, `ktui status` may exit 1."""
-    ours = (*tools["ktui"].words, "status", *place.address_words)
-    found = {"ktui": Command(ours, f"^Partitions +{place.partitions} in", codes=(0,) if is_whole else (0, 1))}
+    ours = (*tools["ktui"].words, "status", *cluster.connection_options)
+    found = {
+        "ktui": Command(ours, f"^Partitions +{cluster.partitions} in", codes=(0,) if is_whole else (0, 1))
+    }
     others = {
         "kcat": (("-L", "-m", "60", "-b"), r"partition \d+, leader"),
         "Kafka's tools": (
@@ -48,12 +50,12 @@ def listings(tools: Mapping[str, Tool], place: BenchCluster, *, is_whole: bool) 
     }
     for name, (words, answer) in others.items():
         if name in tools:
-            found[name] = Command((*tools[name].words, *words, place.servers), answer, place.partitions)
+            found[name] = Command((*tools[name].words, *words, cluster.servers), answer, cluster.partitions)
     return found
 
 
-def measure_listing(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures, runs: int) -> None:
-    commands = listings(tools, place, is_whole=place.is_small)
+def measure_listing(tools: Mapping[str, Tool], cluster: BenchCluster, figures: Figures, runs: int) -> None:
+    commands = listings(tools, cluster, is_whole=cluster.is_small)
     time_interleaved(commands, figures, "listing", runs, memory_row="listing_memory")
 
 
@@ -78,57 +80,57 @@ def fill(servers: str, topic: str, partitions: int, records: int) -> None:
         raise RuntimeError("the records to be searched were not written")
 
 
-def tail(tool: Tool, place: BenchCluster, topics: str, *options: str, times: int = 1) -> Command:
+def tail(tool: Tool, cluster: BenchCluster, topics: str, *options: str, times: int = 1) -> Command:
     return Command(
-        (*tool.words, "tail", topics, "--key", WANTED, *options, "-b", place.servers), FOUND, times
+        (*tool.words, "tail", topics, "--key", WANTED, *options, "-b", cluster.servers), FOUND, times
     )
 
 
-def kcat_and_grep(tool: Tool, place: BenchCluster, topics: Sequence[str]) -> Command:
+def kcat_and_grep(tool: Tool, cluster: BenchCluster, topics: Sequence[str]) -> Command:
     """Return a command that searches all topics in parallel."""
-    kcat = f"{shlex.join(tool.words)} -C -b {place.servers} -o beginning -e -q -K : {NO_PAUSES}"
+    kcat = f"{shlex.join(tool.words)} -C -b {cluster.servers} -o beginning -e -q -K : {NO_PAUSES}"
     return Command(
         in_parallel(f"{kcat} -t {topic} | grep ^{WANTED}:" for topic in topics), FOUND, len(topics)
     )
 
 
-def search(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures, runs: int) -> None:
+def search(tools: Mapping[str, Tool], cluster: BenchCluster, figures: Figures, runs: int) -> None:
     """Time a key search. No tool knows that the key occurs only once, so none can stop early."""
-    fill(place.servers, SEARCHED, 3, RECORDS)
-    commands = {"ktui": tail(tools["ktui"], place, SEARCHED, "--all-partitions")}
+    fill(cluster.servers, SEARCHED, 3, RECORDS)
+    commands = {"ktui": tail(tools["ktui"], cluster, SEARCHED, "--all-partitions")}
     if "kcat" in tools:
-        commands["kcat"] = kcat_and_grep(tools["kcat"], place, [SEARCHED])
+        commands["kcat"] = kcat_and_grep(tools["kcat"], cluster, [SEARCHED])
     if java := tools.get("Kafka's tools"):
         consumer = (
             f"{shlex.join(java.words)} org.apache.kafka.tools.consumer.ConsoleConsumer --topic {SEARCHED}"
-            f" --bootstrap-server {place.servers} --from-beginning --max-messages {RECORDS}"
+            f" --bootstrap-server {cluster.servers} --from-beginning --max-messages {RECORDS}"
             " --formatter-property print.key=true --formatter-property key.separator=:"
         )
         commands[java.name] = Command(in_parallel([f"{consumer} | grep ^{WANTED}:"]), FOUND)
     time_interleaved(commands, figures, "search", runs)
-    time_interleaved({"ktui": tail(tools["ktui"], place, SEARCHED)}, figures, "search_one", runs)
+    time_interleaved({"ktui": tail(tools["ktui"], cluster, SEARCHED)}, figures, "search_one", runs)
 
 
-def dead_address(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures, runs: int) -> None:
+def dead_address(tools: Mapping[str, Tool], cluster: BenchCluster, figures: Figures, runs: int) -> None:
     """Time the listings while the first bootstrap server is down."""
-    place.kill(KILLED)
+    cluster.kill(KILLED)
     try:
-        time_interleaved(listings(tools, place, is_whole=False), figures, "dead_address", runs)
+        time_interleaved(listings(tools, cluster, is_whole=False), figures, "dead_address", runs)
     finally:
-        place.revive(KILLED)
+        cluster.revive(KILLED)
 
 
-def controller(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures) -> None:
+def controller(tools: Mapping[str, Tool], cluster: BenchCluster, figures: Figures) -> None:
     """Count how many of ten queries return the controller that the quorum or ZooKeeper reports."""
     questions: dict[str, Callable[[], int | None]] = {
-        "ktui": lambda: _json_output(tools["ktui"], ("status", "--json", *place.address_words))["controller"][
-            "id"
-        ],
-        "kcat": lambda: _json_output(tools["kcat"], ("-L", "-J", "-b", place.servers))["controllerid"],
+        "ktui": lambda: _json_output(tools["ktui"], ("status", "--json", *cluster.connection_options))[
+            "controller"
+        ]["id"],
+        "kcat": lambda: _json_output(tools["kcat"], ("-L", "-J", "-b", cluster.servers))["controllerid"],
     }
     for name, ask in questions.items():
         if name in tools:
-            right = sum(ask() == true_controller(place) for _ in range(QUESTIONS))
+            right = sum(ask() == true_controller(cluster) for _ in range(QUESTIONS))
             figures.note("controller", name, right)
 
 
@@ -138,10 +140,10 @@ def _json_output(tool: Tool, words: Words) -> Any:
     return json.loads(done.stdout)
 
 
-def true_controller(place: BenchCluster) -> int:
-    if place.mode is SandboxMode.KRAFT:
-        return quorum_leader(place.coordinators).id
-    with PlainZooKeeper(place.coordinators) as client:
+def true_controller(cluster: BenchCluster) -> int:
+    if cluster.mode is SandboxMode.KRAFT:
+        return quorum_leader(cluster.coordinators).id
+    with PlainZooKeeper(cluster.coordinators) as client:
         wait_until(client.controller, 30, "there is a controller")
         found = client.controller()
         assert found is not None

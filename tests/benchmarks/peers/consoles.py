@@ -21,8 +21,8 @@ from typing import Final, Self
 
 import psutil
 
+from tests.benchmarks.peers.clusters import BenchCluster
 from tests.benchmarks.peers.figures import Figures
-from tests.benchmarks.peers.places import BenchCluster
 from tests.benchmarks.peers.runs import ONCE_S
 from tests.benchmarks.peers.tools import Tool
 from tests.benchmarks.process_costs import speed
@@ -55,17 +55,17 @@ class Console:
 
 CONSOLES: Final[Mapping[str, Console]] = {
     "ktui": Console(
-        lambda place: (*place.address_words, "--screen", "topics"),
+        lambda cluster: (*cluster.connection_options, "--screen", "topics"),
         r"{topic} +{rows} +3 +\S+ +[a-z]",
         r"{topic} .*(?:under|at min|out of sync|replica)",
     ),
     "kaskade": Console(
-        lambda place: ("admin", "-b", place.servers, "--refresh-interval", "5"),
+        lambda cluster: ("admin", "-b", cluster.servers, "--refresh-interval", "5"),
         r"{topic} +{rows} +3 +\d",
         r"{topic} +{rows} +3 +2",
     ),
     "kafui": Console(
-        lambda place: ("-b", place.servers),
+        lambda cluster: ("-b", cluster.servers),
         r"{topic} *┃ *{rows}┃ *3┃ *\d+┃ *\d+┃",
         r"{topic} *┃ *{rows}┃ *3┃ *\d+┃ *[1-9]\d*┃",
     ),
@@ -104,7 +104,7 @@ class ResourceLimiter:
 
 
 @contextmanager
-def open_console(tool: Tool, place: BenchCluster) -> Iterator[Terminal]:
+def open_console(tool: Tool, cluster: BenchCluster) -> Iterator[Terminal]:
     """Open a console with a temporary home directory, so that runs share no state."""
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as home:
         settings = Path(home, ".config", "kafui", "config.yaml")
@@ -117,31 +117,31 @@ def open_console(tool: Tool, place: BenchCluster) -> Iterator[Terminal]:
             "XDG_CACHE_HOME": None,
             "PYTHONDONTWRITEBYTECODE": None,
         }
-        command = (*tool.words, *CONSOLES[tool.name].words(place))
+        command = (*tool.words, *CONSOLES[tool.name].words(cluster))
         with Terminal(command, columns=160, rows=45, env=env) as terminal:
             yield terminal
 
 
-def measure(tools: Sequence[Tool], place: BenchCluster, figures: Figures, runs: int) -> None:
+def measure(tools: Sequence[Tool], cluster: BenchCluster, figures: Figures, runs: int) -> None:
     """Measure the consoles on one cluster, skipping those that failed on a smaller cluster."""
-    spared = [tool for tool in tools if figures.has_failed_below(place.partitions, "first_row", tool.name)]
+    spared = [tool for tool in tools if figures.has_failed_below(cluster.partitions, "first_row", tool.name)]
     for tool in spared:  # The broker would work for minutes on what such a console leaves behind.
         figures.note("first_row", tool.name, "not tried")
-    able = _first_rows([tool for tool in tools if tool not in spared], place, figures, runs)
+    able = _first_rows([tool for tool in tools if tool not in spared], cluster, figures, runs)
     for tool in able:
-        with open_console(tool, place) as terminal:
-            until_first_row(tool, place, terminal)
+        with open_console(tool, cluster) as terminal:
+            until_first_row(tool, cluster, terminal)
             time.sleep(SETTLED_S)
             figures.note("memory", tool.name, _memory_mb(terminal.pid))
             figures.note("idle", tool.name, _idle_percent(terminal.pid))
             keys = _key_latencies(terminal)
             figures.note("key", tool.name, 1000 * statistics.median(keys))
             figures.note("slowest_key", tool.name, 1000 * max(keys))
-    if place.is_small:
-        _measure_broker_failure(able, place, figures)
+    if cluster.is_small:
+        _measure_broker_failure(able, cluster, figures)
 
 
-def _first_rows(tools: Sequence[Tool], place: BenchCluster, figures: Figures, runs: int) -> list[Tool]:
+def _first_rows(tools: Sequence[Tool], cluster: BenchCluster, figures: Figures, runs: int) -> list[Tool]:
     """Time the first row in turns, after a warm-up round, and return the tools that showed it."""
     frames: dict[str, list[float]] = {tool.name: [] for tool in tools}
     taken: dict[str, list[float]] = {tool.name: [] for tool in tools}
@@ -150,15 +150,15 @@ def _first_rows(tools: Sequence[Tool], place: BenchCluster, figures: Figures, ru
         for tool in tuple(able):
             if taken[tool.name] and taken[tool.name][0] > ONCE_S:
                 continue
-            with open_console(tool, place) as terminal, ResourceLimiter(terminal) as bounds:
+            with open_console(tool, cluster) as terminal, ResourceLimiter(terminal) as bounds:
                 try:
                     frame = terminal.wait_for(_has_text, WAIT_S, since=terminal.started_at)
-                    seconds = until_first_row(tool, place, terminal)
+                    seconds = until_first_row(tool, cluster, terminal)
                 except NeverShown:
                     figures.note("first_row", tool.name, bounds.reason or "it ended by itself")
                     able.remove(tool)
                     wait_until(
-                        partial(_is_responsive, place.servers),
+                        partial(_is_responsive, cluster.servers),
                         FREE_S,
                         "the broker has done what it was left with",
                     )
@@ -185,16 +185,16 @@ def _has_text(lines: Sequence[str]) -> bool:
     return any(map(str.isalpha, "".join(lines)))
 
 
-def until_first_row(tool: Tool, place: BenchCluster, terminal: Terminal) -> float:
+def until_first_row(tool: Tool, cluster: BenchCluster, terminal: Terminal) -> float:
     """Return the seconds from the start of the process to its first topic row."""
-    pattern = _pattern(CONSOLES[tool.name].whole_row, place)
+    pattern = _pattern(CONSOLES[tool.name].whole_row, cluster)
     return terminal.wait_for(
         lambda lines: any(pattern.search(line) for line in lines), WAIT_S, since=terminal.started_at
     )
 
 
-def _pattern(text: str, place: BenchCluster) -> re.Pattern[str]:
-    return re.compile(text.replace("{topic}", place.first_topic).replace("{rows}", str(place.rows)))
+def _pattern(text: str, cluster: BenchCluster) -> re.Pattern[str]:
+    return re.compile(text.replace("{topic}", cluster.first_topic).replace("{rows}", str(cluster.rows)))
 
 
 def _process_tree(pid: int) -> list[psutil.Process]:
@@ -230,16 +230,16 @@ def _key_latencies(terminal: Terminal) -> list[float]:
     return answers
 
 
-def _measure_broker_failure(tools: Sequence[Tool], place: BenchCluster, figures: Figures) -> None:
+def _measure_broker_failure(tools: Sequence[Tool], cluster: BenchCluster, figures: Figures) -> None:
     """Kill a broker while all consoles are open, and time how soon each shows the failure."""
     with ExitStack() as stack:
-        terminals = {tool.name: stack.enter_context(open_console(tool, place)) for tool in tools}
+        terminals = {tool.name: stack.enter_context(open_console(tool, cluster)) for tool in tools}
         for tool in tools:
-            until_first_row(tool, place, terminals[tool.name])
+            until_first_row(tool, cluster, terminals[tool.name])
         time.sleep(SETTLED_S)
         killed_at = time.monotonic()
-        place.kill(SEEN_TO_DIE)
-        patterns = {name: _pattern(CONSOLES[name].fewer_in_sync, place) for name in terminals}
+        cluster.kill(SEEN_TO_DIE)
+        patterns = {name: _pattern(CONSOLES[name].fewer_in_sync, cluster) for name in terminals}
         seen: dict[str, float] = {}
         while len(seen) < len(terminals) and time.monotonic() - killed_at < DEATH_S:
             for name in terminals.keys() - seen:
@@ -248,4 +248,4 @@ def _measure_broker_failure(tools: Sequence[Tool], place: BenchCluster, figures:
             time.sleep(0.02)
     for tool in tools:
         figures.note("death", tool.name, seen.get(tool.name, f"not within {DEATH_S:.0f} s"))
-    place.revive(SEEN_TO_DIE)
+    cluster.revive(SEEN_TO_DIE)

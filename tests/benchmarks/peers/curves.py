@@ -8,7 +8,7 @@ from html import escape
 from math import ceil, floor, log10
 from typing import Any, Final
 
-from tests.benchmarks.peers.figures import LEAST, ROWS
+from tests.benchmarks.peers.figures import BASELINE, ROWS
 from tests.benchmarks.peers.table import COLUMNS, format_number
 
 WIDTH, HEIGHT = 860, 420
@@ -20,7 +20,7 @@ COLOURS: Final = {
     "kafui": "#d7afff",
     "kcat": "#87d787",
     "Kafka's tools": "#ff8787",
-    LEAST: "#9e9e9e",
+    BASELINE: "#9e9e9e",
 }
 FONT: Final = "system-ui, 'Segoe UI', Helvetica, Arial, sans-serif"
 CLOSEST: Final = 16
@@ -70,11 +70,11 @@ class _Axis:
 def series(document: Mapping[str, Any], row: str) -> dict[str, Points]:
     """Return each tool's (partitions, value) points for the KRaft clusters, which cover all sizes."""
     found: dict[str, Points] = {}
-    for place in document["places"].values():
-        if place["mode"] == "kraft":
-            for tool, value in place["rows"].get(row, {}).items():
+    for cluster in document["places"].values():
+        if cluster["mode"] == "kraft":
+            for tool, value in cluster["rows"].get(row, {}).items():
                 if not isinstance(value, str) and value > 0:
-                    found.setdefault(tool, []).append((place["partitions"], value))
+                    found.setdefault(tool, []).append((cluster["partitions"], value))
     return {tool: sorted(found[tool]) for tool in COLUMNS if tool in found}
 
 
@@ -112,12 +112,14 @@ def _lines(drawn: Mapping[str, Points], across: _Axis, up: _Axis) -> Iterator[st
     """Yield each tool's line with a label at its end, keeping the labels apart."""
     taken: list[float] = []
     for tool, points in sorted(drawn.items(), key=lambda item: up.at(item[1][-1][1])):
-        places = [(across.at(x), up.at(y)) for x, y in points]
-        path = "L".join(f"{x:.1f} {y:.1f}" for x, y in places)
+        positions = [(across.at(x), up.at(y)) for x, y in points]
+        path = "L".join(f"{x:.1f} {y:.1f}" for x, y in positions)
         colour, width = COLOURS[tool], 3 if tool == "ktui" else 2
         yield f'<path d="M{path}" fill="none" stroke="{colour}" stroke-width="{width}"/>'
-        yield from (f'<circle cx="{x:.1f}" cy="{y:.1f}" r="{width + 1}" fill="{colour}"/>' for x, y in places)
-        x, y = places[-1]
+        yield from (
+            f'<circle cx="{x:.1f}" cy="{y:.1f}" r="{width + 1}" fill="{colour}"/>' for x, y in positions
+        )
+        x, y = positions[-1]
         y = max(y, taken[-1] + CLOSEST) if taken else y
         taken.append(y)
         yield _text(x + 12, y + 4, f"{tool}  {format_number(points[-1][1])}", colour)

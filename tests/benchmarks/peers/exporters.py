@@ -16,8 +16,8 @@ import psutil
 from confluent_kafka import ConsumerGroupTopicPartitions, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
+from tests.benchmarks.peers.clusters import READY_S, TOPICS, BenchCluster
 from tests.benchmarks.peers.figures import Figures, Value
-from tests.benchmarks.peers.places import READY_S, TOPICS, BenchCluster
 from tests.benchmarks.peers.tools import Tool
 from tests.benchmarks.process_costs import resident_mb, typical_core_seconds
 from tests.integration.offset_commits import commit
@@ -36,11 +36,11 @@ Lags = dict[frozenset[str], float]
 """Lag by set of labels, because exporters order their labels differently."""
 
 
-def measure(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures) -> None:
+def measure(tools: Mapping[str, Tool], cluster: BenchCluster, figures: Figures) -> None:
     """Measure the exporters in turn. Every scrape must have the true lag of each group and partition."""
-    truth = make_groups(place)
+    truth = make_groups(cluster)
     for tool in (tools[name] for name in ("ktui", "kafka_exporter") if name in tools):
-        with _started(tool, place) as (process, port):
+        with _started(tool, cluster) as (process, port):
             costs = _costs(process, port, truth)
         for row, value in (costs or {"scrape": "wrong answer"}).items():
             figures.note(row, tool.name, value)
@@ -72,16 +72,16 @@ def lags(page: str) -> Lags:
     return {frozenset(labels.split(",")): float(lag) for labels, lag in _LAG.findall(page)}
 
 
-def make_groups(place: BenchCluster) -> Lags:
+def make_groups(cluster: BenchCluster) -> Lags:
     """Create groups that each have offsets on all partitions of one topic, and return their lag."""
-    assert place.sandbox is not None
-    commit(place.sandbox, "group-000", place.first_topic, {0: 0})  # waits for the topic of the offsets
-    settings: dict[str, Any] = {"bootstrap.servers": place.servers, "log_level": 0}
+    assert cluster.sandbox is not None
+    commit(cluster.sandbox, "group-000", cluster.first_topic, {0: 0})  # waits for the topic of the offsets
+    settings: dict[str, Any] = {"bootstrap.servers": cluster.servers, "log_level": 0}
     admin, producer = AdminClient(settings), Producer({**settings, "enable.idempotence": True})
     truth: Lags = {}
     for number in range(TOPICS):
         group, topic = f"group-{number:03}", f"topic-{number:03}"
-        offsets = [TopicPartition(topic, index, (number + index) % WRITTEN) for index in range(place.rows)]
+        offsets = [TopicPartition(topic, index, (number + index) % WRITTEN) for index in range(cluster.rows)]
         for one in offsets:
             labels = (f'consumergroup="{group}"', f'topic="{topic}"', f'partition="{one.partition}"')
             truth[frozenset(labels)] = WRITTEN - one.offset
@@ -96,12 +96,12 @@ def make_groups(place: BenchCluster) -> Lags:
 
 
 @contextmanager
-def _started(tool: Tool, place: BenchCluster) -> Iterator[tuple[psutil.Process, int]]:
+def _started(tool: Tool, cluster: BenchCluster) -> Iterator[tuple[psutil.Process, int]]:
     port = free_port()
     if tool.name == "ktui":
-        words = ["watch", "--interval", f"{SCRAPE_S:g}s", "--listen", f"{HOST}:{port}", "-b", place.servers]
+        words = ["watch", "--interval", f"{SCRAPE_S:g}s", "--listen", f"{HOST}:{port}", "-b", cluster.servers]
     else:
-        servers = (f"--kafka.server={server}" for server in place.servers.split(","))
+        servers = (f"--kafka.server={server}" for server in cluster.servers.split(","))
         words = [f"--web.listen-address={HOST}:{port}", *servers]
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as home:
         env = {**os.environ, "PYTHONPATH": str(ROOT / "src"), "XDG_CONFIG_HOME": home, "XDG_STATE_HOME": home}

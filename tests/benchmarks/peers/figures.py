@@ -12,13 +12,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from tests.benchmarks.peers.places import BenchCluster
+from tests.benchmarks.peers.clusters import BenchCluster
 from tests.benchmarks.process_costs import typical_core_seconds
 
 Value = float | str
 """A number in the unit of its row, or why there is none."""
 
-LEAST: Final = "baseline"
+BASELINE: Final = "baseline"
 """The time to receive the same bytes and throw them away."""
 
 
@@ -80,12 +80,12 @@ class Figures:
             "places": before.get("places", {}),
         }
 
-    def begin(self, place: BenchCluster) -> None:
+    def begin(self, cluster: BenchCluster) -> None:
         """Start recording results for this cluster."""
         self._rows = {}
-        self.document["places"][place.name] = {
-            "mode": place.mode.value,
-            "partitions": place.partitions,
+        self.document["places"][cluster.name] = {
+            "mode": cluster.mode.value,
+            "partitions": cluster.partitions,
             "rows": self._rows,
         }
 

@@ -6,10 +6,10 @@ import shlex
 from collections.abc import Mapping
 from typing import Final
 
+from tests.benchmarks.peers.clusters import TOPICS, BenchCluster
 from tests.benchmarks.peers.commands import FOUND, NO_PAUSES, SEARCHED, WANTED, fill
 from tests.benchmarks.peers.exporters import make_groups
 from tests.benchmarks.peers.figures import Figures
-from tests.benchmarks.peers.places import TOPICS, BenchCluster
 from tests.benchmarks.peers.runs import Command, in_parallel, time_interleaved
 from tests.benchmarks.peers.tools import Tool
 from tests.support.network.slow_link import SlowLink
@@ -22,14 +22,14 @@ _GROUP_COMMAND: Final = "org.apache.kafka.tools.consumer.group.ConsumerGroupComm
 _LAST: Final = 5
 
 
-def measure(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures, runs: int) -> None:
+def measure(tools: Mapping[str, Tool], cluster: BenchCluster, figures: Figures, runs: int) -> None:
     """Run each command through a delaying proxy."""
-    make_groups(place)
-    fill(place.servers, SEARCHED, 1, RECORDS)
-    with SlowLink(place.rtt_s) as link:
-        link.route(place.coordinators)
-        server = link.route(place.servers).split(",")[0]
-        for row, by_tool in commands_by_row(place).items():
+    make_groups(cluster)
+    fill(cluster.servers, SEARCHED, 1, RECORDS)
+    with SlowLink(cluster.rtt_s) as link:
+        link.route(cluster.coordinators)
+        server = link.route(cluster.servers).split(",")[0]
+        for row, by_tool in commands_by_row(cluster).items():
             commands = {}
             for name in filter(tools.__contains__, by_tool):
                 arguments, expected, times = by_tool[name]
@@ -39,9 +39,9 @@ def measure(tools: Mapping[str, Tool], place: BenchCluster, figures: Figures, ru
             time_interleaved(commands, figures, row, runs)
 
 
-def commands_by_row(place: BenchCluster) -> dict[str, dict[str, tuple[str, str, int]]]:
+def commands_by_row(cluster: BenchCluster) -> dict[str, dict[str, tuple[str, str, int]]]:
     """Return each tool's arguments by row, with a pattern and the number of times that it must be printed."""
-    topic, rows, consume = place.first_topic, place.rows, f"-C -t {SEARCHED} -e -q -K : {NO_PAUSES}"
+    topic, rows, consume = cluster.first_topic, cluster.rows, f"-C -t {SEARCHED} -e -q -K : {NO_PAUSES}"
     return {
         "remote_status": {"ktui": ("status", "^Partitions ", 1)},
         "remote_topics": {

@@ -54,9 +54,9 @@ def in_parallel(lines: Iterable[str]) -> Words:
 
 def run(command: Command) -> RunCost | str:
     """Run a command, and return its cost or the reason why it failed."""
-    with tempfile.TemporaryDirectory(prefix="ktui-peers-") as folder:
-        code, ran = _timed(command.words, Path(folder))
-        printed = "".join(file.read_text(errors="replace") for file in sorted(Path(folder).iterdir()))
+    with tempfile.TemporaryDirectory(prefix="ktui-peers-") as directory:
+        code, ran = _timed(command.words, Path(directory))
+        printed = "".join(file.read_text(errors="replace") for file in sorted(Path(directory).iterdir()))
     if ran.seconds > WAIT_S:
         return f"not within {WAIT_S:.0f} s"
     if code in command.codes and len(re.findall(command.answer, printed, re.MULTILINE)) == command.times:
@@ -66,13 +66,13 @@ def run(command: Command) -> RunCost | str:
     return "wrong answer" if code in command.codes else f"failed with {code}"
 
 
-def _timed(words: Words, folder: Path) -> tuple[int, RunCost]:
+def _timed(words: Words, directory: Path) -> tuple[int, RunCost]:
     env = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
     env["PYTHONPATH"] = str(ROOT / "src")
-    with (folder / "printed").open("wb") as file:
+    with (directory / "printed").open("wb") as file:
         began = time.monotonic()
         process = subprocess.Popen(
-            words, cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=file, stderr=file, process_group=0
+            words, cwd=directory, env=env, stdin=subprocess.DEVNULL, stdout=file, stderr=file, process_group=0
         )
     watched, most = psutil.Process(process.pid), 0
     try:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
-from tests.benchmarks.peers.figures import LEAST, ROWS, Row, Value
+from tests.benchmarks.peers.figures import BASELINE, ROWS, Row, Value
 
-COLUMNS: Final = ("ktui", "kaskade", "kafui", "kcat", "Kafka's tools", "kafka_exporter", LEAST)
+COLUMNS: Final = ("ktui", "kaskade", "kafui", "kcat", "Kafka's tools", "kafka_exporter", BASELINE)
 BEGIN: Final = "<!-- figures: python3 dev.py bench-peers --write -->"
 MISSING: Final = "not measured"
 END: Final = "<!-- end of the figures -->"
@@ -16,8 +16,8 @@ END: Final = "<!-- end of the figures -->"
 def lines(document: Mapping[str, Any]) -> Iterator[str]:
     """Yield an introduction and one aligned Markdown table per cluster."""
     yield from _introduction(document)
-    for name, place in sorted(document["places"].items(), key=lambda item: item[1]["partitions"]):
-        rows = place["rows"]
+    for name, cluster in sorted(document["places"].items(), key=lambda item: item[1]["partitions"]):
+        rows = cluster["rows"]
         tools = [tool for tool in COLUMNS if any(tool in values for values in rows.values())]
         cells = [["", *tools]]
         for key, row in ROWS.items():
@@ -63,8 +63,10 @@ def _cell(values: Mapping[str, Value], name: str, row: Row) -> str:
 
 def best(values: Mapping[str, Value], row: Row) -> str | None:
     """Return the best of two or more tools, or None. The baseline is not a tool."""
-    numbers = {name: value for name, value in values.items() if not isinstance(value, str) and name != LEAST}
-    if len(values.keys() - {LEAST}) < 2 or not numbers:
+    numbers = {
+        name: value for name, value in values.items() if not isinstance(value, str) and name != BASELINE
+    }
+    if len(values.keys() - {BASELINE}) < 2 or not numbers:
         return None
     choose = max if row.is_better_when_higher else min
     return choose(numbers, key=lambda name: numbers[name])

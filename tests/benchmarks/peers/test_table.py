@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 import pytest
 
 from tests.benchmarks.peers.curves import CURVES, chart_svg, series
-from tests.benchmarks.peers.figures import LEAST, ROWS
+from tests.benchmarks.peers.figures import BASELINE, ROWS
 from tests.benchmarks.peers.table import BEGIN, END, best, format_number, lines, with_figures
 
 DOCUMENT: Final[dict[str, Any]] = {
@@ -31,7 +31,7 @@ DOCUMENT: Final[dict[str, Any]] = {
             "partitions": 200_000,
             "rows": {
                 "first_row": {"ktui": 1.5, "kaskade": "not within 60 s"},
-                "listing": {"ktui": 1.2, "kcat": 0.8, LEAST: 0.4},
+                "listing": {"ktui": 1.2, "kcat": 0.8, BASELINE: 0.4},
                 "memory": {"ktui": 90.0},
             },
         },
@@ -58,7 +58,7 @@ def test_benchmark_table_marks_the_best_result_and_explains_failures() -> None:
     [
         ({"ktui": 2.0, "kcat": 1.0}, "listing", "kcat"),
         ({"ktui": 2.0, "kcat": 10.0}, "controller", "kcat"),
-        ({"ktui": 2.0, LEAST: 1.0}, "listing", None),
+        ({"ktui": 2.0, BASELINE: 1.0}, "listing", None),
         ({"ktui": 2.0, "kaskade": "not within 60 s"}, "first_row", "ktui"),
         ({"ktui": "no", "kaskade": "no"}, "first_row", None),
     ],

@@ -20,7 +20,7 @@ from ktui.adapters.sandbox.locked_jars import RELEASES, LockedJar
 from ktui.adapters.sandbox.spec import SandboxMode
 from tests.support.programs.terminal import ROOT
 
-FOLDER: Final = ROOT / ".peers"
+PEERS_DIR: Final = ROOT / ".peers"
 KASKADE: Final = "5.1.0"
 KAFUI: Final = "github.com/Benny93/kafui"
 INSTALL_S: Final = 600
@@ -46,38 +46,38 @@ class Tool:
     words: tuple[str, ...]
 
 
-def find_tools(say: Callable[[str], None]) -> tuple[dict[str, Tool], dict[str, str]]:
+def find_tools(log: Callable[[str], None]) -> tuple[dict[str, Tool], dict[str, str]]:
     """Return the available tools by name, and each tool's version or the reason why it is unavailable."""
     tools = {"ktui": Tool("ktui", __version__, (sys.executable, "-m", "ktui"))}
     versions = {"ktui": __version__}
     for name, find in _OTHERS.items():
         try:
-            tools[name] = find(say)
+            tools[name] = find(log)
             versions[name] = tools[name].version
         except ToolUnavailable as missing:
             versions[name] = f"not measured: {missing}"
-            say(f"{name} is {versions[name]}")
+            log(f"{name} is {versions[name]}")
     return tools, versions
 
 
-def _kaskade(say: Callable[[str], None]) -> Tool:
-    folder = FOLDER / f"kaskade-{KASKADE}"
-    program = folder / "bin" / "kaskade"
+def _kaskade(log: Callable[[str], None]) -> Tool:
+    directory = PEERS_DIR / f"kaskade-{KASKADE}"
+    program = directory / "bin" / "kaskade"
     if not program.exists():
-        say(f"installing kaskade {KASKADE}")
-        _run([sys.executable, "-m", "venv", "--clear", str(folder)])
-        _run([str(folder / "bin" / "python"), "-m", "pip", "install", "--quiet", f"kaskade=={KASKADE}"])
+        log(f"installing kaskade {KASKADE}")
+        _run([sys.executable, "-m", "venv", "--clear", str(directory)])
+        _run([str(directory / "bin" / "python"), "-m", "pip", "install", "--quiet", f"kaskade=={KASKADE}"])
     return Tool("kaskade", KASKADE, (str(program),))
 
 
-def _kafui(say: Callable[[str], None]) -> Tool:
+def _kafui(log: Callable[[str], None]) -> Tool:
     program = shutil.which("kafui")
     if program is None:
         if (go := shutil.which("go")) is None:
             raise ToolUnavailable("it is not on PATH, and there is no Go to install it with")
-        say("installing kafui")
-        _run([go, "install", f"{KAFUI}@latest"], GOBIN=str(FOLDER / "bin"))
-        program = str(FOLDER / "bin" / "kafui")
+        log("installing kafui")
+        _run([go, "install", f"{KAFUI}@latest"], GOBIN=str(PEERS_DIR / "bin"))
+        program = str(PEERS_DIR / "bin" / "kafui")
     return Tool("kafui", _version_of(program), (program,))
 
 
@@ -107,12 +107,12 @@ def _kafka_exporter(_: Callable[[str], None]) -> Tool:
     return Tool("kafka_exporter", version[1] if version else "built from source", (program,))
 
 
-def kafka_tools(say: Callable[[str], None]) -> Tool:
+def kafka_tools(log: Callable[[str], None]) -> Tool:
     """Return the Java command for Kafka's own tools, to which the caller appends a class name."""
     try:
         jars = (
-            *ensure_jars([_TOOLS_JAR], "Kafka's own tools", say),
-            *class_path(RELEASES[SandboxMode.KRAFT], say),
+            *ensure_jars([_TOOLS_JAR], "Kafka's own tools", log),
+            *class_path(RELEASES[SandboxMode.KRAFT], log),
         )
         java = find_java().program
     except SandboxError as error:
@@ -131,7 +131,7 @@ _OTHERS: Final[dict[str, Callable[[Callable[[str], None]], Tool]]] = {
 
 
 def _run(command: Sequence[str], **environment: str) -> None:
-    Path(FOLDER).mkdir(exist_ok=True)
+    Path(PEERS_DIR).mkdir(exist_ok=True)
     try:
         done = subprocess.run(
             command,

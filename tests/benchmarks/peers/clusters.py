@@ -47,7 +47,7 @@ class BenchCluster:
         return self.sandbox is not None
 
     @property
-    def address_words(self) -> tuple[str, ...]:
+    def connection_options(self) -> tuple[str, ...]:
         """ktui's connection options: ZooKeeper if there is one, and the metadata log if polling would be slow."""
         if self.mode is SandboxMode.ZOOKEEPER:
             return ("-z", self.coordinators)
@@ -75,8 +75,8 @@ LOG_FROM: Final = 1_000_000
 @contextmanager
 def small(mode: SandboxMode) -> Iterator[BenchCluster]:
     """Start three real brokers."""
-    with tempfile.TemporaryDirectory(prefix="ktui-peers-") as folder:
-        sandbox = Sandbox(SandboxSpec(mode, Path(folder) / "data", controllers=1), is_guarded=True)
+    with tempfile.TemporaryDirectory(prefix="ktui-peers-") as directory:
+        sandbox = Sandbox(SandboxSpec(mode, Path(directory) / "data", controllers=1), is_guarded=True)
         try:
             sandbox.up()
             yield with_topics(sandbox, mode)
@@ -94,7 +94,7 @@ def with_topics(sandbox: Sandbox, mode: SandboxMode) -> BenchCluster:
     )
     for made in futures.values():
         made.result()
-    place = BenchCluster(
+    cluster = BenchCluster(
         f"{TOPICS} topics, {_KIND[mode]}",
         mode,
         TOPICS * ROWS,
@@ -104,35 +104,35 @@ def with_topics(sandbox: Sandbox, mode: SandboxMode) -> BenchCluster:
         sandbox.zookeeper or sandbox.bootstrap_controllers or "",
         sandbox,
     )
-    wait_until(place.is_in_sync, READY_S, "all replicas are in sync")
-    return place
+    wait_until(cluster.is_in_sync, READY_S, "all replicas are in sync")
+    return cluster
 
 
 @contextmanager
 def remote(rtt_s: float) -> Iterator[BenchCluster]:
     """Start the small KRaft cluster, to be reached through a delaying proxy."""
-    with small(SandboxMode.KRAFT) as place:
-        yield replace(place, name=f"{TOPICS} topics, {1000 * rtt_s:.0f} ms away", rtt_s=rtt_s)
+    with small(SandboxMode.KRAFT) as cluster:
+        yield replace(cluster, name=f"{TOPICS} topics, {1000 * rtt_s:.0f} ms away", rtt_s=rtt_s)
 
 
 @contextmanager
 def big(name: str, topics: int, rows: int) -> Iterator[BenchCluster]:
     """Start a real controller and one real broker, with the partitions on simulated brokers."""
-    with BigCluster(topics, rows, session_timeout_s=20.0) as cluster:
-        client = Librdkafka(cluster.bootstrap_servers)
+    with BigCluster(topics, rows, session_timeout_s=20.0) as servers:
+        client = Librdkafka(servers.bootstrap_servers)
         wait_until(
-            lambda: len(client.metadata(60).partitions) == cluster.partitions,
+            lambda: len(client.metadata(60).partitions) == servers.partitions,
             READY_S,
             "all partitions are reported",
         )
         yield BenchCluster(
             name,
             SandboxMode.KRAFT,
-            cluster.partitions,
+            servers.partitions,
             rows,
-            cluster.bootstrap_servers,
-            cluster.topic_names[0],
-            cluster.bootstrap_controllers,
+            servers.bootstrap_servers,
+            servers.topic_names[0],
+            servers.bootstrap_controllers,
         )
 
 
@@ -153,7 +153,7 @@ def only_zookeeper(topics: int, rows: int) -> Iterator[BenchCluster]:
 
 _KIND: Final = {SandboxMode.KRAFT: "KRaft", SandboxMode.ZOOKEEPER: "ZooKeeper"}
 
-PLACES: Final[dict[str, Callable[[], AbstractContextManager[BenchCluster]]]] = {
+BENCH_CLUSTERS: Final[dict[str, Callable[[], AbstractContextManager[BenchCluster]]]] = {
     "kraft": lambda: small(SandboxMode.KRAFT),
     "zookeeper": lambda: small(SandboxMode.ZOOKEEPER),
     "remote": lambda: remote(0.3),

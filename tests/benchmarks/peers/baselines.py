@@ -18,9 +18,9 @@ from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.tui.tty.terminal import tune_for_responsiveness
 from tests.benchmarks.observed_source import loaded_source
 from tests.benchmarks.offsets_sweep import NEWEST, Sweep
+from tests.benchmarks.peers.clusters import BenchCluster
 from tests.benchmarks.peers.commands import SEARCHED, listings, tail
-from tests.benchmarks.peers.figures import LEAST, Figures
-from tests.benchmarks.peers.places import BenchCluster
+from tests.benchmarks.peers.figures import BASELINE, Figures
 from tests.benchmarks.peers.runs import Command, RunCost, run
 from tests.benchmarks.peers.tools import Tool
 from tests.support.network.non_kafka_servers import black_hole
@@ -30,17 +30,17 @@ from tests.support.programs.terminal import ROOT
 PARTITIONS_A_TOPIC: Final = 20
 
 
-def compare_status(tool: Tool, place: BenchCluster, figures: Figures, runs: int) -> None:
+def compare_status(tool: Tool, cluster: BenchCluster, figures: Figures, runs: int) -> None:
     """Compare `ktui status` with its baseline."""
-    status = listings({tool.name: tool}, place, is_whole=False)[tool.name]
-    _compare_with_baseline(status, place, figures, "connected", runs)
+    status = listings({tool.name: tool}, cluster, is_whole=False)[tool.name]
+    _compare_with_baseline(status, cluster, figures, "connected", runs)
 
 
-def compare_zookeeper_load(place: BenchCluster, figures: Figures, runs: int) -> None:
+def compare_zookeeper_load(cluster: BenchCluster, figures: Figures, runs: int) -> None:
     """Compare the console's initial load from ZooKeeper with its baseline."""
 
     async def load(config: ZkConfig = NO_ZK_CONFIG) -> float:
-        async with loaded_source(place.coordinators, config) as (_, seconds):
+        async with loaded_source(cluster.coordinators, config) as (_, seconds):
             return seconds
 
     tune_for_responsiveness()
@@ -48,38 +48,38 @@ def compare_zookeeper_load(place: BenchCluster, figures: Figures, runs: int) -> 
         asyncio.run(load(ZkConfig(via=parse_via(f"socks5://{proxy.address}"))))
         taken = [(asyncio.run(load()), proxy.time_replay()[0]) for _ in range(runs)]
     figures.note("connected", "ktui", [ours for ours, _ in taken])
-    figures.note("connected", LEAST, [least for _, least in taken])
+    figures.note("connected", BASELINE, [baseline for _, baseline in taken])
 
 
-def compare_search(tool: Tool, place: BenchCluster, figures: Figures, runs: int) -> None:
+def compare_search(tool: Tool, cluster: BenchCluster, figures: Figures, runs: int) -> None:
     """Compare a key search of all partitions with its baseline."""
     _compare_with_baseline(
-        tail(tool, place, SEARCHED, "--all-partitions"), place, figures, "search_connected", runs
+        tail(tool, cluster, SEARCHED, "--all-partitions"), cluster, figures, "search_connected", runs
     )
 
 
 def _compare_with_baseline(
-    command: Command, place: BenchCluster, figures: Figures, row: str, runs: int
+    command: Command, cluster: BenchCluster, figures: Figures, row: str, runs: int
 ) -> None:
     with RecordingProxy() as proxy:
         ran = run(replace(command, words=(*command.words, "--via", f"socks5://{proxy.address}")))
         ours: list[float] = []
-        least: list[float] = []
+        baseline: list[float] = []
         while isinstance(ran, RunCost) and len(ours) < runs:
             if isinstance(ran := run(command), RunCost):
-                ours.append(ran.seconds - _until_connecting(command.words, place))
-                least.append(proxy.time_replay()[0])
+                ours.append(ran.seconds - _until_connecting(command.words, cluster))
+                baseline.append(proxy.time_replay()[0])
     if isinstance(ran, str):
         figures.note(row, "ktui", ran)
     else:
         figures.note(row, "ktui", ours)
-        figures.note(row, LEAST, least)
+        figures.note(row, BASELINE, baseline)
 
 
-def _until_connecting(words: Sequence[str], place: BenchCluster) -> float:
+def _until_connecting(words: Sequence[str], cluster: BenchCluster) -> float:
     """Return the seconds from the start of the command to its first connection."""
     with black_hole() as server:
-        addresses = (place.servers, place.coordinators)
+        addresses = (cluster.servers, cluster.coordinators)
         elsewhere = [server.address if word in addresses else word for word in words]
         began = time.monotonic()
         process = subprocess.Popen(
@@ -100,14 +100,14 @@ def compare_offsets(figures: Figures) -> None:
     sweep = Sweep(NEWEST, PARTITIONS_A_TOPIC)
     sweep.run()
     sweep.run()
-    ours, least = [], []
+    ours, baseline = [], []
     for _ in range(5):
         began = time.monotonic()
         sweep.run()
         ours.append(1000 * (time.monotonic() - began))
-        least.append(1000 * seconds_to_receive(sweep.answers))
+        baseline.append(1000 * seconds_to_receive(sweep.answers))
     figures.note("offsets", "ktui", statistics.median(ours))
-    figures.note("offsets", LEAST, statistics.median(least))
+    figures.note("offsets", BASELINE, statistics.median(baseline))
 
 
 def seconds_to_receive(answers: Sequence[bytes]) -> float:
