@@ -240,7 +240,9 @@ async def wait_for_new_topic_id(operator: ChangeExecutor, name: str, old_id: byt
             await asyncio.sleep(0.1)
 
 
-async def test_planned_topic_changes_are_refused_after_the_topic_is_recreated(real: Real) -> None:
+async def test_topic_change_is_refused_if_the_topic_was_recreated_after_the_change_was_planned(
+    real: Real,
+) -> None:
     await asyncio.to_thread(real.client.create, "anew", 1)
     await asyncio.to_thread(real.produce, "anew", 5)
     async with real.operator() as operator:

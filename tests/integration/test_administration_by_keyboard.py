@@ -113,7 +113,7 @@ def test_console_can_elect_leaders_and_reset_a_config_and_cancel_a_reassignment(
 
 
 @pytest.mark.thorough
-def test_console_deletes_marked_topics_and_recreates_a_deleted_topic(real: Real) -> None:
+def test_console_deletes_several_selected_topics_and_can_recreate_one_with_its_configs(real: Real) -> None:
     for name in ("batch.1", "batch.2", "batch.kept"):
         real.client.create(name, 2, 2, settings={"cleanup.policy": "compact"})
     with Terminal(ktui("-b", real.cluster.bootstrap_servers), columns=80, rows=24, env=real.env) as terminal:

@@ -124,7 +124,7 @@ def test_failed_sink_connector_runs_again_after_connector_edit_fixes_its_config(
     assert f"{FAILING_SINK} was changed and is running." in done("connector", "edit", FAILING_SINK, TEXT, *at)
 
 
-def test_each_connector_lifecycle_command_takes_effect(
+def test_connector_can_be_paused_resumed_stopped_reset_and_deleted_from_the_command_line(
     connect: WithConnect,
 ) -> None:
     done, at = connect.real.done, connect.at

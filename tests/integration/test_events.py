@@ -63,7 +63,7 @@ def test_events_command_reports_a_broker_failure_before_the_resulting_partition_
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_events_command_with_live_log_reports_a_broker_failure_before_the_partition_changes(
+def test_events_from_the_metadata_log_report_a_broker_failure_before_the_partition_changes(
     healed: Sandbox,
 ) -> None:
     """Controllers write the partition changes before the record that fences the broker."""

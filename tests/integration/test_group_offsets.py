@@ -43,7 +43,7 @@ def write_transactions(group: Group, *are_committed: bool) -> None:
         (producer.commit_transaction if is_committed else producer.abort_transaction)(WITHIN_S)
 
 
-def test_skip_record_option_skips_the_next_committed_record_even_if_aborted_ones_come_first(
+def test_group_reset_with_skip_record_skips_the_next_committed_record_even_after_aborted_ones(
     group: Group,
 ) -> None:
     write_transactions(group, False, True)

@@ -176,7 +176,7 @@ def test_share_consumer_resumes_from_the_new_offsets_after_a_group_reset(real: R
 
 
 @kraft
-def test_a_share_group_starts_over_after_its_offsets_are_deleted(real: Real) -> None:
+def test_share_group_receives_all_records_again_after_its_offsets_are_deleted(real: Real) -> None:
     consume_all(real, "mails")
     assert real.done("group", "reset", "mails", "--export").strip() == f"mails,0,{RECORDS}"
     delete = ("group", "delete-offsets", "mails", "--topic", "mails", "--confirm", "mails")

@@ -346,7 +346,9 @@ def test_aborting_a_hanging_transactional_offset_commit_lets_the_group_fetch_off
         assert consumer.committed([TopicPartition(topic, 0)], SERVER_PATIENCE_S)[0].offset == 0
 
 
-def test_a_live_transaction_cannot_be_aborted_but_its_producer_can_be_fenced(kafka: Cluster) -> None:
+def test_transaction_that_is_not_hanging_cannot_be_aborted_but_its_producer_can_be_fenced(
+    kafka: Cluster,
+) -> None:
     topic = kafka.topic([1], [2])
     settings = {"transactional.id": topic, "transaction.timeout.ms": 600_000, "log_level": 0}
     producer = Producer({"bootstrap.servers": kafka.servers, **settings})

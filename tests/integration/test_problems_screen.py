@@ -85,7 +85,7 @@ def test_killed_broker_is_reported_as_critical_if_it_leaves_partitions_offline(
 
 
 @pytest.mark.matrix
-def test_only_problem_reported_after_all_brokers_die_is_that_the_cluster_is_unreachable(
+def test_problem_list_shows_only_cluster_unreachable_after_all_brokers_die(
     watcher: Watcher, alone: str
 ) -> None:
     cluster = watcher.real.cluster
@@ -152,7 +152,7 @@ def test_zookeeper_outage_is_reported_as_critical_even_though_producers_can_stil
 
 
 @pytest.mark.matrix
-def test_status_suggests_the_group_why_command_for_a_group_that_is_stuck_on_a_record(
+def test_status_suggests_the_lag_diagnosis_command_for_a_group_that_is_stuck_on_a_record(
     watcher: Watcher,
 ) -> None:
     with UnhealthyGroups(watcher.real.cluster.bootstrap_servers) as groups:

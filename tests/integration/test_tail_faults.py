@@ -183,7 +183,9 @@ def test_tail_starts_at_the_log_start_offset_if_the_requested_offset_was_deleted
 
 
 @pytest.mark.matrix
-def test_tail_of_a_compacted_topic_reaches_the_end(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_tail_of_a_compacted_topic_reads_the_latest_record_of_every_key_and_stops_at_the_end(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name = new_topic(
         1, 1, cleanup_policy="compact", segment_bytes="1048576", min_cleanable_dirty_ratio="0.01",
         segment_ms="500", max_compaction_lag_ms="1000",

@@ -97,7 +97,7 @@ def test_key_search_reads_all_partitions_if_samples_show_a_second_partitioner(
     assert "murmur2 matches" in (view.evidence.why_all or "")
 
 
-def test_key_search_reads_all_partitions_if_another_partitioner_was_used_for_a_while(
+def test_key_search_reads_all_partitions_if_some_older_records_used_another_partitioner(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
     name = new_topic(4, 1)
@@ -130,7 +130,9 @@ def test_key_search_reads_all_partitions_if_the_partition_count_was_increased_ea
 
 
 @pytest.mark.thorough
-def test_running_tail_follows_added_partitions(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
+def test_running_tail_also_reads_partitions_that_are_added_to_the_topic(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
     name = new_topic(2, 1)
     before = TrackingProducer(cluster.bootstrap_servers, name)
     fill(before, 500)

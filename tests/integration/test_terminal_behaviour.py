@@ -54,7 +54,7 @@ def assert_restored(terminal: Terminal) -> None:
         (non_kafka_servers.tls_server, "TLS"),
     ],
 )
-def test_console_reports_a_non_kafka_server_and_retries(
+def test_console_reports_an_error_and_retries_if_the_server_is_not_a_kafka_broker(
     stranger: Callable[[], LocalServer], sentence: str
 ) -> None:
     with stranger() as server:
@@ -220,7 +220,7 @@ def test_console_uses_only_basic_colours_on_a_16_colour_terminal(cluster: Sandbo
 
 
 @pytest.mark.thorough
-def test_every_screen_fits_80x24(cluster: Sandbox) -> None:
+def test_every_screen_fits_in_an_80x24_terminal(cluster: Sandbox) -> None:
     with live(cluster, columns=80, rows=24) as terminal:
         visit_all(terminal)
         for key, title in (("n", "Create a topic"), ("?", "Help  Topics")):

@@ -231,13 +231,15 @@ def test_topic_review_names_the_broker_that_fails_to_compact_a_topic(review: Jso
     assert findings(review, "uncleaned")["cleaner-stalled"]["summary"] == "broker 2 does not compact it"
 
 
-def test_partition_skew_findings_distinguish_a_hot_key_from_few_keys(review: Json) -> None:
+def test_topic_review_distinguishes_skew_caused_by_a_hot_key_from_skew_caused_by_few_keys(
+    review: Json,
+) -> None:
     hot, few = findings(review, "hot-key")["skewed"], findings(review, "few-keys")["skewed"]
     assert (hot["cause"], few["cause"]) == ("hot-key", "few-keys")
     assert hot["skew"] == pytest.approx(7.6, abs=0.2)
 
 
-def test_suggested_fix_resolves_the_finding_about_records_kept_past_retention(
+def test_fix_suggested_by_topic_review_resolves_the_finding_about_records_kept_past_retention(
     kafka: Cluster, review: Json
 ) -> None:
     finding = findings(review, "outlasting")["long-segments"]

@@ -153,7 +153,7 @@ def test_traffic_history_gives_exact_counts_per_minute_for_a_topic_with_bursty_t
     assert not bursty["points"][-1]["complete"]
 
 
-def test_traffic_history_counts_transaction_markers(traffic: Json) -> None:
+def test_traffic_history_counts_transaction_markers_as_messages(traffic: Json) -> None:
     assert sum(point["messages"] for point in traffic["transactional"]["points"]) == 2
 
 

@@ -141,7 +141,7 @@ async def test_undo_command_for_a_quota_change_restores_the_earlier_quotas(real:
     await check_undo(real, "quota", earlier, change)
 
 
-async def test_undoing_a_second_scram_credential_keeps_the_users_first_credential(
+async def test_undoing_the_creation_of_a_second_scram_credential_keeps_the_first_credential(
     real: Real, name: str
 ) -> None:
     earlier, change = (

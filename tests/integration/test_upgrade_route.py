@@ -23,7 +23,7 @@ EXECUTE = (*FINALIZE, "--execute", "--confirm", "4.4")
 TOPICS = {"orders": 2, "small": 1}
 
 
-def test_following_the_upgrade_advice_takes_a_zookeeper_cluster_to_4_4_without_data_loss(
+def test_following_the_upgrade_advice_takes_a_zookeeper_cluster_to_kafka_4_4_without_data_loss(
     sandboxes: SharedSandboxes, tmp_path: Path
 ) -> None:
     sandboxes.stop()

@@ -205,7 +205,9 @@ def check_dashboard_queries(server: Prometheus, port: int, read: str, left: str,
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_metrics_in_prometheus_match_kafkas_tools(healed: Sandbox, tmp_path: Path, report: Report) -> None:
+def test_metrics_scraped_by_prometheus_match_the_output_of_the_kafka_command_line_tools(
+    healed: Sandbox, tmp_path: Path, report: Report
+) -> None:
     tools, admin = KafkasTools(healed), AdminClient({"bootstrap.servers": healed.bootstrap_servers})
     with (
         UnhealthyGroups(healed.bootstrap_servers) as groups,

@@ -264,7 +264,7 @@ def test_every_change_is_refused_when_a_broker_address_leads_to_another_cluster(
     assert crossed.is_named_in(line["detail"])
 
 
-def test_expect_cluster_id_refuses_a_change_if_an_advertised_address_leads_to_another_cluster(
+def test_expect_cluster_id_option_blocks_a_change_if_an_advertised_address_leads_to_another_cluster(
     crossed: Clusters,
 ) -> None:
     code, output = run(f"{CHANGES['delete-group']} -b {crossed.servers} --expect-cluster-id={crossed.ids[0]}")

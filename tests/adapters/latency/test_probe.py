@@ -43,7 +43,7 @@ def test_response_time_is_unknown_if_every_probe_times_out() -> None:
     assert log.summarise(10, 1) is None
 
 
-def test_response_log_reports_ktui_as_busy_and_keeps_earlier_times_if_a_probe_is_not_timed() -> None:
+def test_untimed_latency_probe_keeps_earlier_response_times_and_reports_that_ktui_was_too_busy() -> None:
     log = ResponseLog()
     for now in range(10):
         log.add(Probe(2.0), now)

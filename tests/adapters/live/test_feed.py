@@ -31,7 +31,7 @@ async def refuse(cluster: LiveCluster) -> str:
     raise LookupError("no")
 
 
-def test_submitted_work_is_deferred_until_the_cluster_monitor_starts(feed: Feed) -> None:
+def test_task_submitted_to_the_cluster_monitor_runs_only_after_the_monitor_starts(feed: Feed) -> None:
     succeeding, failing = feed.submit(name_of), feed.submit(refuse)
     assert not succeeding.done()
     feed.start(lambda snapshot: None)
@@ -40,18 +40,20 @@ def test_submitted_work_is_deferred_until_the_cluster_monitor_starts(feed: Feed)
         failing.result(20)
 
 
-def test_cluster_monitor_remembers_groups_requested_before_it_started(feed: Feed) -> None:
+def test_group_list_requested_before_the_cluster_monitor_starts_is_still_requested_afterwards(
+    feed: Feed,
+) -> None:
     wanted = GroupInterest(has_list=True)
     feed.look_at_groups(wanted)
     feed.start(lambda snapshot: None)
 
-    async def looked_at(cluster: LiveCluster) -> GroupInterest:
+    async def current_interest(cluster: LiveCluster) -> GroupInterest:
         return cluster.groups._interest
 
-    assert feed.submit(looked_at).result(20) == wanted
+    assert feed.submit(current_interest).result(20) == wanted
 
 
-def test_work_submitted_after_the_cluster_monitor_stops_fails(feed: Feed) -> None:
+def test_task_submitted_to_a_stopped_cluster_monitor_fails(feed: Feed) -> None:
     feed.start(lambda snapshot: None)
     feed.stop(20)
     with pytest.raises(NoResponseError):

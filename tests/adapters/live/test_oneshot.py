@@ -118,8 +118,8 @@ async def test_partial_snapshot_lists_the_data_that_was_still_missing_at_the_tim
     pool = cast(BrokerPool, NowherePool())
     pool.security = PLAINTEXT  # type: ignore[misc]
     polling = PollSource(ConnectionConfig(), pool, pool)
-    for question in (polling.brokers, polling.kind, polling.topics, polling.log_dirs):
-        question.first_round.set()
+    for poller in (polling.brokers, polling.kind, polling.topics, polling.log_dirs):
+        poller.first_round.set()
     polling.controller.is_decided.set()
     polling.settings.on_names(["orders", "payments"], [], [])
     polling.last_error = lambda: None  # type: ignore[method-assign]

@@ -187,7 +187,7 @@ def test_quorum_leader_overrides_the_controller_in_the_metadata_response() -> No
     assert (after.controller, after.controller_reason) == (None, "no quorum leader")
 
 
-def test_partition_counts_as_moving_only_while_its_reassignment_is_running() -> None:
+def test_partition_is_counted_as_being_reassigned_only_while_its_reassignment_is_running() -> None:
     reducer = loaded("a")
     assert reducer.apply([MovingChanged(stamp(), {"a": (0,)})]).topics.health.moving == 1
     assert reducer.apply([MovingChanged(stamp(), {})]).topics.health.moving == 0

@@ -201,7 +201,7 @@ def test_failed_resync_of_the_cluster_state_is_retried_with_backoff(
         assert 60 <= run_virtual(an_hour(), monkeypatch) <= 70
 
 
-async def test_repeated_large_updates_do_not_increase_the_gc_freeze_count() -> None:
+async def test_repeated_large_updates_do_not_exempt_more_objects_from_garbage_collection() -> None:
     """Frozen objects are never collected, whichever thread created them."""
     states: asyncio.Queue[ClusterState] = asyncio.Queue()
     sink = StatePublisher(states.put_nowait, is_beside=True)
@@ -247,16 +247,16 @@ class Notes:
     """A listener that records every call."""
 
     def __init__(self) -> None:
-        self.told: list[object] = []
+        self.received: list[object] = []
 
     def events(self, events: Sequence[ClusterEvent]) -> None:
-        self.told.append(len(events))
+        self.received.append(len(events))
 
     def rates(self, view: RatesSnapshot) -> None:
-        self.told.append(view)
+        self.received.append(view)
 
-    def picture(self, picture: ClusterState) -> None:
-        self.told.append(picture)
+    def picture(self, cluster_state: ClusterState) -> None:
+        self.received.append(cluster_state)
 
 
 async def test_listeners_get_every_rate_update_even_if_the_updates_are_published_as_one_state() -> None:
@@ -272,7 +272,7 @@ async def test_listeners_get_every_rate_update_even_if_the_updates_are_published
     assert [(len(cluster_state.snapshot.brokers), cluster_state.rates) for cluster_state in states] == [
         (1, newer)
     ]
-    assert notes.told == [older, newer, 1, states[0]]
+    assert notes.received == [older, newer, 1, states[0]]
 
 
 def test_cluster_totals_are_precomputed_before_the_state_is_published() -> None:

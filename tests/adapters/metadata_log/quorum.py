@@ -106,8 +106,8 @@ class _Link:
         await asyncio.sleep(0)
         sent = Sent(api_key, version, body, is_flexible)
         self._quorum.sent.append(sent)
-        answer = self._quorum.fetch if api_key == FETCH else self._quorum.fetch_snapshot
-        return response(api_key, version, answer(self._node, sent))
+        handler = self._quorum.fetch if api_key == FETCH else self._quorum.fetch_snapshot
+        return response(api_key, version, handler(self._node, sent))
 
 
 ADDRESSES = tuple(Address("quorum", port) for port in (1, 2, 3))

@@ -30,18 +30,18 @@ class Following:
         made, _ = poll_state(bootstrap_controllers=ADDRESSES)
         made.pool.security = PLAINTEXT  # type: ignore[misc]
         self.quorum, self.poll_state = quorum, made
-        self.told: list[ClusterEvent] = []
+        self.events: list[ClusterEvent] = []
         self.follower = LogFollower(
             made, QuorumLeaderClient(cast(BrokerPool, quorum), ControllerDirectory(made))
         )
 
     async def load(self) -> None:
-        await self.follower.load(self.told.extend)
+        await self.follower.load(self.events.extend)
 
     async def follow(self) -> list[ClusterEvent]:
-        self.told.clear()
-        await self.follower.follow(self.told.extend)
-        return list(self.told)
+        self.events.clear()
+        await self.follower.follow(self.events.extend)
+        return list(self.events)
 
     def names(self) -> list[str]:
         assert self.follower.image is not None
@@ -55,10 +55,10 @@ def events_of_type(events: list[ClusterEvent], kind: type[Any]) -> list[Any]:
 async def test_loading_a_short_metadata_log_publishes_all_topics_and_the_controller() -> None:
     following = Following(sample_log_batches())
     await following.load()
-    (event,) = events_of_type(following.told, TopicsReplaced)
+    (event,) = events_of_type(following.events, TopicsReplaced)
     assert event.is_complete
     assert [state.name for state in event.topics] == ["orders"]
-    (controller,) = events_of_type(following.told, ControllerChanged)
+    (controller,) = events_of_type(following.events, ControllerChanged)
     assert (controller.controller.id, controller.controller.epoch) == (101, 1)
     assert controller.controller.endpoint == "quorum:1"
 
@@ -100,7 +100,7 @@ async def test_uncommitted_metadata_records_are_discarded_if_the_new_quorum_lead
     events = await following.follow()
     assert [s.name for s in events_of_type(events, TopicsReplaced)[0].topics] == ["kept"]
     assert following.names() == ["kept", "orders"]
-    assert events_of_type(following.told, Gap) == []
+    assert events_of_type(following.events, Gap) == []
 
 
 async def test_new_quorum_leader_is_found_after_the_old_leader_goes_down() -> None:

@@ -282,7 +282,7 @@ def test_added_and_removed_acls_are_reported_in_readable_form() -> None:
     assert log.append(Record(19, {"id": bytes(16)})) == []
 
 
-def test_a_metadata_transaction_applies_at_its_end_unless_aborted() -> None:
+def test_records_in_a_metadata_transaction_are_applied_when_it_ends_and_discarded_if_it_aborts() -> None:
     log = Log()
     assert log.append(Record(23, {}), topic()) == []
     assert log.append(partition()) == []
@@ -293,7 +293,7 @@ def test_a_metadata_transaction_applies_at_its_end_unless_aborted() -> None:
     assert only(log.append(change(isr=[1])), TopicsReplaced).topics[0].name == "orders"
 
 
-def test_metadata_image_is_unreliable_after_an_unknown_partition_record_version() -> None:
+def test_metadata_image_is_marked_inexact_after_a_partition_record_of_an_unknown_version() -> None:
     log = Log()
     log.raw(batch_bytes([b"\x01\x63\x00\x00", b"\x01\x63\x00\x00"], log.next), 2)
     assert log.image.state.unreadable == {(99, 0): 2}

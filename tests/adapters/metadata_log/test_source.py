@@ -28,7 +28,7 @@ class Running:
     """A source that runs on a quorum in memory."""
 
     def __init__(self, quorum: Quorum, mode: Mode = Mode.KRAFT) -> None:
-        made, self.told = poll_state(mode, bootstrap_controllers=ADDRESSES)
+        made, self.events = poll_state(mode, bootstrap_controllers=ADDRESSES)
         made.pool.security = PLAINTEXT  # type: ignore[misc]
         made.controllers = cast(BrokerPool, quorum)
         made.log = self.standing = LogCoverage(is_wanted=True)
@@ -36,14 +36,14 @@ class Running:
         self.source = MetadataLogSource(made)
 
     def fault(self) -> str | None:
-        reasons = self.told.reasons("metadata log")
+        reasons = self.events.reasons("metadata log")
         return reasons[-1] if reasons else None
 
 
 @asynccontextmanager
 async def running(quorum: Quorum, mode: Mode = Mode.KRAFT) -> AsyncIterator[Running]:
     made = Running(quorum, mode)
-    task = asyncio.create_task(made.source.run(made.told))
+    task = asyncio.create_task(made.source.run(made.events))
     try:
         yield made
     finally:
@@ -100,10 +100,10 @@ async def test_missing_quorum_leader_is_reported_only_after_a_grace_period(monke
         assert made.fault() is None
         monkeypatch.setattr(source_module, "FALLBACK_AFTER_S", 0.0)
         await until(lambda: "has no leader" in (made.fault() or ""))
-        seen = len(made.told)
+        seen = len(made.events)
         quorum.leader, quorum.epoch = 102, 2
         await until(lambda: made.fault() is None)
-        again = [e for e in made.told[seen:] if isinstance(e, TopicsReplaced) and e.is_complete]
+        again = [e for e in made.events[seen:] if isinstance(e, TopicsReplaced) and e.is_complete]
         assert [list(event.topics) for event in again] == [[]], "what was held is told to be whole again"
 
 
@@ -114,11 +114,11 @@ async def test_metadata_log_of_another_cluster_is_not_followed() -> None:
         await until(lambda: "belong to another cluster" in (made.fault() or ""))
         assert made.standing.state is LogState.STALE
         assert not made.standing.covers, "the brokers are polled instead"
-        assert not any(isinstance(event, TopicsReplaced) for event in made.told)
+        assert not any(isinstance(event, TopicsReplaced) for event in made.events)
 
         quorum.top_level_error = 0
         made.source.refresh()
-        await until(lambda: any(isinstance(event, TopicsReplaced) for event in made.told))
+        await until(lambda: any(isinstance(event, TopicsReplaced) for event in made.events))
 
 
 async def test_topic_deleted_while_metadata_fetches_failed_is_removed_once_they_resume() -> None:
@@ -130,22 +130,24 @@ async def test_topic_deleted_while_metadata_fetches_failed_is_removed_once_they_
         quorum.append(batch_of([Record(9, {"topic": b"o" * 16})], 3), 1)
         quorum.top_level_error = 0
         await until(lambda: made.standing.is_live)
-        gone = [name for event in made.told if isinstance(event, TopicsReplaced) for name in event.removed]
+        gone = [name for event in made.events if isinstance(event, TopicsReplaced) for name in event.removed]
         assert gone == ["orders"]
 
 
-async def test_live_log_error_on_a_zookeeper_cluster_says_that_the_metadata_is_in_zookeeper() -> None:
+async def test_following_the_metadata_log_of_a_zookeeper_cluster_fails_with_an_explanation() -> None:
     async with running(sample_log_batches(), Mode.ZOOKEEPER) as made:
         await until(lambda: "stores its metadata in ZooKeeper" in (made.fault() or ""))
 
 
-async def test_live_log_skips_unknown_record_types_but_stops_at_an_unreadable_partition_change() -> None:
+async def test_metadata_log_reader_skips_unknown_record_types_but_stops_at_an_unreadable_partition_change() -> (
+    None
+):
     quorum = sample_log_batches()
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
         quorum.append(batch_bytes([b"\x01\x63\x00\x00"], 3), 1)
-        await until(lambda: made.told.reasons("records"))
-        assert made.told.reasons("records")[-1] == "unsupported records: 1 of type 99 version 0"
+        await until(lambda: made.events.reasons("records"))
+        assert made.events.reasons("records")[-1] == "unsupported records: 1 of type 99 version 0"
         assert made.standing.is_live
         quorum.append(batch_bytes([b"\x01\x05\x09" + bytes(20)], 4), 1)
         await until(lambda: made.standing.state is LogState.STALE)
@@ -186,9 +188,9 @@ async def test_topics_without_config_overrides_use_the_static_broker_defaults() 
         await until(lambda: made.standing.is_live)
         made.standing.defaults = TopicSettings(min_isr=2)
         reported = {"orders": TopicSettings(min_isr=2)}
-        await until(lambda: cast(SettingsChanged, made.told.last(SettingsChanged)).settings == reported)
+        await until(lambda: cast(SettingsChanged, made.events.last(SettingsChanged)).settings == reported)
         quorum.append(batch_of([topic("later", b"l" * 16)], 3), 1)
-        await until(lambda: "later" in cast(SettingsChanged, made.told.last(SettingsChanged)).settings)
+        await until(lambda: "later" in cast(SettingsChanged, made.events.last(SettingsChanged)).settings)
 
 
 async def test_broker_defaults_received_while_the_metadata_log_loads_are_applied_to_topics() -> None:
@@ -196,14 +198,14 @@ async def test_broker_defaults_received_while_the_metadata_log_loads_are_applied
     made = Running(quorum)
     fresh, defaults = made.source._follower._create_image, TopicSettings(min_isr=2, cleanup_policy="delete")
 
-    def then_told() -> MetadataImage:
+    def create_image_then_set_defaults() -> MetadataImage:
         image = fresh()
         made.standing.defaults = defaults
         return image
 
-    made.source._follower._create_image = then_told  # type: ignore[method-assign]
-    task = asyncio.create_task(made.source.run(made.told))
+    made.source._follower._create_image = create_image_then_set_defaults  # type: ignore[method-assign]
+    task = asyncio.create_task(made.source.run(made.events))
     await until(lambda: made.standing.is_live)
     task.cancel()
-    events = [event for event in made.told if isinstance(event, SettingsChanged)]
+    events = [event for event in made.events if isinstance(event, SettingsChanged)]
     assert {settings.cleanup_policy for settings in events[-1].settings.values()} == {"delete"}

@@ -36,9 +36,9 @@ def test_a_required_number_field_accepts_only_whole_numbers() -> None:
 
 def test_signed_number_field_accepts_at_most_one_sign() -> None:
     assert [parse_signed_number(text, NOW) for text in ("5", "+5", "-5")] == [5, 5, -5]
-    for wrong in ("", "+", "+-5", "--5"):
+    for invalid in ("", "+", "+-5", "--5"):
         with pytest.raises(ValueError, match="must be a whole number"):
-            parse_signed_number(wrong, NOW)
+            parse_signed_number(invalid, NOW)
 
 
 def test_empty_form_field_parses_to_none_or_its_default() -> None:

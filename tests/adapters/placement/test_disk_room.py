@@ -8,11 +8,11 @@ from tests.adapters.placement.layouts import disk
 
 
 def test_placed_replica_must_fit_in_a_single_log_directory() -> None:
-    room = DiskRoom((disk(100, 45, "/a"), disk(100, 55, "/b")), 0.85)
-    assert (room.largest, room.fits(40, "/a"), room.fits(40, "/b")) == (40, True, False)
-    assert [room.take(25), room.take(25), room.largest] == ["/a", "/b", 15]
-    room.release(25, "/b")
-    assert room.largest == 30
+    space = DiskRoom((disk(100, 45, "/a"), disk(100, 55, "/b")), 0.85)
+    assert (space.largest, space.fits(40, "/a"), space.fits(40, "/b")) == (40, True, False)
+    assert [space.take(25), space.take(25), space.largest] == ["/a", "/b", 15]
+    space.release(25, "/b")
+    assert space.largest == 30
 
 
 def test_overfull_log_directory_reduces_the_space_available_in_its_sibling_directory() -> None:
@@ -20,15 +20,15 @@ def test_overfull_log_directory_reduces_the_space_available_in_its_sibling_direc
 
 
 def test_log_directories_on_one_volume_share_their_free_space() -> None:
-    room = DiskRoom((disk(10**6, 500_000, "/a"), disk(10**6, 500_010, "/b")), 0.85)
-    assert [room.take(100_000), room.take(100_000), room.largest] == ["/a", "/b", 149_990]
+    space = DiskRoom((disk(10**6, 500_000, "/a"), disk(10**6, 500_010, "/b")), 0.85)
+    assert [space.take(100_000), space.take(100_000), space.largest] == ["/a", "/b", 149_990]
 
 
 def test_cordoned_and_offline_log_directories_receive_no_replicas() -> None:
     offline, cordoned = LogDirUsage("/x", "KAFKA_STORAGE_ERROR", None, None), disk(900, 0, is_cordoned=True)
     assert not DiskRoom((offline, cordoned), 0.85).fits(0)
-    room = DiskRoom((offline, cordoned, disk(100, 0, "/open")), 0.85)
-    assert (room.largest, room.take(1)) == (85, "/open")
+    space = DiskRoom((offline, cordoned, disk(100, 0, "/open")), 0.85)
+    assert (space.largest, space.take(1)) == (85, "/open")
 
 
 def test_incoming_replicas_reduce_the_free_space_of_a_disk_of_known_size() -> None:

@@ -103,7 +103,7 @@ def test_cluster_list_shows_a_cluster_as_unreachable_until_an_advertised_address
     wait_for_summary(known, "a", lambda glance: glance.is_answering)
 
 
-def test_watcher_reports_a_cluster_with_unreachable_advertised_addresses_as_down(
+def test_watch_command_reports_a_cluster_as_down_if_its_advertised_addresses_are_unreachable(
     server: Foreign, tmp_path: Path
 ) -> None:
     with WatchProcess(tmp_path, config=profile("a", server.address)) as watch:

@@ -19,31 +19,31 @@ THREE = tuple(DescribedBroker(number, f"host{number}", 9092, None) for number in
 
 
 async def test_empty_broker_list_from_a_starting_broker_is_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
-    answers = [THREE, ()]
+    responses = [THREE, ()]
 
     async def describe(*_: Any, **__: Any) -> ClusterDescription:
-        return ClusterDescription("c", answers.pop(0), tells_fenced=False)
+        return ClusterDescription("c", responses.pop(0), tells_fenced=False)
 
     monkeypatch.setattr(module, "describe_cluster", describe)
-    room, events = state(Mode.ZOOKEEPER)
-    question = BrokersPoller(room, lambda were_known: None)
-    await question.poll()
+    shared, events = state(Mode.ZOOKEEPER)
+    poller = BrokersPoller(shared, lambda were_known: None)
+    await poller.poll()
     with pytest.raises(NoResponseError, match="still starting"):
-        await question.poll()
+        await poller.poll()
     assert sum(isinstance(event, BrokersChanged) for event in events) == 1
 
 
 class Silent:
     """Brokers of which only some respond. A request to any broker reaches a silent one first."""
 
-    def __init__(self, monkeypatch: pytest.MonkeyPatch, *answering: int) -> None:
-        self.answering = answering
-        self.asked: list[object] = []
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, *responding: int) -> None:
+        self.responding = responding
+        self.queried: list[object] = []
         monkeypatch.setattr(module, "describe_cluster", self._describe)
 
     async def _describe(self, link: UnconnectedLink) -> ClusterDescription:
-        self.asked.append(link.node)
-        if link.node not in self.answering:
+        self.queried.append(link.node)
+        if link.node not in self.responding:
             raise NoResponseError("silent")
         return ClusterDescription("c", THREE, tells_fenced=True)
 
@@ -52,13 +52,13 @@ async def test_broker_list_is_fetched_from_another_broker_after_the_first_one_ti
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     brokers = Silent(monkeypatch, 3)
-    room, events = state()
-    question = BrokersPoller(room, lambda were_known: None)
+    shared, events = state()
+    poller = BrokersPoller(shared, lambda were_known: None)
     with pytest.raises(NoResponseError):
-        await question.poll()
-    assert brokers.asked == [None]
-    await question.poll()
-    assert room.heard_at is not None
+        await poller.poll()
+    assert brokers.queried == [None]
+    await poller.poll()
+    assert shared.heard_at is not None
     assert any(isinstance(event, BrokersChanged) for event in events)
 
 
@@ -66,27 +66,27 @@ async def test_broker_poll_reports_a_failure_until_any_broker_responds(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     brokers = Silent(monkeypatch)
-    room, events = state()
-    question = BrokersPoller(room, lambda were_known: None)
-    asking = asyncio.create_task(question.run())
+    shared, events = state()
+    poller = BrokersPoller(shared, lambda were_known: None)
+    task = asyncio.create_task(poller.run())
     async with asyncio.timeout(PATIENCE_S):
-        await question.first_round.wait()
-    assert set(brokers.asked) == {None, 1, 2, 3}
+        await poller.first_round.wait()
+    assert set(brokers.queried) == {None, 1, 2, 3}
     fault = events.last(SourceState)
     assert isinstance(fault, SourceState)
     assert (fault.what, fault.where, fault.blocks) == (*NO_BROKER, True)
-    brokers.answering = (2,)
-    question.hurry()
+    brokers.responding = (2,)
+    poller.hurry()
     async with asyncio.timeout(PATIENCE_S):
-        while room.heard_at is None:  # noqa: ASYNC110 - set by the question
+        while shared.heard_at is None:  # noqa: ASYNC110 - set by the question
             await asyncio.sleep(0)
     assert events.reasons("brokers") == ["silent", None]
-    asking.cancel()
+    task.cancel()
 
 
 def test_cluster_id_mismatch_is_not_reported_as_an_unreachable_cluster() -> None:
-    room, events = state()
-    BrokersPoller(room, lambda were_known: None).on_failure(WrongClusterError("another one"))
+    shared, events = state()
+    BrokersPoller(shared, lambda were_known: None).on_failure(WrongClusterError("another one"))
     fault = events.last(SourceState)
     assert isinstance(fault, SourceState)
     assert (fault.what, fault.where) != NO_BROKER
@@ -202,7 +202,7 @@ async def test_brokers_are_no_longer_marked_unresponsive_once_a_total_network_ou
     assert not poll_state.silent
 
 
-async def test_other_pollers_are_notified_once_when_the_network_returns(
+async def test_broker_poller_notifies_other_pollers_once_when_it_recovers_from_a_connection_failure(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def describe(_: UnconnectedLink) -> ClusterDescription:

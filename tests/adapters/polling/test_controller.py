@@ -31,9 +31,9 @@ Node = int | Address | None
 ADDRESSES = {101: Address("c", 101), 102: Address("c", 102), 103: Address("c", 103)}
 
 
-def quorum_response(leader: int, epoch: int, *, tells_listeners: bool = True) -> QuorumResponse:
+def quorum_response(leader: int, epoch: int, *, has_listeners: bool = True) -> QuorumResponse:
     listeners = (
-        {node: {"CONTROLLER": address} for node, address in ADDRESSES.items()} if tells_listeners else {}
+        {node: {"CONTROLLER": address} for node, address in ADDRESSES.items()} if has_listeners else {}
     )
     return QuorumResponse(Quorum(leader, epoch, 10, (), ()), listeners)
 
@@ -42,8 +42,8 @@ class QuorumNodes:
     """The response of each node. A node without an entry never responds."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.says: dict[Node, QuorumResponse | AdapterError] = {}
-        self.asked: list[Node] = []
+        self.responses: dict[Node, QuorumResponse | AdapterError] = {}
+        self.queried: list[Node] = []
         self.settings: dict[str, ConfigValue] = {}
         """The configs of every broker."""
         monkeypatch.setattr(module, "describe_quorum", self._describe)
@@ -55,8 +55,8 @@ class QuorumNodes:
         return self.settings
 
     async def _describe(self, link: UnconnectedLink) -> QuorumResponse:
-        self.asked.append(link.node)
-        response = self.says.get(link.node)
+        self.queried.append(link.node)
+        response = self.responses.get(link.node)
         if response is None:
             await asyncio.Event().wait()
         if isinstance(response, AdapterError):
@@ -88,29 +88,32 @@ async def until(fact: Callable[[], bool]) -> None:
 async def test_describe_quorum_is_sent_directly_to_the_leader_once_its_address_is_known(
     quorum_nodes: QuorumNodes,
 ) -> None:
-    room, events = state()
-    question = ControllerPoller(room)
-    quorum_nodes.says = {2: quorum_response(102, 7), ADDRESSES[102]: quorum_response(102, 7)}
-    await question.poll()
+    shared, events = state()
+    poller = ControllerPoller(shared)
+    quorum_nodes.responses = {2: quorum_response(102, 7), ADDRESSES[102]: quorum_response(102, 7)}
+    await poller.poll()
     assert controller(events) == (102, 7)
-    await until(lambda: ADDRESSES[102] in quorum_nodes.asked)
+    await until(lambda: ADDRESSES[102] in quorum_nodes.queried)
     await asyncio.sleep(0)
-    quorum_nodes.asked.clear()
-    await question.poll()
-    assert quorum_nodes.asked == [ADDRESSES[102]]
+    quorum_nodes.queried.clear()
+    await poller.poll()
+    assert quorum_nodes.queried == [ADDRESSES[102]]
 
 
 async def test_new_quorum_leader_is_found_by_querying_other_nodes_after_the_old_one_times_out(
     quorum_nodes: QuorumNodes,
 ) -> None:
-    room, events = state()
-    question = ControllerPoller(room)
-    quorum_nodes.says = {1: quorum_response(102, 7), ADDRESSES[102]: quorum_response(102, 7)}
-    await question.poll()
-    await until(lambda: ADDRESSES[102] in quorum_nodes.asked)
+    shared, events = state()
+    poller = ControllerPoller(shared)
+    quorum_nodes.responses = {1: quorum_response(102, 7), ADDRESSES[102]: quorum_response(102, 7)}
+    await poller.poll()
+    await until(lambda: ADDRESSES[102] in quorum_nodes.queried)
     await asyncio.sleep(0)
-    quorum_nodes.says = {ADDRESSES[102]: NoResponseError("gone"), ADDRESSES[101]: quorum_response(101, 8)}
-    await question.poll()
+    quorum_nodes.responses = {
+        ADDRESSES[102]: NoResponseError("gone"),
+        ADDRESSES[101]: quorum_response(101, 8),
+    }
+    await poller.poll()
     assert controller(events) == (101, 8)
 
 
@@ -118,42 +121,42 @@ async def test_single_timeout_after_a_long_polling_pause_does_not_make_the_contr
     quorum_nodes: QuorumNodes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
-    room, events = state()
-    question = ControllerPoller(room)
-    quorum_nodes.says = {1: quorum_response(102, 7, tells_listeners=False)}
-    await question.poll()
-    question._responded_at -= 2 * PATIENCE_S
-    quorum_nodes.says = dict.fromkeys((1, 2, 3), NoResponseError("a moment late"))
-    await question.poll()
+    shared, events = state()
+    poller = ControllerPoller(shared)
+    quorum_nodes.responses = {1: quorum_response(102, 7, has_listeners=False)}
+    await poller.poll()
+    poller._responded_at -= 2 * PATIENCE_S
+    quorum_nodes.responses = dict.fromkeys((1, 2, 3), NoResponseError("a moment late"))
+    await poller.poll()
     assert controller(events) == (102, 7)
 
 
 async def test_quorum_leader_of_an_older_epoch_is_ignored(quorum_nodes: QuorumNodes) -> None:
-    room, events = state()
-    question = ControllerPoller(room)
-    quorum_nodes.says = {1: quorum_response(102, 7, tells_listeners=False)}
-    await question.poll()
-    quorum_nodes.says = {
-        1: quorum_response(101, 6, tells_listeners=False),
-        2: quorum_response(103, 8, tells_listeners=False),
+    shared, events = state()
+    poller = ControllerPoller(shared)
+    quorum_nodes.responses = {1: quorum_response(102, 7, has_listeners=False)}
+    await poller.poll()
+    quorum_nodes.responses = {
+        1: quorum_response(101, 6, has_listeners=False),
+        2: quorum_response(103, 8, has_listeners=False),
     }
-    await question.poll()
-    await question.poll()
+    await poller.poll()
+    await poller.poll()
     assert controller(events) == (103, 8)
 
 
 async def test_quorum_leader_with_a_lower_epoch_is_accepted_after_a_total_outage(
     quorum_nodes: QuorumNodes,
 ) -> None:
-    room, events = state()
-    question = ControllerPoller(room)
-    quorum_nodes.says = {1: quorum_response(102, 57, tells_listeners=False)}
-    await question.poll()
-    quorum_nodes.says = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
+    shared, events = state()
+    poller = ControllerPoller(shared)
+    quorum_nodes.responses = {1: quorum_response(102, 57, has_listeners=False)}
+    await poller.poll()
+    quorum_nodes.responses = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
     for _ in range(3):
-        await question.poll()
-    quorum_nodes.says = dict.fromkeys((1, 2, 3), quorum_response(101, 1, tells_listeners=False))
-    await question.poll()
+        await poller.poll()
+    quorum_nodes.responses = dict.fromkeys((1, 2, 3), quorum_response(101, 1, has_listeners=False))
+    await poller.poll()
     assert controller(events) == (101, 1)
 
 
@@ -161,21 +164,21 @@ async def test_quorum_leader_with_a_lower_epoch_is_accepted_once_the_cluster_id_
     quorum_nodes: QuorumNodes,
 ) -> None:
     """No outage lasted long enough to expire the epoch of the old cluster."""
-    room, events = state()
-    room.cluster_id = "old"
-    question = ControllerPoller(room)
-    quorum_nodes.says = {1: quorum_response(102, 57, tells_listeners=False)}
-    await question.poll()
-    quorum_nodes.says = dict.fromkeys((1, 2, 3), quorum_response(101, 1, tells_listeners=False))
-    await question.poll()
+    shared, events = state()
+    shared.cluster_id = "old"
+    poller = ControllerPoller(shared)
+    quorum_nodes.responses = {1: quorum_response(102, 57, has_listeners=False)}
+    await poller.poll()
+    quorum_nodes.responses = dict.fromkeys((1, 2, 3), quorum_response(101, 1, has_listeners=False))
+    await poller.poll()
     assert controller(events) != (101, 1)
-    room.cluster_id = "new"
-    await question.poll()
+    shared.cluster_id = "new"
+    await poller.poll()
     assert controller(events) == (101, 1)
 
 
 @pytest.mark.parametrize(
-    ("said", "reason"),
+    ("error", "reason"),
     [
         (RequestError(6, "NOT_LEADER_OR_FOLLOWER"), "no quorum leader"),
         (NoResponseError("time is up"), "no quorum leader"),
@@ -185,13 +188,13 @@ async def test_quorum_leader_with_a_lower_epoch_is_accepted_once_the_cluster_id_
     ],
 )
 async def test_controller_status_explains_why_describe_quorum_failed(
-    quorum_nodes: QuorumNodes, said: AdapterError, reason: str
+    quorum_nodes: QuorumNodes, error: AdapterError, reason: str
 ) -> None:
-    room, events = state()
-    quorum_nodes.says = dict.fromkeys((1, 2, 3), said)
-    question = ControllerPoller(room)
+    shared, events = state()
+    quorum_nodes.responses = dict.fromkeys((1, 2, 3), error)
+    poller = ControllerPoller(shared)
     for _ in range(3):
-        await question.poll()
+        await poller.poll()
     assert controller(events) == reason
     quorum = events.last(QuorumObserved)
     assert isinstance(quorum, QuorumObserved)
@@ -201,50 +204,50 @@ async def test_controller_status_explains_why_describe_quorum_failed(
 async def test_failed_quorum_poll_does_not_update_the_time_of_the_last_broker_response(
     quorum_nodes: QuorumNodes,
 ) -> None:
-    room, _ = state()
-    quorum_nodes.says = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
-    question = ControllerPoller(room)
+    shared, _ = state()
+    quorum_nodes.responses = dict.fromkeys((1, 2, 3), ConnectError("h:1", ConnectStep.CONNECT, "refused"))
+    poller = ControllerPoller(shared)
     for _ in range(3):
-        await question.poll()
-    assert question.is_decided.is_set()
-    assert room.heard_at is None
+        await poller.poll()
+    assert poller.is_decided.is_set()
+    assert shared.heard_at is None
 
 
 async def test_slow_quorum_request_is_awaited_across_polls_instead_of_being_resent(
     quorum_nodes: QuorumNodes,
 ) -> None:
-    room, events = state(brokers=[1])
-    question = ControllerPoller(room)
+    shared, events = state(brokers=[1])
+    poller = ControllerPoller(shared)
     held = asyncio.Event()
 
     async def describe(link: UnconnectedLink) -> QuorumResponse:
-        quorum_nodes.asked.append(link.node)
+        quorum_nodes.queried.append(link.node)
         await held.wait()
-        return quorum_response(101, 9, tells_listeners=False)
+        return quorum_response(101, 9, has_listeners=False)
 
     module.describe_quorum = describe  # type: ignore[assignment]
-    await question.poll()
-    await question.poll()
-    assert quorum_nodes.asked == [1]
+    await poller.poll()
+    await poller.poll()
+    assert quorum_nodes.queried == [1]
     held.set()
-    await question.poll()
+    await poller.poll()
     assert controller(events) == (101, 9)
 
 
 async def test_response_from_a_controller_does_not_update_the_time_of_the_last_broker_response(
     quorum_nodes: QuorumNodes,
 ) -> None:
-    room, events = state()
-    question = ControllerPoller(room)
-    quorum_nodes.says = {1: quorum_response(101, 7), ADDRESSES[101]: quorum_response(101, 8)}
-    await question.poll()
-    assert room.heard_at is not None  # a broker has forwarded the question
-    await until(lambda: ADDRESSES[101] in quorum_nodes.asked)
+    shared, events = state()
+    poller = ControllerPoller(shared)
+    quorum_nodes.responses = {1: quorum_response(101, 7), ADDRESSES[101]: quorum_response(101, 8)}
+    await poller.poll()
+    assert shared.heard_at is not None  # a broker has forwarded the question
+    await until(lambda: ADDRESSES[101] in quorum_nodes.queried)
     await asyncio.sleep(0)
-    room.heard_at = None
-    await question.poll()
+    shared.heard_at = None
+    await poller.poll()
     assert controller(events) == (101, 8)
-    assert room.heard_at is None
+    assert shared.heard_at is None
 
 
 @pytest.mark.parametrize("named", [(), (101,), (101, 103)], ids=str)
@@ -257,15 +260,15 @@ async def test_new_quorum_leader_is_found_through_the_voters_config_if_the_old_l
     quorum_nodes.settings = {
         name: ConfigValue(name, voters, ConfigSource.STATIC, is_sensitive=False, is_read_only=True)
     }
-    quorum_nodes.says = {
+    quorum_nodes.responses = {
         ADDRESSES[102]: quorum_response(102, 8),
         ADDRESSES[103]: RequestError(6, "NOT_LEADER_OR_FOLLOWER"),
     }
-    room, events = state(bootstrap_controllers=tuple(ADDRESSES[node] for node in named))
-    question = ControllerPoller(room)
-    await question.poll()
+    shared, events = state(bootstrap_controllers=tuple(ADDRESSES[node] for node in named))
+    poller = ControllerPoller(shared)
+    await poller.poll()
     assert not any(isinstance(event, ControllerChanged) for event in events)
-    await question.poll()
+    await poller.poll()
     assert controller(events) == (102, 8)
 
 
@@ -276,14 +279,17 @@ async def test_controllers_of_another_cluster_are_reported_and_ignored(
         return {ADDRESSES[101]: "theirs", ADDRESSES[102]: "ours"}.get(link.node)  # type: ignore[call-overload]
 
     monkeypatch.setattr(module, "read_controller_cluster_id", cluster_of)
-    room, events = state(bootstrap_controllers=tuple(ADDRESSES.values()))
-    room.cluster_id = "ours"
-    quorum_nodes.says = {ADDRESSES[101]: quorum_response(101, 99), ADDRESSES[102]: quorum_response(102, 7)}
-    question = ControllerPoller(room)
-    await question.poll()
+    shared, events = state(bootstrap_controllers=tuple(ADDRESSES.values()))
+    shared.cluster_id = "ours"
+    quorum_nodes.responses = {
+        ADDRESSES[101]: quorum_response(101, 99),
+        ADDRESSES[102]: quorum_response(102, 7),
+    }
+    poller = ControllerPoller(shared)
+    await poller.poll()
     assert controller(events) == (102, 7)
-    assert ADDRESSES[101] not in quorum_nodes.asked
-    assert question.foreign.keys() == {ADDRESSES[101]}
+    assert ADDRESSES[101] not in quorum_nodes.queried
+    assert poller.foreign.keys() == {ADDRESSES[101]}
     assert events.reasons("controllers") == [
         "this controller belongs to cluster theirs, not ours; check --bootstrap-controller"
     ]
@@ -300,32 +306,32 @@ async def test_controller_of_another_cluster_is_ignored_until_it_reports_the_exp
 
     monkeypatch.setattr(module, "read_controller_cluster_id", cluster_of)
     monkeypatch.setattr(module, "RECHECK_PERIOD_S", 0.0)
-    room, _ = state(bootstrap_controllers=(ADDRESSES[101],))
-    room.cluster_id = "ours"
-    quorum_nodes.says = {1: quorum_response(102, 7)}
-    question = ControllerPoller(room)
-    await question.poll()
-    assert question.foreign
-    await question.poll()
-    assert bool(question.foreign) == bool(room.fault_locations("controllers")) == is_foreign
+    shared, _ = state(bootstrap_controllers=(ADDRESSES[101],))
+    shared.cluster_id = "ours"
+    quorum_nodes.responses = {1: quorum_response(102, 7)}
+    poller = ControllerPoller(shared)
+    await poller.poll()
+    assert poller.foreign
+    await poller.poll()
+    assert bool(poller.foreign) == bool(shared.fault_locations("controllers")) == is_foreign
 
 
 async def test_cluster_id_mismatch_error_is_cleared_when_the_quorum_leader_changes(
     quorum_nodes: QuorumNodes,
 ) -> None:
-    room, _ = state()
-    question = ControllerPoller(room)
-    quorum_nodes.says = {
+    shared, _ = state()
+    poller = ControllerPoller(shared)
+    quorum_nodes.responses = {
         1: quorum_response(102, 7),
         ADDRESSES[102]: ClusterMismatchError(str(ADDRESSES[102]), "theirs", "ours"),
     }
-    await question.poll()
-    await until(lambda: bool(room.fault_locations("controller address")))
-    await question.poll()
-    assert room.fault_locations("controller address") == [str(ADDRESSES[102])]
-    quorum_nodes.says[1] = quorum_response(101, 8)
-    await question.poll()
-    assert not room.fault_locations("controller address")
+    await poller.poll()
+    await until(lambda: bool(shared.fault_locations("controller address")))
+    await poller.poll()
+    assert shared.fault_locations("controller address") == [str(ADDRESSES[102])]
+    quorum_nodes.responses[1] = quorum_response(101, 8)
+    await poller.poll()
+    assert not shared.fault_locations("controller address")
 
 
 @pytest.mark.parametrize(
@@ -350,11 +356,11 @@ async def test_leaderless_period_is_not_reported_as_quorum_loss_if_a_majority_of
     (shared, events), cluster = state(), ScriptedCluster()
     poller = ControllerPoller(shared)
     for response in (
-        quorum_response(102, 7, tells_listeners=False),
+        quorum_response(102, 7, has_listeners=False),
         NoResponseError("held"),
-        quorum_response(*leader, tells_listeners=False),
+        quorum_response(*leader, has_listeners=False),
     ):
-        quorum_nodes.says, shared.has_majority = dict.fromkeys((1, 2, 3), response), has_majority
+        quorum_nodes.responses, shared.has_majority = dict.fromkeys((1, 2, 3), response), has_majority
         await poller.poll()
     cluster.load()
     cluster.apply(*events)
@@ -370,6 +376,6 @@ async def test_local_network_outage_is_not_reported_as_a_leaderless_quorum(quoru
     poll_state.pool.learn({1: address})
     poll_state.pool.network.node(address).record_timeout(2)
     poll_state.heard_at = asyncio.get_running_loop().time() - 10
-    quorum_nodes.says = dict.fromkeys((1, 2, 3), NoResponseError("silent"))
+    quorum_nodes.responses = dict.fromkeys((1, 2, 3), NoResponseError("silent"))
     await ControllerPoller(poll_state).poll()
     assert (controller(events), poll_state.has_no_quorum) == (module.NO_NODE_RESPONDING, False)

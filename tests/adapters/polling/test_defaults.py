@@ -17,16 +17,16 @@ DEFAULTS = TopicSettings(1, 2, 3, "delete")
 
 
 def create_poller(
-    monkeypatch: pytest.MonkeyPatch, answers: dict[int, Any]
+    monkeypatch: pytest.MonkeyPatch, responses: dict[int, Any]
 ) -> tuple[DefaultsPoller, PollState]:
     made, _ = state()
     monkeypatch.setattr(PollState, "nearest_first", lambda _self, brokers: sorted(brokers))
 
     async def describe(_link: object, broker: int) -> TopicSettings:
-        answer = answers.get(broker, NoResponseError("silent"))
-        if isinstance(answer, Exception):
-            raise answer
-        return answer  # type: ignore[no-any-return]
+        response = responses.get(broker, NoResponseError("silent"))
+        if isinstance(response, Exception):
+            raise response
+        return response  # type: ignore[no-any-return]
 
     monkeypatch.setattr(module, "describe_broker_defaults", describe)
     return DefaultsPoller(made), made

@@ -48,10 +48,10 @@ class Controllers:
     """The response of each controller to a direct request."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.says: dict[Address, Leader | AdapterError] = dict.fromkeys(
+        self.responses: dict[Address, Leader | AdapterError] = dict.fromkeys(
             ADDRESSES.values(), Leader(101, 7, {})
         )
-        self.asked: list[object] = []
+        self.queried: list[object] = []
         self.configured: ConfiguredControllers | AdapterError = NoResponseError("no broker tells")
         self.now = NOW
         monkeypatch.setattr(module, "known_leader", self._known_leader)
@@ -60,9 +60,9 @@ class Controllers:
         monkeypatch.setattr(module.time, "time", lambda: self.now)
 
     async def _known_leader(self, link: UnconnectedLink, **_: object) -> Leader:
-        self.asked.append(link.node)
+        self.queried.append(link.node)
         assert isinstance(link.node, Address)
-        response = self.says[link.node]
+        response = self.responses[link.node]
         if isinstance(response, AdapterError):
             raise response
         return response
@@ -73,7 +73,7 @@ class Controllers:
         return self.configured
 
     async def _by_id(self, link: UnconnectedLink) -> dict[int, Address]:
-        if isinstance(self.says[link.node], AdapterError):  # type: ignore[index]
+        if isinstance(self.responses[link.node], AdapterError):  # type: ignore[index]
             raise NoResponseError("gone")
         return ADDRESSES
 
@@ -92,28 +92,28 @@ def last_probes(events: EmittedEvents) -> dict[int | None, ControllerProbe]:
 async def test_controllers_are_not_probed_while_the_leader_reports_them_healthy(
     controllers: Controllers,
 ) -> None:
-    question = EachControllerPoller(state()[0])
-    question.learn(quorum_response())
-    asking = asyncio.create_task(question.poll())
+    poller = EachControllerPoller(state()[0])
+    poller.learn(quorum_response())
+    task = asyncio.create_task(poller.poll())
     for _ in range(10):
         await asyncio.sleep(0)
-    assert not asking.done()
-    assert controllers.asked == []
-    question.learn(None)
-    await asking
-    assert controllers.asked == list(ADDRESSES.values())
+    assert not task.done()
+    assert controllers.queried == []
+    poller.learn(None)
+    await task
+    assert controllers.queried == list(ADDRESSES.values())
 
 
 async def test_state_of_each_controller_is_reported_after_the_quorum_is_lost(
     controllers: Controllers,
 ) -> None:
-    room, events = state()
-    question = EachControllerPoller(room)
-    question.learn(quorum_response(behind_s={102: 24.0}))
-    controllers.says |= {ADDRESSES[101]: REFUSED, ADDRESSES[102]: REFUSED, ADDRESSES[103]: CANDIDATE}
+    shared, events = state()
+    poller = EachControllerPoller(shared)
+    poller.learn(quorum_response(behind_s={102: 24.0}))
+    controllers.responses |= {ADDRESSES[101]: REFUSED, ADDRESSES[102]: REFUSED, ADDRESSES[103]: CANDIDATE}
     controllers.now = NOW + 3
-    question.learn(None)
-    await question.poll()
+    poller.learn(None)
+    await poller.poll()
     assert last_probes(events) == {
         101: ControllerProbe(101, "c:101", False, NOW, "connection refused", log_end=1010),
         102: ControllerProbe(102, "c:102", False, NOW - 24, "connection refused", log_end=1020),
@@ -122,50 +122,50 @@ async def test_state_of_each_controller_is_reported_after_the_quorum_is_lost(
 
 
 async def test_probed_controllers_are_sorted_by_id(controllers: Controllers) -> None:
-    room, events = state()
-    question = EachControllerPoller(room)
+    shared, events = state()
+    poller = EachControllerPoller(shared)
     places = dict(zip((11, 9, 10), ADDRESSES.values(), strict=True))
     voters = tuple(QuorumReplica(node, 10, 0, 0.25) for node in places)
-    question.learn(
+    poller.learn(
         QuorumResponse(Quorum(9, 7, 10, voters, ()), {node: {"C": at} for node, at in places.items()})
     )
-    question.learn(None)
-    await question.poll()
+    poller.learn(None)
+    await poller.poll()
     assert list(last_probes(events)) == [9, 10, 11]
 
 
 async def test_controller_probe_results_are_published_only_when_they_change(
     controllers: Controllers,
 ) -> None:
-    room, events = state()
-    question = EachControllerPoller(room)
-    question.learn(quorum_response())
-    controllers.says[ADDRESSES[102]] = REFUSED
-    question.learn(None)
-    await question.poll()
-    await question.poll()
+    shared, events = state()
+    poller = EachControllerPoller(shared)
+    poller.learn(quorum_response())
+    controllers.responses[ADDRESSES[102]] = REFUSED
+    poller.learn(None)
+    await poller.poll()
+    await poller.poll()
     assert len(events) == 1
-    controllers.says[ADDRESSES[102]], controllers.now = CANDIDATE, NOW + 60
-    await question.poll()
+    controllers.responses[ADDRESSES[102]], controllers.now = CANDIDATE, NOW + 60
+    await poller.poll()
     assert last_probes(events)[102].since == NOW + 60
 
 
 async def test_controllers_are_probed_one_last_time_after_the_quorum_recovers(
     controllers: Controllers,
 ) -> None:
-    room, events = state()
-    question = EachControllerPoller(room)
-    question.learn(quorum_response())
-    controllers.says[ADDRESSES[102]] = REFUSED
-    question.learn(None)
-    await question.poll()
-    controllers.says[ADDRESSES[102]] = Leader(101, 8, {})
-    question.learn(quorum_response())
-    await question.poll()
+    shared, events = state()
+    poller = EachControllerPoller(shared)
+    poller.learn(quorum_response())
+    controllers.responses[ADDRESSES[102]] = REFUSED
+    poller.learn(None)
+    await poller.poll()
+    controllers.responses[ADDRESSES[102]] = Leader(101, 8, {})
+    poller.learn(quorum_response())
+    await poller.poll()
     assert [each.answers for each in last_probes(events).values()] == [True] * 3
     with pytest.raises(TimeoutError):
         async with asyncio.timeout(0):
-            await question.poll()
+            await poller.poll()
 
 
 @pytest.mark.parametrize(
@@ -177,11 +177,11 @@ async def test_controllers_are_found_in_broker_configs_after_quorum_loss(
     controllers: Controllers, configured: ConfiguredControllers
 ) -> None:
     controllers.configured = configured
-    controllers.says[ADDRESSES[101]] = REFUSED
-    room, events = state()
-    question = EachControllerPoller(room)
-    question.learn(None)
-    await question.poll()
+    controllers.responses[ADDRESSES[101]] = REFUSED
+    shared, events = state()
+    poller = EachControllerPoller(shared)
+    poller.learn(None)
+    await poller.poll()
     assert {node: each.answers for node, each in last_probes(events).items()} == {
         101: False,
         102: True,
@@ -190,24 +190,24 @@ async def test_controllers_are_found_in_broker_configs_after_quorum_loss(
 
 
 async def test_a_controller_with_an_unknown_id_is_reported_by_address(controllers: Controllers) -> None:
-    controllers.says = dict.fromkeys(ADDRESSES.values(), REFUSED)
-    room, events = state(bootstrap_controllers=(ADDRESSES[101],))
-    question = EachControllerPoller(room)
-    question.learn(None)
-    await question.poll()
+    controllers.responses = dict.fromkeys(ADDRESSES.values(), REFUSED)
+    shared, events = state(bootstrap_controllers=(ADDRESSES[101],))
+    poller = EachControllerPoller(shared)
+    poller.learn(None)
+    await poller.poll()
     assert last_probes(events) == {None: ControllerProbe(None, "c:101", False, None, "connection refused")}
 
 
 async def test_controllers_with_unknown_ids_each_get_their_own_probe_result(controllers: Controllers) -> None:
     """A response from one controller says nothing about when another last responded."""
-    controllers.says = {address: AuthorizationError(31, "refused") for address in ADDRESSES.values()} | {
+    controllers.responses = {address: AuthorizationError(31, "refused") for address in ADDRESSES.values()} | {
         ADDRESSES[103]: REFUSED
     }
     controllers.configured = ConfiguredControllers({}, tuple(ADDRESSES.values()))
-    room, events = state()
-    question = EachControllerPoller(room)
-    question.learn(None)
-    await question.poll()
+    shared, events = state()
+    poller = EachControllerPoller(shared)
+    poller.learn(None)
+    await poller.poll()
     event = events.last(ControllersAsked)
     assert isinstance(event, ControllersAsked)
     assert [(each.answers, each.since) for each in event.controllers] == [
@@ -218,7 +218,7 @@ async def test_controllers_with_unknown_ids_each_get_their_own_probe_result(cont
 
 
 @pytest.mark.parametrize(
-    ("error", "answers"),
+    ("error", "is_responding"),
     [
         (REFUSED, False),
         (ConnectError("c:1", ConnectStep.PROTOCOL, "no response within 1 s"), False),
@@ -231,9 +231,9 @@ async def test_controllers_with_unknown_ids_each_get_their_own_probe_result(cont
     ids=str,
 )
 def test_controller_that_rejects_a_request_counts_as_responding(
-    error: AdapterError, answers: bool | None
+    error: AdapterError, is_responding: bool | None
 ) -> None:
-    assert is_node_responding(error) is answers
+    assert is_node_responding(error) is is_responding
 
 
 @pytest.mark.parametrize("seconds", ["1", "0.618"])
@@ -247,15 +247,15 @@ def test_controller_probe_timeout_is_summarized_as_no_response(seconds: str) -> 
 async def test_controllers_are_probed_when_the_quorum_leader_has_not_heard_from_a_voter(
     controllers: Controllers,
 ) -> None:
-    question = EachControllerPoller(state()[0])
+    poller = EachControllerPoller(state()[0])
     first, second, third = quorum_response().quorum.voters
     unheard = replace(second, log_end_offset=None, lag_records=None, caught_up_age_s=None)
-    question.learn(
+    poller.learn(
         replace(quorum_response(), quorum=replace(quorum_response().quorum, voters=(first, unheard, third)))
     )
-    assert question.is_troubled
-    await question.poll()
-    assert len(controllers.asked) == 3
+    assert poller.is_troubled
+    await poller.poll()
+    assert len(controllers.queried) == 3
 
 
 @pytest.mark.parametrize(("down", "has_majority"), [(1, True), (2, False), (3, None)])
@@ -265,7 +265,7 @@ async def test_quorum_majority_is_reported_as_lost_only_if_most_but_not_all_vote
     shared, _ = state()
     poller = EachControllerPoller(shared)
     poller.learn(quorum_response())
-    controllers.says |= dict.fromkeys([*ADDRESSES.values()][:down], REFUSED)
+    controllers.responses |= dict.fromkeys([*ADDRESSES.values()][:down], REFUSED)
     poller.learn(None)
     await poller.poll()
     assert shared.has_majority is has_majority
@@ -279,7 +279,7 @@ async def test_voter_with_a_replaced_disk_does_not_count_toward_the_majority(
     poll_state, events = state()
     poller = EachControllerPoller(poll_state)
     poller.learn(replace(quorum_response(), quorum=quorum))
-    controllers.says[ADDRESSES[102]] = REFUSED
+    controllers.responses[ADDRESSES[102]] = REFUSED
     poller.learn(None)
 
     await poller.poll()
@@ -296,10 +296,10 @@ async def test_timed_out_probe_is_not_retried_if_the_voter_has_stopped_fetching_
     poller, response = EachControllerPoller(poll_state), quorum_response(behind_s={103: 60.0})
     *others, lagging = response.quorum.voters
     voters = (*others, replace(lagging, fetch_age_s=fetch_age_s))
-    controllers.says[ADDRESSES[103]] = NoResponseError("no response within 1 s")
+    controllers.responses[ADDRESSES[103]] = NoResponseError("no response within 1 s")
     poller.learn(replace(response, quorum=replace(response.quorum, voters=voters)))
     await poller.poll()
-    assert controllers.asked.count(ADDRESSES[103]) == queries
+    assert controllers.queried.count(ADDRESSES[103]) == queries
     assert last_probes(events)[103].answers is False
 
 
@@ -308,7 +308,7 @@ async def test_unreachable_controller_is_reported_as_down_since_its_last_fetch_f
 ) -> None:
     poll_state, events = state()
     poller = EachControllerPoller(poll_state)
-    controllers.says[ADDRESSES[103]] = NoResponseError("no response within 1 s")
+    controllers.responses[ADDRESSES[103]] = NoResponseError("no response within 1 s")
     for response in (quorum_response(behind_s={103: 60.0}), quorum_response()):
         poller.learn(response)
         await poller.poll()

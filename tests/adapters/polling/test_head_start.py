@@ -16,7 +16,7 @@ from tests.support.patience import PATIENCE_S
 
 ID_VERSION = 4
 NO_TOPICS = metadata_response(ID_VERSION, [])
-ASK = f"""
+PREFETCH_SCRIPT = f"""
 import asyncio, sys
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -47,7 +47,7 @@ async def test_metadata_prefetch_sends_its_request_without_waiting_for_the_respo
 async def test_metadata_prefetch_does_not_import_the_response_handlers() -> None:
     stub = Stub({METADATA: NO_TOPICS})
     async with running(stub):
-        _, loaded = await asyncio.to_thread(loaded_by, ASK, str(stub.address))
+        _, loaded = await asyncio.to_thread(loaded_by, PREFETCH_SCRIPT, str(stub.address))
     assert stub.keys() == [METADATA, METADATA]  # the cluster id, then all topics
     assert "ktui.adapters.client.connections.pool" in loaded
     assert loaded.isdisjoint({"ktui.adapters.live.reducer", "ktui.adapters.timeline.timeline"})
@@ -63,7 +63,7 @@ async def test_metadata_prefetch_failure_is_raised_when_its_result_is_awaited() 
         await ahead.topics
 
 
-async def test_metadata_prefetch_is_skipped_if_the_zookeeper_or_live_log_option_is_set() -> None:
+async def test_metadata_prefetch_is_skipped_if_metadata_comes_from_zookeeper_or_the_metadata_log() -> None:
     assert await prefetch_metadata(ConnectionConfig(zookeeper="127.0.0.1:1")) is None
     stub = Stub()
     async with running(stub):

@@ -36,7 +36,7 @@ class Brokers:
     """The error for DescribeLogDirs."""
     silence: AdapterError | None = None
     """The error for Metadata requests that name topics."""
-    asked_disks: list[object] = field(default_factory=list)
+    log_dir_requests: list[object] = field(default_factory=list)
 
     async def metadata(self, _: object, names: Sequence[str] | None) -> RawMetadata:
         if names is None:
@@ -53,7 +53,7 @@ class Brokers:
         return topic(name, 2) if name in self.there else T(name, error=GONE)
 
     async def log_dirs(self, link: UnconnectedLink, partitions: None = None) -> LogDirs:
-        self.asked_disks.append(link.node)
+        self.log_dir_requests.append(link.node)
         if self.disks is not None:
             raise self.disks
         held: Mapping[str, Mapping[int, int]] = {name: {0: 1} for name in self.there}
@@ -72,14 +72,14 @@ class PrincipalView:
         self.state, _ = state()
         self.reducer = TimelineReducer()
         self.state.sink = self._take
-        self.question = TopicsPoller(self.state, lambda new, gone, short: None, counts_hidden=True)
+        self.poller = TopicsPoller(self.state, lambda new, gone, short: None, counts_hidden=True)
 
     def _take(self, events: Sequence[ClusterEvent]) -> None:
         self.reducer.apply(events)
 
     async def poll(self) -> list[str]:
         """Poll, and return the topic names."""
-        await self.question.poll()
+        await self.poller.poll()
         return [each.name for each in self.reducer.snapshot.topics]
 
     @property
@@ -88,11 +88,11 @@ class PrincipalView:
 
     @property
     def reported(self) -> list[str]:
-        stories = self.reducer.timeline.view
+        event_groups = self.reducer.timeline.view
         return [
             f"{entry.kind} {entry.topic}"
-            for story in stories
-            for entry in map(story.entry, range(story.size))
+            for event_group in event_groups
+            for entry in map(event_group.entry, range(event_group.size))
         ]
 
 
@@ -151,11 +151,11 @@ async def test_topics_hidden_by_acls_are_counted_even_if_the_broker_list_arrives
         reported.set()
 
     login.state.sink = take
-    asking = asyncio.create_task(login.poll())
+    task = asyncio.create_task(login.poll())
     await reported.wait()
     login.state.brokers = known
     login.state.orient()
-    assert await asking == ["orders"]
+    assert await task == ["orders"]
     assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 2 more topics"}
 
 
@@ -181,15 +181,15 @@ async def test_empty_topic_list_is_trusted_only_if_log_dirs_show_no_hidden_topic
     assert login.reducer.snapshot.knows_topics is (reason is None)
 
 
-@pytest.mark.parametrize("who_asks", ["a command", "a console"])
+@pytest.mark.parametrize("requester", ["a command", "a console"])
 async def test_check_for_hidden_topics_reports_the_missing_permission_if_log_dirs_are_denied(
-    monkeypatch: pytest.MonkeyPatch, who_asks: str
+    monkeypatch: pytest.MonkeyPatch, requester: str
 ) -> None:
     """One of four topics is listed and the log dirs are denied, so the list may be incomplete."""
     refused = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED")
     login = PrincipalView(Brokers({"a", "b", "c", "orders"}, {"orders"}, refused), monkeypatch)
-    if who_asks == "a console":
-        login.question = TopicsPoller(login.state, lambda new, gone, short: None)
+    if requester == "a console":
+        login.poller = TopicsPoller(login.state, lambda new, gone, short: None)
         monkeypatch.setattr(mode_and_log_dirs, "describe_log_dirs", login.brokers.log_dirs)
         with pytest.raises(AuthorizationError):
             await LogDirsPoller(login.state).poll_broker(1)
@@ -205,7 +205,7 @@ async def test_check_for_hidden_topics_reports_a_failure_if_describe_log_dirs_ti
     login = PrincipalView(brokers, monkeypatch)
     if is_large:
         monkeypatch.setattr(hidden_topics, "LARGE_METADATA_BYTES", 0)
-        login.question.hidden.counts_at_any_size = True
+        login.poller.hidden.counts_at_any_size = True
     await login.poll()
     assert login.faults == {HIDDEN_TOPICS: "broker 1 did not list its replicas: timed out"}
     brokers.there, brokers.disks = {"orders"}, None
@@ -221,7 +221,7 @@ async def test_check_for_hidden_topics_reuses_log_dirs_that_were_already_polled(
     login.state.on_disk.update({1: {"a", "orders"}, 2: {"orders"}, 3: set()})
     await login.poll()
     assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 1 more topic"}
-    assert brokers.asked_disks == []
+    assert brokers.log_dir_requests == []
 
 
 async def test_large_cluster_is_not_checked_for_hidden_topics_unless_the_check_is_forced(
@@ -230,9 +230,9 @@ async def test_large_cluster_is_not_checked_for_hidden_topics_unless_the_check_i
     login = PrincipalView(Brokers({"a", "orders"}, {"orders"}), monkeypatch)
     monkeypatch.setattr(hidden_topics, "LARGE_METADATA_BYTES", 0)
     await login.poll()
-    assert not login.brokers.asked_disks
-    login.question.hidden.counts_at_any_size = True
+    assert not login.brokers.log_dir_requests
+    login.poller.hidden.counts_at_any_size = True
     for _ in range(2):
         await login.poll()
         assert login.faults == {HIDDEN_TOPICS: "needs Describe on Topic for 1 more topic"}
-    assert login.brokers.asked_disks == [1, 2, 3]
+    assert login.brokers.log_dir_requests == [1, 2, 3]

@@ -18,6 +18,6 @@ async def test_log_dirs_are_polled_less_often_as_the_response_grows(
         return LogDirs((), {}, size)
 
     monkeypatch.setattr(mode_and_log_dirs, "describe_log_dirs", respond)
-    question = LogDirsPoller(state()[0])
-    await question.poll()
-    assert question.period_s() == pytest.approx(period_s)
+    poller = LogDirsPoller(state()[0])
+    await poller.poll()
+    assert poller.period_s() == pytest.approx(period_s)

@@ -13,8 +13,8 @@ from tests.support.patience import PATIENCE_S
 class ScriptedPoller(Poller):
     what = "the weather"
 
-    def __init__(self, room: PollState, *outcomes: Exception | None) -> None:
-        super().__init__(room)
+    def __init__(self, shared: PollState, *outcomes: Exception | None) -> None:
+        super().__init__(shared)
         self.outcomes = list(outcomes)
         self.is_over = asyncio.Event()
         self.rounds = 0
@@ -32,49 +32,49 @@ class ScriptedPoller(Poller):
             raise outcome
 
 
-async def run(question: ScriptedPoller) -> None:
-    task = asyncio.create_task(question.run())
+async def run(poller: ScriptedPoller) -> None:
+    task = asyncio.create_task(poller.run())
     async with asyncio.timeout(PATIENCE_S):
-        await question.is_over.wait()
+        await poller.is_over.wait()
     task.cancel()
 
 
 async def test_poller_failure_is_reported_once_and_cleared_by_the_first_success() -> None:
-    room, events = state()
+    shared, events = state()
     refused = ConnectError("h:1", ConnectStep.CONNECT, "refused")
-    await run(ScriptedPoller(room, refused, refused, None, None))
+    await run(ScriptedPoller(shared, refused, refused, None, None))
     assert events.reasons("the weather") == ["h:1: connect: refused", None]
 
 
 async def test_poller_reports_a_failure_only_after_two_consecutive_timeouts() -> None:
-    room, events = state()
-    await run(ScriptedPoller(room, NoResponseError("broker 1 is silent"), None))
+    shared, events = state()
+    await run(ScriptedPoller(shared, NoResponseError("broker 1 is silent"), None))
     assert events.reasons("the weather") == []
-    await run(ScriptedPoller(room, NoResponseError("silent"), NoResponseError("silent"), None))
+    await run(ScriptedPoller(shared, NoResponseError("silent"), NoResponseError("silent"), None))
     assert events.reasons("the weather") == ["silent", None]
 
 
 async def test_repeated_poller_failure_is_reported_again_only_if_its_urgency_changes() -> None:
-    room, events = state()
+    shared, events = state()
     for is_urgent in (False, False, True, True):
-        room.set_fault("certificate", "broker 1", "ends in 7 days", is_urgent=is_urgent)
+        shared.set_fault("certificate", "broker 1", "ends in 7 days", is_urgent=is_urgent)
     assert events.reasons("certificate") == ["ends in 7 days"] * 2
 
 
-async def test_clearing_poll_errors_keeps_the_errors_of_excluded_brokers() -> None:
-    room, events = state()
-    room.set_fault("log dirs", "broker 1", "no answer")
-    room.set_fault("log dirs", "broker 2", "no answer")
-    room.clear_faults_except("log dirs", ["broker 2"])
+async def test_poll_errors_can_be_cleared_for_all_brokers_except_the_given_ones() -> None:
+    shared, events = state()
+    shared.set_fault("log dirs", "broker 1", "no answer")
+    shared.set_fault("log dirs", "broker 2", "no answer")
+    shared.clear_faults_except("log dirs", ["broker 2"])
     assert events.reasons("log dirs") == ["no answer", "no answer", None]
 
 
 async def test_requesting_an_early_poll_interrupts_the_poller_sleep() -> None:
-    room, _ = state()
-    question = ScriptedPoller(room)
-    question.hurry()
+    shared, _ = state()
+    poller = ScriptedPoller(shared)
+    poller.hurry()
     async with asyncio.timeout(PATIENCE_S):
-        await question._sleep_unless_hurried(3600)
+        await poller._sleep_unless_hurried(3600)
 
 
 def test_poll_times_are_aligned_to_whole_seconds() -> None:
@@ -91,12 +91,12 @@ class HeavyPoller(Poller):
 
     what = "much"
 
-    def __init__(self, room: PollState, moved: LaneTraffic, *, is_vital: bool = False) -> None:
-        super().__init__(room)
+    def __init__(self, shared: PollState, moved: LaneTraffic, *, is_vital: bool = False) -> None:
+        super().__init__(shared)
         self.moved = moved
         self.is_vital = is_vital
         self.rounds = 0
-        self.asked_again = asyncio.Event()
+        self.polled_again = asyncio.Event()
 
     def period_s(self) -> float:
         return 0.0
@@ -105,27 +105,27 @@ class HeavyPoller(Poller):
         self.rounds += 1
         self.moved.bytes_received += 1_000_000
         if self.rounds > 1:
-            self.asked_again.set()
+            self.polled_again.set()
             await asyncio.Event().wait()
 
 
 async def test_only_essential_polls_continue_while_the_traffic_limit_is_exceeded() -> None:
-    room, _ = state(traffic_bytes_per_s=10_000)
+    shared, _ = state(traffic_bytes_per_s=10_000)
     moved = LaneTraffic()
-    room.pool.traffic = lambda: {Lane.WHOLE: moved}  # type: ignore[method-assign]
-    patient, vital = HeavyPoller(room, moved), HeavyPoller(room, moved, is_vital=True)
-    tasks = [asyncio.create_task(question.run()) for question in (patient, vital)]
+    shared.pool.traffic = lambda: {Lane.WHOLE: moved}  # type: ignore[method-assign]
+    patient, vital = HeavyPoller(shared, moved), HeavyPoller(shared, moved, is_vital=True)
+    tasks = [asyncio.create_task(poller.run()) for poller in (patient, vital)]
     async with asyncio.timeout(PATIENCE_S):
         await patient.first_round.wait()
-        await vital.asked_again.wait()
+        await vital.polled_again.wait()
     assert patient.rounds == 1
-    assert room.must_wait_s() > 100
+    assert shared.must_wait_s() > 100
     for task in tasks:
         task.cancel()
 
 
 async def test_admin_requests_do_not_count_against_the_polling_traffic_limit() -> None:
-    room, _ = state(traffic_bytes_per_s=10_000)
+    shared, _ = state(traffic_bytes_per_s=10_000)
     moved = LaneTraffic(bytes_received=1_000_000)
-    room.pool.traffic = lambda: {Lane.ADMIN: moved}  # type: ignore[method-assign]
-    assert room.must_wait_s() == 0
+    shared.pool.traffic = lambda: {Lane.ADMIN: moved}  # type: ignore[method-assign]
+    assert shared.must_wait_s() == 0

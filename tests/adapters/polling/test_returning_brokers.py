@@ -21,18 +21,18 @@ from tests.adapters.polling.poll_states import EmittedEvents, NowherePool
 async def test_log_dirs_are_requested_again_soon_if_a_starting_broker_refuses_the_connection(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    answers: list[LogDirs | ConnectError] = [
+    responses: list[LogDirs | ConnectError] = [
         ConnectError("h:1", ConnectStep.CONNECT, "connection refused"),
         LogDirs((), {}, 0),
     ]
     reported = asyncio.Event()
 
     async def describe_log_dirs(*_: object) -> LogDirs:
-        answer = answers.pop(0)
-        if isinstance(answer, ConnectError):
-            raise answer
+        response = responses.pop(0)
+        if isinstance(response, ConnectError):
+            raise response
         reported.set()
-        return answer
+        return response
 
     async def describe_cluster(*_: object) -> ClusterDescription:
         return ClusterDescription("c", (DescribedBroker(1, "h", 1, None),), tells_fenced=True)
@@ -45,10 +45,10 @@ async def test_log_dirs_are_requested_again_soon_if_a_starting_broker_refuses_th
     polling = PollSource(ConnectionConfig(), pool, pool)
     polling.state.sink, polling.state.mode, polling.state.is_kind_told = EmittedEvents(), Mode.KRAFT, True
     await polling.brokers.poll()
-    asking = asyncio.create_task(polling.log_dirs.run())
+    task = asyncio.create_task(polling.log_dirs.run())
     async with asyncio.timeout(5):
         await reported.wait()
-    asking.cancel()
+    task.cancel()
 
 
 def test_newly_under_replicated_topics_trigger_a_broker_poll(

@@ -27,7 +27,7 @@ from tests.adapters.polling.poll_states import UnconnectedLink, state
 
 class Broker:
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.asked: list[list[str]] = []
+        self.requests: list[list[str]] = []
         self.keys: set[Sequence[str]] = set()
         self.lanes: list[Lane] = []
         self.refuses: dict[str, RequestError] = {}
@@ -42,7 +42,7 @@ class Broker:
             raise self.error
         if self.fails_at in names:
             raise NoResponseError("silent")
-        self.asked.append(list(names))
+        self.requests.append(list(names))
         self.lanes.append(link.lane)
         self.keys.add(keys)
         usual = topic_settings({"min.insync.replicas": "2", "cleanup.policy": "delete"})
@@ -56,14 +56,14 @@ def broker(monkeypatch: pytest.MonkeyPatch) -> Broker:
 
 
 async def test_configs_are_requested_for_each_new_topic(broker: Broker) -> None:
-    room, events = state()
-    question = SettingsPoller(room)
-    question.on_names(["a", "b"], [], [])
-    await question.poll()
-    question.on_names(["c"], ["b"], [])
-    await question.poll()
-    await question.poll()
-    assert broker.asked == [["a", "b"], ["c"]]
+    shared, events = state()
+    poller = SettingsPoller(shared)
+    poller.on_names(["a", "b"], [], [])
+    await poller.poll()
+    poller.on_names(["c"], ["b"], [])
+    await poller.poll()
+    await poller.poll()
+    assert broker.requests == [["a", "b"], ["c"]]
     event = events.last(SettingsChanged)
     assert isinstance(event, SettingsChanged)
     assert event.settings == {"c": TopicSettings(min_isr=2, cleanup_policy="delete")}
@@ -72,20 +72,20 @@ async def test_configs_are_requested_for_each_new_topic(broker: Broker) -> None:
 async def test_configs_of_on_screen_and_under_replicated_topics_are_requested_first(
     broker: Broker,
 ) -> None:
-    room, _ = state()
-    question = SettingsPoller(room)
+    shared, _ = state()
+    poller = SettingsPoller(shared)
     names = [f"t{i:05}" for i in range((MAX_IN_FLIGHT + 1) * BATCH)]
-    room.watched = frozenset(names[-1:])
-    question.on_names(names, [], names[-3:])
-    assert not question.all_asked.is_set()
-    await question.poll()
-    assert broker.asked[0][0] == names[-1]
-    assert set(names[-3:]) == set(broker.asked[0][:3])
-    assert [len(request) for request in broker.asked] == [BATCH] * MAX_IN_FLIGHT
-    assert not question.all_asked.is_set()
-    await question.poll()
-    assert question.all_asked.is_set()
-    assert sorted(chain.from_iterable(broker.asked)) == names
+    shared.watched = frozenset(names[-1:])
+    poller.on_names(names, [], names[-3:])
+    assert not poller.all_asked.is_set()
+    await poller.poll()
+    assert broker.requests[0][0] == names[-1]
+    assert set(names[-3:]) == set(broker.requests[0][:3])
+    assert [len(request) for request in broker.requests] == [BATCH] * MAX_IN_FLIGHT
+    assert not poller.all_asked.is_set()
+    await poller.poll()
+    assert poller.all_asked.is_set()
+    assert sorted(chain.from_iterable(broker.requests)) == names
     assert broker.keys == {TOPIC_NAMES}
 
 
@@ -95,7 +95,7 @@ async def test_topic_configs_are_requested_in_smaller_batches_in_zookeeper_mode(
     poller = SettingsPoller(poll_state)
     poller.on_names([f"t{i}" for i in range(2 * ZOOKEEPER_BATCH)], [], [])
     await poller.poll()
-    assert [len(batch) for batch in broker.asked] == [ZOOKEEPER_BATCH] * 2
+    assert [len(batch) for batch in broker.requests] == [ZOOKEEPER_BATCH] * 2
 
 
 async def test_topic_configs_stay_queued_if_the_request_could_not_be_sent(
@@ -118,15 +118,15 @@ async def test_topic_configs_stay_queued_if_the_request_could_not_be_sent(
 
 
 async def test_cli_requests_only_min_isr_and_only_for_under_replicated_topics(broker: Broker) -> None:
-    room, _ = state()
-    question = SettingsPoller(room, is_thorough=False)
-    question.on_names(["well", "short"], [], ["short"])
-    await question.poll()
-    question.on_names([], [], ["short", "well"])
-    await question.poll()
-    question.on_names(["short"], [], ["short"])
-    await question.poll()
-    assert broker.asked == [["short"], ["well"], ["short"]]
+    shared, _ = state()
+    poller = SettingsPoller(shared, is_thorough=False)
+    poller.on_names(["well", "short"], [], ["short"])
+    await poller.poll()
+    poller.on_names([], [], ["short", "well"])
+    await poller.poll()
+    poller.on_names(["short"], [], ["short"])
+    await poller.poll()
+    assert broker.requests == [["short"], ["well"], ["short"]]
     assert broker.keys == {("min.insync.replicas",)}
 
 
@@ -134,66 +134,66 @@ async def test_cli_reads_the_configs_of_all_topics_if_a_broker_is_older_than_kaf
     broker: Broker,
 ) -> None:
     """Kafka before 3.7 refuses writes where there are fewer replicas than min.insync.replicas, all in sync or not."""
-    room, _ = state()
-    question = SettingsPoller(room, is_thorough=False)
-    question.on_names(["well", "short", "gone"], [], ["short"])
-    await question.poll()
-    question.on_names([], ["gone"], ["short"])
-    await question.poll()
-    question.on_releases([])  # No broker has responded yet, which must not start a read of every topic.
-    question.on_releases(["4.4"])
-    assert question.all_asked.is_set()
-    question.on_releases(["4.4", "3.6"])
-    assert not question.all_asked.is_set()
-    await question.poll()
-    question.on_names(["new"], [], ["short"])
-    await question.poll()
-    assert broker.asked == [["short"], ["well"], ["new"]]
+    shared, _ = state()
+    poller = SettingsPoller(shared, is_thorough=False)
+    poller.on_names(["well", "short", "gone"], [], ["short"])
+    await poller.poll()
+    poller.on_names([], ["gone"], ["short"])
+    await poller.poll()
+    poller.on_releases([])  # No broker has responded yet, which must not start a read of every topic.
+    poller.on_releases(["4.4"])
+    assert poller.all_asked.is_set()
+    poller.on_releases(["4.4", "3.6"])
+    assert not poller.all_asked.is_set()
+    await poller.poll()
+    poller.on_names(["new"], [], ["short"])
+    await poller.poll()
+    assert broker.requests == [["short"], ["well"], ["new"]]
 
 
 async def test_cli_splits_topic_config_requests_over_two_connections(broker: Broker) -> None:
-    room, _ = state()
-    question = SettingsPoller(room, is_thorough=False)
+    shared, _ = state()
+    poller = SettingsPoller(shared, is_thorough=False)
     names = [f"t{i:05}" for i in range(2 * BATCH + 1)]
-    question.on_names(names, [], names)
-    assert question.has_unrequested_topics
-    asking = asyncio.create_task(question.poll())
+    poller.on_names(names, [], names)
+    assert poller.has_unrequested_topics
+    task = asyncio.create_task(poller.poll())
     await asyncio.sleep(0)
-    assert not question.has_unrequested_topics
-    question.on_names(["new"], [], ["new"])
-    assert question.has_unrequested_topics
-    await asking
+    assert not poller.has_unrequested_topics
+    poller.on_names(["new"], [], ["new"])
+    assert poller.has_unrequested_topics
+    await task
     assert broker.lanes == [Lane.BULK, Lane.WHOLE]
-    assert [len(request) for request in broker.asked] == [BATCH + 1, BATCH]
-    assert question.has_unrequested_topics
-    await question.poll()
-    assert broker.asked[-1] == ["new"]
-    assert not question.has_unrequested_topics
+    assert [len(request) for request in broker.requests] == [BATCH + 1, BATCH]
+    assert poller.has_unrequested_topics
+    await poller.poll()
+    assert broker.requests[-1] == ["new"]
+    assert not poller.has_unrequested_topics
 
 
 async def test_failed_describe_configs_batch_does_not_discard_the_results_of_other_batches(
     broker: Broker,
 ) -> None:
-    room, events = state()
-    question = SettingsPoller(room)
-    question.on_names([f"t{i:05}" for i in range(2 * BATCH)], [], [])
+    shared, events = state()
+    poller = SettingsPoller(shared)
+    poller.on_names([f"t{i:05}" for i in range(2 * BATCH)], [], [])
     broker.fails_at = "t00000"
     with pytest.raises(NoResponseError):
-        await question.poll()
-    assert question.left == BATCH
+        await poller.poll()
+    assert poller.left == BATCH
     assert len([event for event in events if isinstance(event, SettingsChanged)]) == 1
 
 
 async def test_config_poll_reports_the_missing_permission_if_describe_configs_is_denied_on_a_topic(
     broker: Broker,
 ) -> None:
-    room, events = state()
-    question = SettingsPoller(room)
+    shared, events = state()
+    poller = SettingsPoller(shared)
     broker.refuses["secret"] = AuthorizationError(
         29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on Topic"
     )
-    question.on_names(["open", "secret"], [], [])
-    await question.poll()
+    poller.on_names(["open", "secret"], [], [])
+    await poller.poll()
     event = events.last(SettingsChanged)
     assert isinstance(event, SettingsChanged)
     assert set(event.settings) == {"open"}
@@ -201,70 +201,70 @@ async def test_config_poll_reports_the_missing_permission_if_describe_configs_is
 
 
 async def test_config_request_is_repeated_if_the_broker_does_not_know_the_topic_yet(broker: Broker) -> None:
-    room, events = state()
-    question = SettingsPoller(room)
+    shared, events = state()
+    poller = SettingsPoller(shared)
     for name in ("new", "gone"):
         broker.refuses[name] = RequestError(3, "UNKNOWN_TOPIC_OR_PARTITION", "no such topic")
-    question.on_names(["new", "gone"], [], [])
-    await question.poll()
+    poller.on_names(["new", "gone"], [], [])
+    await poller.poll()
     assert not any(isinstance(event, SettingsChanged) for event in events)
-    assert question.period_s() > 0, "not at once: it needs a moment"
-    question.on_names([], ["gone"], [])
+    assert poller.period_s() > 0, "not at once: it needs a moment"
+    poller.on_names([], ["gone"], [])
     broker.refuses.clear()
-    await question.poll()
-    await question.poll()
-    assert broker.asked == [["new", "gone"], ["new"]]
+    await poller.poll()
+    await poller.poll()
+    assert broker.requests == [["new", "gone"], ["new"]]
     event = events.last(SettingsChanged)
     assert isinstance(event, SettingsChanged)
     assert set(event.settings) == {"new"}
 
 
 async def test_a_failed_config_request_is_retried(broker: Broker) -> None:
-    room, _ = state()
-    question = SettingsPoller(room)
-    question.on_names(["a"], [], [])
+    shared, _ = state()
+    poller = SettingsPoller(shared)
+    poller.on_names(["a"], [], [])
     broker.error = NoResponseError("silent")
     with pytest.raises(NoResponseError):
-        await question.poll()
-    question.on_failure(NoResponseError("silent"))
-    assert question.all_asked.is_set()
+        await poller.poll()
+    poller.on_failure(NoResponseError("silent"))
+    assert poller.all_asked.is_set()
     broker.error = None
-    await question.poll()
-    assert broker.asked == [["a"]]
+    await poller.poll()
+    assert broker.requests == [["a"]]
 
 
-@pytest.mark.parametrize(("fresh", "removed", "asked"), [(["a"], [], 2), ([], ["a"], 1)])
+@pytest.mark.parametrize(("fresh", "removed", "request_count"), [(["a"], [], 2), ([], ["a"], 1)])
 async def test_configs_are_requested_again_if_the_topic_was_recreated_during_the_request(
-    broker: Broker, monkeypatch: pytest.MonkeyPatch, fresh: list[str], removed: list[str], asked: int
+    broker: Broker, monkeypatch: pytest.MonkeyPatch, fresh: list[str], removed: list[str], request_count: int
 ) -> None:
     """A recreated topic is requested again. A deleted one is not."""
-    room, events = state()
-    question = SettingsPoller(room)
-    question.on_names(["a"], [], [])
+    shared, events = state()
+    poller = SettingsPoller(shared)
+    poller.on_names(["a"], [], [])
     describe = module.fetch_topic_settings
 
     async def describe_meanwhile(*args: Any) -> Any:
-        answer = await describe(*args)
+        response = await describe(*args)
         monkeypatch.setattr(module, "fetch_topic_settings", describe)
-        question.on_names(fresh, removed, [])
-        return answer
+        poller.on_names(fresh, removed, [])
+        return response
 
     broker.refuses = {"a": RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION")}
     monkeypatch.setattr(module, "fetch_topic_settings", describe_meanwhile)
-    await question.poll()
+    await poller.poll()
     assert not any(isinstance(event, SettingsChanged) for event in events)
     broker.refuses = {}
     for _ in range(5):
-        await question.poll()
-    assert broker.asked == [["a"]] * asked
-    assert sum(isinstance(event, SettingsChanged) for event in events) == asked - 1
+        await poller.poll()
+    assert broker.requests == [["a"]] * request_count
+    assert sum(isinstance(event, SettingsChanged) for event in events) == request_count - 1
 
 
 @pytest.mark.parametrize(
     ("mode", "zookeeper", "reread"),
     [(Mode.ZOOKEEPER, None, [["a"]]), (Mode.ZOOKEEPER, "zk", []), (Mode.KRAFT, None, [])],
 )
-async def test_config_of_one_topic_is_reread_to_verify_that_zookeeper_is_up(
+async def test_one_topic_config_is_reread_as_a_zookeeper_health_check_if_no_zookeeper_address_is_set(
     broker: Broker,
     monkeypatch: pytest.MonkeyPatch,
     mode: Mode,
@@ -278,4 +278,4 @@ async def test_config_of_one_topic_is_reread_to_verify_that_zookeeper_is_up(
     await poller.poll()
     monkeypatch.setattr(module, "PRIORITY_REFRESH_INTERVAL_S", -1)
     await poller.poll()
-    assert broker.asked[2:] == reread
+    assert broker.requests[2:] == reread

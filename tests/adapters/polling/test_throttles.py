@@ -47,39 +47,39 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
 
     monkeypatch.setattr(throttles, "describe_broker_configs", of_brokers)
     monkeypatch.setattr(throttles, "describe_topic_configs", of_topics)
-    room, events = state()
-    room.is_moving = False
-    moving = ReassignmentsPoller(room)
+    shared, events = state()
+    shared.is_moving = False
+    moving = ReassignmentsPoller(shared)
     moving.first_round.set()
-    return rates, lists, room, events, ThrottlesPoller(room, [moving], lambda: lists)
+    return rates, lists, shared, events, ThrottlesPoller(shared, [moving], lambda: lists)
 
 
 async def test_replication_throttle_is_reported_as_left_over_once_no_reassignment_is_running(
     cluster: Cluster,
 ) -> None:
-    rates, _, room, events, question = cluster
-    room.is_moving = True
-    await question.poll()
+    rates, _, shared, events, poller = cluster
+    shared.is_moving = True
+    await poller.poll()
     assert events.reasons(THROTTLE) == [], "it belongs to a move, as far as is known"
-    room.is_moving = False
-    await question.poll()
-    assert (events.reasons(THROTTLE), room.fault_locations(THROTTLE)) == (
+    shared.is_moving = False
+    await poller.poll()
+    assert (events.reasons(THROTTLE), shared.fault_locations(THROTTLE)) == (
         [LEFTOVER_THROTTLE_MESSAGE],
         ["broker 2"],
     )
     rates[2] = None
-    await question.poll()
+    await poller.poll()
     assert events.reasons(THROTTLE) == [LEFTOVER_THROTTLE_MESSAGE, None]
 
 
 def test_running_reassignments_are_detected_from_the_metadata_log_without_polling() -> None:
     """Reassignments are not polled in that case."""
-    room, _ = state(live_log=True)
-    room.log.set_state(LogState.LIVE)
+    shared, _ = state(live_log=True)
+    shared.log.set_state(LogState.LIVE)
     still = topic("orders")
     for topics, is_moving in ((still, False), (replace(still, moving=(0,)), True)):
-        ReassignmentsPoller(room, lambda of=topics: kraft([of])).on_covered()
-        assert room.is_moving is is_moving
+        ReassignmentsPoller(shared, lambda of=topics: kraft([of])).on_covered()
+        assert shared.is_moving is is_moving
 
 
 async def test_reassignments_are_assumed_to_be_running_if_they_cannot_be_listed(
@@ -89,38 +89,38 @@ async def test_reassignments_are_assumed_to_be_running_if_they_cannot_be_listed(
         raise NoResponseError("busy")
 
     monkeypatch.setattr(ReassignmentsPoller, "_link_to_controller", no_response)
-    room, _ = state()
-    room.is_moving = False
+    shared, _ = state()
+    shared.is_moving = False
     with pytest.raises(NoResponseError):
-        await ReassignmentsPoller(room).poll()
-    assert room.is_moving
+        await ReassignmentsPoller(shared).poll()
+    assert shared.is_moving
 
 
 async def test_replication_throttles_are_polled_again_sooner_if_a_broker_does_not_respond(
     cluster: Cluster,
 ) -> None:
-    rates, _, room, events, question = cluster
-    await question.poll()
-    usual_s, rates[2] = question.period_s(), ""
-    await question.poll()
-    assert (events.reasons(THROTTLE), room.fault_locations(THROTTLE)) == (
+    rates, _, shared, events, poller = cluster
+    await poller.poll()
+    usual_s, rates[2] = poller.period_s(), ""
+    await poller.poll()
+    assert (events.reasons(THROTTLE), shared.fault_locations(THROTTLE)) == (
         [LEFTOVER_THROTTLE_MESSAGE],
         ["broker 2"],
     )
-    soon_s = question.period_s()
+    soon_s = poller.period_s()
     assert soon_s < usual_s
     for _ in range(9):
-        await question.poll()
-    assert question.period_s() == usual_s, "it never answers, and the others are asked each time"
+        await poller.poll()
+    assert poller.period_s() == usual_s, "it never answers, and the others are asked each time"
     rates[2] = None
-    await question.poll()
+    await poller.poll()
     rates[2] = ""
-    await question.poll()
-    assert question.period_s() == soon_s
+    await poller.poll()
+    assert poller.period_s() == soon_s
 
 
 async def test_a_throttle_rate_without_throttled_replicas_is_not_reported(cluster: Cluster) -> None:
-    _, lists, _, events, question = cluster
+    _, lists, _, events, poller = cluster
     lists["audit"] = ""
-    await question.poll()
+    await poller.poll()
     assert events.reasons(THROTTLE) == []

@@ -41,9 +41,9 @@ def leader(parts: Mapping[int, list[Mapping[str, Any]] | int], *more: tuple[int,
         else {"partition_index": index, "active_producers": producers}
         for index, producers in parts.items()
     ]
-    answers = [(DESCRIBE_PRODUCERS, {"topics": [{"name": "orders", "partitions": rows}]}), *more]
-    ranges = {api: VersionRange(0, 0) for api, _ in answers}
-    return ScriptedLink(ranges, [response(api, 0, values) for api, values in answers])
+    responses = [(DESCRIBE_PRODUCERS, {"topics": [{"name": "orders", "partitions": rows}]}), *more]
+    ranges = {api: VersionRange(0, 0) for api, _ in responses}
+    return ScriptedLink(ranges, [response(api, 0, values) for api, values in responses])
 
 
 class Pool(KnownBrokers):

@@ -21,7 +21,7 @@ TOPICS = 200
 async def test_topic_poller_can_publish_topic_names_in_batches_while_it_parses_metadata(
     names_come_first: bool,
 ) -> None:
-    room, events = state()
+    shared, events = state()
     heard: list[Collection[str]] = []
 
     def on_names(fresh: Collection[str], gone: Collection[str], short: Collection[str]) -> None:
@@ -32,7 +32,7 @@ async def test_topic_poller_can_publish_topic_names_in_batches_while_it_parses_m
     topics = [topic(f"t{number}", 100, isr=(1, 2)) for number in range(TOPICS)]
     raw = RawMetadata(VERSION, metadata_response(VERSION, topics))
     request = asyncio.create_task(asyncio.sleep(0, raw))
-    await TopicsPoller(room, on_names, request, names_come_first=names_come_first).poll()
+    await TopicsPoller(shared, on_names, request, names_come_first=names_come_first).poll()
     assert sum(map(len, heard)) == TOPICS
     assert (len(heard) > 2) is names_come_first
 
@@ -49,12 +49,12 @@ async def test_processing_many_topics_yields_to_other_tasks(monkeypatch: pytest.
     def on_names(fresh: Collection[str], gone: Collection[str], short: Collection[str]) -> None:
         order.append(f"noted {len(fresh)}")
 
-    room, _ = state()
+    shared, _ = state()
     raw = RawMetadata(
         VERSION, metadata_response(VERSION, [topic(f"t{number}", 1) for number in range(TOPICS)])
     )
     running = asyncio.create_task(other())
-    await TopicsPoller(room, on_names, asyncio.create_task(asyncio.sleep(0, raw))).poll()
+    await TopicsPoller(shared, on_names, asyncio.create_task(asyncio.sleep(0, raw))).poll()
     turns.set()
     await running
     first = order.index("noted 50")

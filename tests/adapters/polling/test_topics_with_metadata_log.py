@@ -85,11 +85,11 @@ async def test_polling_errors_are_cleared_once_the_metadata_log_replaces_polling
 ) -> None:
     console = Console(monkeypatch)
     polling = console.polling
-    for question in (polling.topics, polling.settings, polling.moving):
-        question.on_failure(NoResponseError("silent"))
+    for poller in (polling.topics, polling.settings, polling.moving):
+        poller.on_failure(NoResponseError("silent"))
     polling.state.set_fault("some topics", "cluster", "orders: broken")
     assert len(console.reducer.snapshot.faults) == 5
     console.log_is_live()
-    for question in (polling.topics, polling.settings, polling.moving):
-        question.on_covered()
+    for poller in (polling.topics, polling.settings, polling.moving):
+        poller.on_covered()
     assert console.reducer.snapshot.faults == ()

@@ -27,7 +27,7 @@ METADATA, DESCRIBE_CLUSTER = 3, 60
 VERSION = 9
 TOPICS = 700
 LIMIT = 100_000
-ASKED = 12
+METADATA_REQUESTS = 12
 HURRY = 0.25
 """The pace that polls four times per second if there is no limit."""
 
@@ -47,7 +47,7 @@ class Busy(Stub):
             here = ((1, self.address.host, self.address.port, None),)
             topics = [topic(f"t{number:04}", 3) for number in range(TOPICS)]
             self.whole = b"\0" + metadata_response(VERSION, topics, brokers=here)
-        if self.keys().count(METADATA) == ASKED:
+        if self.keys().count(METADATA) == METADATA_REQUESTS:
             self.is_enough.set()
         return self.whole
 
@@ -89,6 +89,6 @@ async def test_polling_stays_within_the_traffic_limit_and_still_refreshes_the_br
         async with asyncio.timeout(60):
             await stub.is_enough.wait()
         seconds = time.monotonic() - began
-    assert len(stub.whole) * ASKED > LIMIT * BURST_WINDOW_S
+    assert len(stub.whole) * METADATA_REQUESTS > LIMIT * BURST_WINDOW_S
     assert stub.bytes_moved <= LIMIT * (seconds + BURST_WINDOW_S) + 2 * len(stub.whole)
-    assert stub.keys().count(DESCRIBE_CLUSTER) > ASKED
+    assert stub.keys().count(DESCRIBE_CLUSTER) > METADATA_REQUESTS

@@ -25,12 +25,12 @@ async def test_using_cached_api_versions_does_not_count_as_a_broker_response(
     monkeypatch.setattr(mode_and_log_dirs, "api_versions", respond)
     monkeypatch.setattr(mode_and_log_dirs, "infer_release", lambda _: "4.4")
     monkeypatch.setattr(mode_and_log_dirs, "detect_mode", lambda _: Mode.KRAFT)
-    room, _ = state()
-    question = ModePoller(room)
-    await question.poll()
-    heard_at, is_up = room.heard_at, False
-    await question.poll()
-    assert room.heard_at == heard_at
+    shared, _ = state()
+    poller = ModePoller(shared)
+    await poller.poll()
+    heard_at, is_up = shared.heard_at, False
+    await poller.poll()
+    assert shared.heard_at == heard_at
 
 
 async def test_api_versions_are_requested_again_only_from_brokers_that_did_not_respond(
@@ -47,39 +47,39 @@ async def test_api_versions_are_requested_again_only_from_brokers_that_did_not_r
 
     monkeypatch.setattr(mode_and_log_dirs, "api_versions", respond)
     monkeypatch.setattr(mode_and_log_dirs, "detect_mode", lambda _: Mode.KRAFT)
-    room, events = state()
-    question = ModePoller(room)
-    await question.poll()
-    assert (queried, question.period_s()) == ([1, 2, 3], mode_and_log_dirs.RETRY_INTERVAL_S)
-    await question.poll()
-    assert (queried, question.period_s()) == ([1, 2, 3, 2], 2 * mode_and_log_dirs.RETRY_INTERVAL_S), (
+    shared, events = state()
+    poller = ModePoller(shared)
+    await poller.poll()
+    assert (queried, poller.period_s()) == ([1, 2, 3], mode_and_log_dirs.RETRY_INTERVAL_S)
+    await poller.poll()
+    assert (queried, poller.period_s()) == ([1, 2, 3, 2], 2 * mode_and_log_dirs.RETRY_INTERVAL_S), (
         "who stays silent can wait"
     )
     silent.clear()
-    await question.poll()
-    assert (queried, question.period_s()) == ([1, 2, 3, 2, 2], mode_and_log_dirs.MODE_PERIOD_S)
+    await poller.poll()
+    assert (queried, poller.period_s()) == ([1, 2, 3, 2, 2], mode_and_log_dirs.MODE_PERIOD_S)
     assert events.reasons("broker versions") == ["h:1: connect: refused", None]
 
 
-async def test_version_poll_reports_a_slow_broker_until_it_responds(
+async def test_api_versions_poll_reports_no_response_yet_until_a_slow_broker_responds(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    answers = asyncio.Event()
+    may_respond = asyncio.Event()
 
     async def respond(link: UnconnectedLink) -> ApiVersions:
         if link.node == 2:
-            await answers.wait()
+            await may_respond.wait()
         return ApiVersions({})
 
     monkeypatch.setattr(mode_and_log_dirs, "api_versions", respond)
     monkeypatch.setattr(mode_and_log_dirs, "detect_mode", lambda _: Mode.KRAFT)
     monkeypatch.setattr(mode_and_log_dirs, "LATE_S", 0.0)
-    room, events = state()
-    asking = asyncio.create_task(ModePoller(room).poll())
+    shared, events = state()
+    task = asyncio.create_task(ModePoller(shared).poll())
     async with asyncio.timeout(10):
         while not events.reasons("broker versions"):  # noqa: ASYNC110 - set by another task
             await asyncio.sleep(0)
-    assert room.fault_locations("broker versions") == ["broker 2"]
-    answers.set()
-    await asking
+    assert shared.fault_locations("broker versions") == ["broker 2"]
+    may_respond.set()
+    await task
     assert events.reasons("broker versions") == ["no response yet", None]

@@ -23,18 +23,18 @@ class Harness:
     """A large cluster of which one topic is on screen."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.state, self.told = state()
+        self.state, self.events = state()
         self.reducer = TimelineReducer()
         self.state.sink = self._take
         self.state.watched = frozenset({"orders"})
         self.whole = TopicsPoller(self.state, lambda new, gone, short: None)
         self.whole.first_round.set()
         self.visible = VisibleTopicsPoller(self.state, self.whole)
-        self._answer = b""
+        self._response = b""
         monkeypatch.setattr(module, "fetch_metadata", self._fetch)
 
     def _take(self, events: Sequence[ClusterEvent]) -> None:
-        self.told(events)
+        self.events(events)
         self.reducer.apply(events)
 
     @property
@@ -42,29 +42,31 @@ class Harness:
         return self.reducer.snapshot.topics
 
     async def poll_all(self, *topics: T, brokers: Sequence[int] = (1, 2, 3)) -> None:
-        self._answer = metadata_response(
+        self._response = metadata_response(
             VERSION, topics, brokers=[(b, f"host{b}", 9092, None) for b in brokers]
         )
         await self.whole.poll()
         self.whole.bytes = LARGE
 
     async def poll_visible(self, *topics: T) -> None:
-        self._answer = metadata_response(VERSION, topics)
+        self._response = metadata_response(VERSION, topics)
         await self.visible.poll()
 
     async def _fetch(self, *_: object) -> RawMetadata:
-        return RawMetadata(VERSION, self._answer)
+        return RawMetadata(VERSION, self._response)
 
     async def see(self, leader: int, *, controller: int = 1) -> int:
         """Poll with this response, and return the number of published topics."""
         self.whole.bytes = LARGE
-        self._answer = metadata_response(VERSION, [topic("orders", 3, leader=leader)], controller=controller)
-        self.told.clear()
+        self._response = metadata_response(
+            VERSION, [topic("orders", 3, leader=leader)], controller=controller
+        )
+        self.events.clear()
         await self.visible.poll()
-        return topics_in(self.told)
+        return topics_in(self.events)
 
     async def see_all(self, leader: int) -> None:
-        self._answer = metadata_response(VERSION, [topic("orders", 3, leader=leader)])
+        self._response = metadata_response(VERSION, [topic("orders", 3, leader=leader)])
         await self.whole.poll()
 
 
@@ -97,17 +99,17 @@ ALL = (topic("orders", 3), topic("other", 3))
 
 
 @pytest.mark.parametrize(
-    "said",
+    "response",
     [T("orders", error=3, id=None), topic("orders", 3, isr=(1,))],
     ids=["not heard of yet", "short ISR"],
 )
 async def test_full_metadata_poll_corrects_the_stale_state_of_a_topic_that_is_no_longer_on_screen(
-    monkeypatch: pytest.MonkeyPatch, said: T
+    monkeypatch: pytest.MonkeyPatch, response: T
 ) -> None:
     """The full Metadata response is unchanged, and would not be published by itself."""
     harness = Harness(monkeypatch)
     await harness.poll_all(*ALL)
-    await harness.poll_visible(said)
+    await harness.poll_visible(response)
     before = harness.topics.get("orders")
     assert before is None or before.health.under_replicated == 3
     harness.state.watched = frozenset({"other"})
@@ -116,9 +118,9 @@ async def test_full_metadata_poll_corrects_the_stale_state_of_a_topic_that_is_no
     after = harness.topics.get("orders")
     assert after is not None
     assert after.health.under_replicated == 0
-    harness.told.clear()
+    harness.events.clear()
     await harness.poll_all(*ALL)
-    assert topics_in(harness.told) == 0
+    assert topics_in(harness.events) == 0
 
 
 async def test_metadata_from_a_starting_broker_does_not_mark_topics_as_deleted(

@@ -18,7 +18,7 @@ LIMITS = ProblemLimits((("nightly-*", 12 * HOUR),), ("one-copy:test-*",))
 
 
 @pytest.mark.parametrize(
-    ("kind", "group", "hours", "is_told"),
+    ("kind", "group", "hours", "is_reported"),
     [
         (ProblemKind.GROUP_BEHIND, "nightly-sums", 11, False),
         (ProblemKind.GROUP_BEHIND, "nightly-sums", 13, True),
@@ -28,11 +28,11 @@ LIMITS = ProblemLimits((("nightly-*", 12 * HOUR),), ("one-copy:test-*",))
     ],
 )
 def test_group_lag_is_reported_as_a_problem_only_above_the_configured_threshold(
-    kind: ProblemKind, group: str, hours: float | None, is_told: bool
+    kind: ProblemKind, group: str, hours: float | None, is_reported: bool
 ) -> None:
     since = None if hours is None else NOW - hours * HOUR
     late = Problem(kind, ProblemSubject(group=group), Severity.AMBER, since)
-    assert LIMITS.filter_problems([late], NOW) == ([late] if is_told else [])
+    assert LIMITS.filter_problems([late], NOW) == ([late] if is_reported else [])
 
 
 def test_problems_of_an_ignored_kind_are_filtered_out() -> None:

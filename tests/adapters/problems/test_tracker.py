@@ -84,7 +84,7 @@ def test_problem_start_time_is_capped_at_the_current_time_when_the_clock_goes_ba
     ]  # fmt: skip
 
 
-def test_a_cluster_is_healthy_only_if_everything_was_checked():
+def test_cluster_without_problems_is_healthy_only_if_no_check_was_skipped():
     book = ProblemTracker()
     assert not NOT_CHECKED.is_healthy
     assert not book.take([], ("topics",), now=1.0).is_healthy

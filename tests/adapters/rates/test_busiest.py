@@ -32,7 +32,7 @@ def test_busiest_topics_are_sorted_by_rate_and_exclude_idle_ones() -> None:
     assert run_steps_sync(busiest_topics(Cluster(topic()).view, 5)) == ()
 
 
-def test_a_topic_with_an_unknown_rate_leaves_the_busiest_list() -> None:
+def test_topic_is_dropped_from_the_busiest_topics_after_its_rate_becomes_unknown() -> None:
     cluster = Cluster(topic("gone"), topic("here"))
     for second in range(1, 30):
         cluster.tick({"gone": [second * 500 if second < 15 else None], "here": [second * 5]})

@@ -48,7 +48,9 @@ def test_handler_idle_ratio_is_computed_from_the_growth_of_the_idle_time_counter
     assert rates.snapshot(110.0)[1].handler_idle == 0.4, "begun anew with its broker"
 
 
-def test_counter_growth_during_system_sleep_gives_no_rate(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_byte_counter_growth_while_the_host_was_asleep_is_not_reported_as_a_rate(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     rates = ExactRates()
     rates.update(1, BrokerCounters(1000.0), 100.0)
     began = time.time()

@@ -73,10 +73,10 @@ def test_broker_counters_are_parsed_from_a_jolokia_response() -> None:
     topics = {"kafka.server:name=BytesInPerSec,topic=orders,type=BrokerTopicMetrics": {"Count": 1000}}
     quoted = {'kafka.server:type=BrokerTopicMetrics,name=BytesOutPerSec,topic="a.b"': {"Count": 5}}
     values = (1500, topics, 30, quoted, 0.93)
-    answers = [
+    responses = [
         {"request": one, "value": value, "status": 200} for one, value in zip(requests, values, strict=True)
     ]
-    assert parse_jolokia(json.dumps(answers)) == BrokerCounters(
+    assert parse_jolokia(json.dumps(responses)) == BrokerCounters(
         1500.0, 30.0, {"orders": 1000.0}, {"a.b": 5.0}, 0.93
     )
     missing = [{"request": one, "error": "InstanceNotFoundException", "status": 404} for one in requests]

@@ -77,7 +77,7 @@ def test_current_rate_is_kept_after_one_missed_sample_and_unknown_after_two() ->
     assert view.per_s("t") is None
 
 
-def test_late_sample_fills_the_rate_history_interval_that_it_covers() -> None:
+def test_rate_history_is_backfilled_when_a_delayed_offset_sample_arrives() -> None:
     view = Cluster(topic()).ticks("t", 0, 10, 20, None, None, 50)
     assert view.spark("t", 6) == (None, 10, 10, 10, 10, 10)
 
@@ -206,11 +206,11 @@ def test_at_most_5000_partitions_have_a_rate_history() -> None:
 
 def test_rate_history_is_shortened_with_a_notice_at_the_memory_limit() -> None:
     names = [f"t{n}" for n in range(200)]
-    room = 200 * 4 * 50 + 100_000
-    cluster = Cluster(*(topic(name) for name in names), memory_bytes=room)
+    memory_limit = 200 * 4 * 50 + 100_000
+    cluster = Cluster(*(topic(name) for name in names), memory_bytes=memory_limit)
     for n in range(80):
         view = cluster.tick({name: [n * 10] for name in names})
-    assert cluster.store.topics.frames.bytes + cluster.store.totals.slots.frames.bytes <= room
+    assert cluster.store.topics.frames.bytes + cluster.store.totals.slots.frames.bytes <= memory_limit
     assert view.shortened is not None
     assert "200 active topics" in view.shortened
     assert view.per_s("t7") == 10

@@ -95,7 +95,7 @@ def test_records_written_while_sampling_fails_cause_no_rate_spike() -> None:
     assert made.rate() == 10
 
 
-def test_late_rate_sample_is_spread_over_the_time_it_covers() -> None:
+def test_rate_from_a_delayed_offset_sample_is_averaged_over_the_time_since_the_previous_sample() -> None:
     made = track()
     made.record_offsets((0,), (10,), 1)
     made.record_offsets((0,), (40,), 4)

@@ -28,7 +28,7 @@ def described(player: Any, partitions: Callable[[bytes], Iterable[Any]]) -> dict
         "faults": [[fault.what, fault.where, fault.reason] for fault in snapshot.faults],
         "rates": {topic.name: rates.per_s(topic.name) for topic in snapshot.topics},
         "stories": [
-            [story.broker, sorted((kind.value, count) for kind, count in story.counts.items())]
-            for story in player.timeline()
+            [event_group.broker, sorted((kind.value, count) for kind, count in event_group.counts.items())]
+            for event_group in player.timeline()
         ],
     }

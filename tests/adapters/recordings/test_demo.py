@@ -45,11 +45,11 @@ def test_demo_recording_starts_and_ends_healthy_with_problems_in_between(player:
     assert player.snapshot.faults == ()
 
 
-def test_the_demo_timeline_shows_failures_and_recoveries(player: Player) -> None:
+def test_timeline_of_the_demo_recording_shows_broker_failures_and_recoveries(player: Player) -> None:
     player.seek(player.tape.ends_at)
     kinds: Counter[EventKind] = Counter()
-    for story in player.timeline():
-        kinds.update(story.counts)
+    for event_group in player.timeline():
+        kinds.update(event_group.counts)
     for kind in (
         EventKind.TOPIC_CREATED, EventKind.BROKER_FENCED, EventKind.CONTROLLER_MOVED, EventKind.LEADER_MOVED,
         EventKind.LEADER_LOST,
@@ -57,7 +57,7 @@ def test_the_demo_timeline_shows_failures_and_recoveries(player: Player) -> None
     ):  # fmt: skip
         assert kinds[kind] > 0, kind
     healed = [s for s in player.timeline() if s.broker in (2, 3) and s.healed_at is not None]
-    assert {story.broker for story in healed} == {2, 3}
+    assert {event_group.broker for event_group in healed} == {2, 3}
 
 
 def test_demo_recording_has_cluster_topic_and_partition_throughput(player: Player) -> None:

@@ -22,6 +22,6 @@ def test_recording_from_the_first_ktui_release_replays_the_same_states_as_in_tha
     """The expected states were written by that release, because a recording stores its class and field names."""
     player = Player(Recording(FIRST_RELEASE))
     shown = json.loads(Path(__file__).with_name("first_release_states.json").read_text(encoding="utf-8"))
-    for moment, state in shown.items():
-        player.seek(float(moment))
-        assert json.loads(json.dumps(described(player, partitions))) == state, moment
+    for timestamp, state in shown.items():
+        player.seek(float(timestamp))
+        assert json.loads(json.dumps(described(player, partitions))) == state, timestamp

@@ -141,8 +141,12 @@ def test_metadata_log_replay_attributes_an_isr_shrink_to_the_fenced_broker(
     player = Player(MetadataLogTape(log_dir.path))
     player.seek(player.tape.ends_at)
     causes = [s for s in player.timeline() if s.head is not None and s.head.kind is EventKind.BROKER_FENCED]
-    (story,) = causes
-    assert (story.broker, story.started_at, story.counts[EventKind.ISR_SHRANK]) == (2, BEGAN + 40, 1)
+    (event_group,) = causes
+    assert (event_group.broker, event_group.started_at, event_group.counts[EventKind.ISR_SHRANK]) == (
+        2,
+        BEGAN + 40,
+        1,
+    )
 
 
 def test_metadata_log_replay_starts_at_a_checkpoint_if_the_first_segment_was_deleted(
@@ -202,7 +206,7 @@ def test_metadata_log_replay_resumes_at_the_next_checkpoint_after_corruption(log
     assert len(player.snapshot.topics) == 2
     assert "checksum mismatch" in (tape.damage or "")
     assert tape.is_damaged
-    assert any(EventKind.GAP in story.counts for story in player.timeline())
+    assert any(EventKind.GAP in event_group.counts for event_group in player.timeline())
 
 
 def test_metadata_log_replay_stops_at_a_missing_segment_and_reports_the_gap(log_dir: LogDirectory) -> None:

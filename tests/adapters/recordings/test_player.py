@@ -127,10 +127,10 @@ def test_replay_steps_from_one_change_to_the_next(quiet_cluster: QuietCluster, p
     quiet_cluster.wait(5)
     player = Player(Recording(path))
     player.seek(left - 5)
-    moments = []
+    timestamps = []
     while player.step():
-        moments.append(player.at)
-    assert moments == [left, back]
+        timestamps.append(player.at)
+    assert timestamps == [left, back]
     assert player.at == player.tape.ends_at
     assert player.step_back()
     assert player.at == back

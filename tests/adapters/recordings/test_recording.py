@@ -282,8 +282,8 @@ def test_recording_stays_in_chronological_order_when_the_clock_is_set_back(
     second = studio_of(path, seed=2)
     second.seconds(5)
     second.recorder.close()
-    moments = [step.at for step in Recording(path).steps(0) if isinstance(step, ChapterState | HealthStep)]
-    assert moments == sorted(moments)
+    timestamps = [step.at for step in Recording(path).steps(0) if isinstance(step, ChapterState | HealthStep)]
+    assert timestamps == sorted(timestamps)
 
 
 def test_recorder_refuses_to_append_to_a_recording_of_another_cluster(
@@ -321,7 +321,7 @@ def test_recording_pauses_while_the_disk_is_too_full_to_trim_the_file(
 ) -> None:
     limit = 50_000
     studio = studio_of(path, limit_bytes=limit)
-    monkeypatch.setattr(shutil, "disk_usage", lambda folder: SimpleNamespace(free=limit // 4))
+    monkeypatch.setattr(shutil, "disk_usage", lambda directory: SimpleNamespace(free=limit // 4))
     while studio.recorder.progress.failed is None:
         studio.second()
     size = path.stat().st_size

@@ -29,9 +29,9 @@ class Watched:
             player.seek(begins_at)
         self.feed = ReplayFeed(player, **options)
         self.snapshots: queue.SimpleQueue[ClusterSnapshot] = queue.SimpleQueue()
-        self.said: list[str] = []
+        self.messages: list[str] = []
         self.rates = EMPTY_RATES
-        self.feed.start(self._take, self.said.append)
+        self.feed.start(self._take, self.messages.append)
 
     def _take(self, snapshot_content: ClusterState) -> None:
         self.rates = snapshot_content.rates
@@ -102,8 +102,8 @@ def test_a_paused_replay_can_seek_and_step(watch: Callable[..., Watched], studio
     watched.until(lambda: watched.feed.playing.at <= studio.lived[30][0])
     watched.feed.seek(studio.now)
     watched.feed.step()
-    watched.until(lambda: bool(watched.said))
-    assert watched.said == ["There are no later changes."]
+    watched.until(lambda: bool(watched.messages))
+    assert watched.messages == ["There are no later changes."]
 
 
 def test_consecutive_relative_seeks_in_a_replay_are_cumulative(
@@ -123,11 +123,11 @@ def test_jumping_past_the_last_problem_in_a_replay_says_there_are_no_more_proble
     for _ in range(500):
         before = watched.feed.playing.at
         watched.feed.next_problem()
-        watched.until(lambda before=before: watched.feed.playing.at != before or bool(watched.said))  # type: ignore[misc]
+        watched.until(lambda before=before: watched.feed.playing.at != before or bool(watched.messages))  # type: ignore[misc]
         watched.until(lambda: not watched.feed.playing.is_searching)
-        if watched.said:
+        if watched.messages:
             break
-    assert watched.said == ["There are no more problems."]
+    assert watched.messages == ["There are no more problems."]
     assert watched.feed.playing.is_at_end
 
 
@@ -140,10 +140,10 @@ def test_failed_replay_seek_is_reported_and_keeps_the_position(
     monkeypatch.setattr(Player, "seek", seek)
     watched = watch(is_running=False)
     watched.feed.seek(studio.now)
-    watched.until(lambda: bool(watched.said))
+    watched.until(lambda: bool(watched.messages))
     watched.feed.scale_speed(2)
     watched.until(lambda: watched.feed.playing.speed == 2)
-    assert watched.said == ["the recording is corrupt"]
+    assert watched.messages == ["the recording is corrupt"]
     assert watched.feed.playing.at == studio.lived[0][0]
 
 
@@ -169,7 +169,9 @@ def test_replay_speed_is_clamped_to_its_minimum_and_maximum(watch: Callable[...,
     assert watched.feed.scale_speed(1e-9) == 0.25
 
 
-def test_cluster_requests_are_rejected_in_a_replay(watch: Callable[..., Watched]) -> None:
+def test_requests_to_the_cluster_fail_while_a_recording_is_being_replayed(
+    watch: Callable[..., Watched],
+) -> None:
     async def work(cluster: object) -> None:
         raise AssertionError("asked")
 

@@ -17,11 +17,13 @@ from ktui.adapters.recordings.writer import RecordingFile
 from tests.support.patience import PATIENCE_S
 
 
-def fake_session(folder: Path, publisher: StatePublisher) -> RecordingSession:
+def fake_session(directory: Path, publisher: StatePublisher) -> RecordingSession:
     poll = SimpleNamespace(rates=SimpleNamespace(store=RateStore(), pin=lambda topics: None))
     cluster: Any = SimpleNamespace(poll=poll, last_error=lambda: None, period_s=lambda: 1.0)
     cluster.pictures, cluster.heard_at = publisher, lambda: None
-    return RecordingSession(cluster, RecordingFile(folder / "made-up.ktui", limit_bytes=1 << 20), "made-up")
+    return RecordingSession(
+        cluster, RecordingFile(directory / "made-up.ktui", limit_bytes=1 << 20), "made-up"
+    )
 
 
 async def test_a_finished_recorder_receives_no_more_updates(

@@ -29,12 +29,13 @@ from tests.support.patience import PATIENCE_S
 
 
 def player_state(player: Player) -> dict[str, Any]:
-    stories = [
-        (story.is_open, [story.entry(number) for number in range(story.size)]) for story in player.timeline()
+    event_groups = [
+        (event_group.is_open, [event_group.entry(number) for number in range(event_group.size)])
+        for event_group in player.timeline()
     ]
     return {
         **snapshot_content(player.snapshot),
-        "stories": stories,
+        "stories": event_groups,
         "rates": player.rates().at,
         "pulse": player.pulse,
     }

@@ -64,7 +64,7 @@ def test_every_event_type_has_a_fixed_name_in_the_recording_format():
     assert set(STORED_NAMES) == set(get_args(ClusterEvent))
 
 
-def test_every_python_name_stored_in_recordings_still_exists_in_the_code():
+def test_no_field_or_enum_name_stored_in_recordings_has_been_renamed_or_removed():
     current = current_schema()
     pinned = json.loads(PINNED.read_text(encoding="utf-8"))
 

@@ -100,7 +100,7 @@ def test_unreadable_partition_is_reported_and_makes_a_search_or_count_incomplete
 
 @pytest.mark.parametrize("kind", FAULTS)
 @pytest.mark.parametrize("text", ["", "key=k"])
-def test_message_for_an_empty_tail_mentions_the_partition_that_could_not_be_read(
+def test_tail_with_no_records_to_show_names_the_partition_that_could_not_be_read(
     kind: str, text: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     view = follow(cluster_with(FAULTS[kind]), replace(SEARCH, filter=parse_filter(text, 0)), monkeypatch)
@@ -157,7 +157,7 @@ def test_undecodable_records_make_a_tail_incomplete_only_while_a_field_filter_is
     assert run_virtual(run(), monkeypatch) == [False, True]
 
 
-def test_reaching_max_records_marks_a_count_but_not_a_search_as_incomplete(
+def test_stopping_at_max_records_makes_a_record_count_incomplete_but_leaves_a_search_complete(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     cluster = cluster_with(lambda log: log.append([(b"k", b"value")] * 5))

@@ -112,7 +112,7 @@ def test_filter_time_without_a_zone_uses_the_display_zone() -> None:
 
 
 @pytest.mark.parametrize(
-    ("typed", "said"),
+    ("typed", "reason"),
     [
         (".amount > 1,000", "without digit separators"),
         (".amount > 1 000", "quote the whole value"),
@@ -156,8 +156,8 @@ def test_filter_time_without_a_zone_uses_the_display_zone() -> None:
         ("not " * 1_000 + ".a", "nested too deeply"),
     ],
 )
-def test_ambiguous_filters_are_rejected_with_a_short_reason(typed: str, said: str) -> None:
-    with pytest.raises(ValueError, match=said) as refused:
+def test_ambiguous_filters_are_rejected_with_a_short_reason(typed: str, reason: str) -> None:
+    with pytest.raises(ValueError, match=reason) as refused:
         parse_filter(typed, NOW)
     assert len(str(refused.value)) < 200
 
@@ -237,15 +237,15 @@ def random_filter(chance: random.Random, depth: int) -> tuple[str, bool]:
 def test_random_boolean_filter_expressions_evaluate_to_their_known_truth_values() -> None:
     chance = random.Random(5)
     one = record(key=b"k", value=b'{"n": 5, "s": "x y"}')
-    answers = set()
+    results = set()
     for _ in range(200):
         typed, holds = random_filter(chance, 3)
         assert parse_filter(typed, NOW).matches(one) is holds, typed
-        answers.add(holds)
-    assert answers == {True, False}
+        results.add(holds)
+    assert results == {True, False}
 
 
-def test_disjunction_in_a_filter_binds_tighter_than_implicit_but_not_explicit_conjunction() -> None:
+def test_filter_operator_precedence_is_the_and_keyword_then_the_or_keyword_then_a_space() -> None:
     one = record(value=VALUE)
     assert parse_filter("amount=294 or amount=1 and amount=2", NOW).matches(one)
     assert not parse_filter("amount=294 or amount=1 amount=2", NOW).matches(one)

@@ -9,11 +9,11 @@ from tests.adapters.restarts.fake_brokers import FakeBrokers
 from tests.tui.builders import kraft
 from tests.tui.builders import topic as known_topic
 
-WELL = (topic("orders", 2),)
+HEALTHY_TOPICS = (topic("orders", 2),)
 
 
 def snapshot() -> ClusterSnapshot:
-    return kraft([known_topic("orders", 2, id=WELL[0].id.bytes if WELL[0].id else None)])
+    return kraft([known_topic("orders", 2, id=HEALTHY_TOPICS[0].id.bytes if HEALTHY_TOPICS[0].id else None)])
 
 
 def check(brokers: FakeBrokers, *nodes: int, known: ClusterSnapshot | None = None) -> StopCheck:

@@ -9,9 +9,9 @@ ROWS = [partition(0, (1, 2, 3), (1,)), partition(1, (1, 2, 3), (1,)), partition(
 SNAPSHOT = kraft([topic("orders", ROWS)])
 
 
-def blocks(nodes: tuple[int, ...] | None, *answering: int) -> tuple[UnsafeReason, ...]:
+def blocks(nodes: tuple[int, ...] | None, *responding: int) -> tuple[UnsafeReason, ...]:
     eligible = {("orders", 0): frozenset((2,))}
-    found = with_eligible(assess_stop(SNAPSHOT, nodes), eligible, answering).verdict_for(1)
+    found = with_eligible(assess_stop(SNAPSHOT, nodes), eligible, responding).verdict_for(1)
     assert found is not None
     return found.blocks
 

@@ -57,7 +57,7 @@ def test_safe_to_stop_check_warns_or_refuses_if_a_partition_would_go_offline_or_
         ((1, 2), 2, (1, 2), 1, ("warning refuses-writes",)),
     ],
 )
-def test_safety_margin_of_the_safe_to_stop_check_is_capped_by_the_replication_factor(
+def test_safe_to_stop_check_does_not_require_more_spare_replicas_than_the_replication_factor_allows(
     replicas: Sequence[int], minimum: int, isr: Sequence[int], margin: int, expected: tuple[str, ...]
 ) -> None:
     assert reason_summary(verdict(kraft([orders(replicas, isr, minimum)]), margin=margin)) == expected

@@ -24,7 +24,7 @@ from tests.tui.builders import (
 )
 
 
-def test_preferred_leader_election_counts_as_pending_only_if_the_replica_is_in_sync() -> None:
+def test_partition_counts_as_awaiting_its_preferred_leader_only_if_that_replica_is_in_sync() -> None:
     rows = [
         partition(0, (1, 2, 3)),
         partition(1, (1, 2, 3), leader=2),
@@ -78,7 +78,7 @@ def test_rolling_restart_marks_which_broker_is_the_controller_in_zookeeper_mode(
 
 
 @pytest.mark.parametrize(
-    ("about", "kind", "restarting", "is_told"),
+    ("about", "kind", "restarting", "is_reported"),
     [
         (ProblemSubject(broker=2), ProblemKind.BROKER_MISSING, (2,), False),
         (ProblemSubject(broker=2), ProblemKind.DISK_FULL, (1,), True),
@@ -92,13 +92,13 @@ def test_rolling_restart_marks_which_broker_is_the_controller_in_zookeeper_mode(
     ],
 )
 def test_rolling_restart_ignores_problems_caused_by_the_restarting_node(
-    about: ProblemSubject, kind: ProblemKind, restarting: Collection[int], is_told: bool
+    about: ProblemSubject, kind: ProblemKind, restarting: Collection[int], is_reported: bool
 ) -> None:
     snapshot = kraft(
         [topic("a", [partition(0, (1, 2)), partition(1, (2, 3))])], brokers=(broker(1), broker(2))
     )
     problem = Problem(kind, about, Severity.RED)
-    assert list(unexplained_problems([problem], snapshot, restarting)) == [problem.key] * is_told
+    assert list(unexplained_problems([problem], snapshot, restarting)) == [problem.key] * is_reported
     assert not list(unexplained_problems([replace(problem, severity=Severity.AMBER)], snapshot, ()))
 
 

@@ -21,7 +21,7 @@ from ktui.adapters.restarts import probes, stop_check
 from ktui.adapters.restarts.model import StopVerdict
 from ktui.adapters.restarts.stop_check import StopCheck
 from tests.adapters.restarts.fake_brokers import FakeBrokers
-from tests.adapters.restarts.stop_check_helpers import WELL, check, snapshot
+from tests.adapters.restarts.stop_check_helpers import HEALTHY_TOPICS, check, snapshot
 from tests.tui.builders import zookeeper
 
 DENIED = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on topic orders")
@@ -63,7 +63,7 @@ def configs(monkeypatch: pytest.MonkeyPatch) -> Configs:
 
 @pytest.fixture
 def brokers() -> FakeBrokers:
-    return FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
+    return FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS))
 
 
 def on_zookeeper() -> ClusterSnapshot:
@@ -75,7 +75,7 @@ async def verdict_of(checking: StopCheck) -> StopVerdict:
 
 
 @pytest.mark.parametrize(("error", "is_permanent"), [(NoResponseError("timed out"), False), (DENIED, True)])
-async def test_stop_verdict_is_unknown_if_describe_log_dirs_fails_on_a_live_broker(
+async def test_safe_to_stop_verdict_is_unknown_if_describe_log_dirs_fails_on_a_live_broker(
     brokers: FakeBrokers, error: AdapterError, is_permanent: bool
 ) -> None:
     brokers.errors[3, ApiKey.DESCRIBE_LOG_DIRS] = error

@@ -25,17 +25,17 @@ VOTERS = [
 class PolledRestart:
     """A rolling restart that is polled repeatedly, by default once per second."""
 
-    def __init__(self, *nodes: RestartNodeState, wrong: Collection[str] = ()) -> None:
+    def __init__(self, *nodes: RestartNodeState, problems: Collection[str] = ()) -> None:
         self.nodes = {node.id: node for node in nodes}
         self.now = 1_000.0
-        self.round = RollingRestart().advance(nodes, wrong, self.now)
+        self.round = RollingRestart().advance(nodes, problems, self.now)
 
     def poll(
-        self, *nodes: RestartNodeState, wrong: Collection[str] = (), later_s: float = 1.0
+        self, *nodes: RestartNodeState, problems: Collection[str] = (), later_s: float = 1.0
     ) -> RollingRestart:
         self.now += later_s
         self.nodes |= {node.id: node for node in nodes}
-        self.round = self.round.advance(self.nodes.values(), wrong, self.now)
+        self.round = self.round.advance(self.nodes.values(), problems, self.now)
         return self.round
 
     def restart(self, node: RestartNodeState) -> RollingRestart:
@@ -59,7 +59,7 @@ def test_rolling_restart_begins_with_the_brokers_and_ends_with_the_active_contro
     assert polls.round.advice is RestartAdvice.DONE
 
 
-def test_active_controller_that_is_a_broker_restarts_last() -> None:
+def test_broker_that_is_also_the_active_controller_restarts_last() -> None:
     polls = PolledRestart(replace(ONE, is_active=True), TWO, THREE)
     assert [turn.node.id for turn in polls.round.in_order] == [2, 3, 1]
 
@@ -107,7 +107,7 @@ def test_broker_start_time_that_moves_backwards_does_not_count_as_a_restart() ->
     assert polls.poll(replace(ONE, since=polls.now - 5_000)).turns[1].stage is RestartStage.TO_GO
 
 
-def test_loss_of_leadership_counts_as_a_restart_if_the_active_controller_is_next_to_restart() -> None:
+def test_active_controller_counts_as_restarted_if_it_loses_leadership_when_it_is_next_to_restart() -> None:
     polls = PolledRestart(*VOTERS)
     polls.restart(VOTERS[0])
     polls.restart(VOTERS[2])
@@ -141,9 +141,9 @@ def test_new_rolling_restart_begins_if_a_broker_restarts_after_all_nodes_are_don
 
 
 def test_rolling_restart_is_not_paused_by_the_recurrence_of_a_preexisting_problem() -> None:
-    polls = PolledRestart(ONE, TWO, wrong=["disk-full:1"])
+    polls = PolledRestart(ONE, TWO, problems=["disk-full:1"])
     polls.restart(ONE)
-    assert polls.poll(wrong=["disk-full:1"]).advice is RestartAdvice.STOP
+    assert polls.poll(problems=["disk-full:1"]).advice is RestartAdvice.STOP
 
 
 def test_rolling_restart_waits_for_a_broker_that_is_down_at_the_start() -> None:
@@ -161,14 +161,14 @@ def test_restarted_broker_that_goes_down_again_blocks_the_rolling_restart() -> N
 
 
 def test_a_new_problem_pauses_the_rolling_restart_until_it_resolves() -> None:
-    polls = PolledRestart(ONE, TWO, wrong=["group-stuck:reports"])
+    polls = PolledRestart(ONE, TWO, problems=["group-stuck:reports"])
     assert polls.round.advice is RestartAdvice.STOP, "it was there before"
     both = ["group-stuck:reports", "disk-full:2"]
-    assert polls.poll(wrong=both).advice is RestartAdvice.TROUBLE
+    assert polls.poll(problems=both).advice is RestartAdvice.TROUBLE
     assert polls.round.troubles == {"disk-full:2"}
-    assert polls.poll(wrong=both[:1]).advice is RestartAdvice.STOP
+    assert polls.poll(problems=both[:1]).advice is RestartAdvice.STOP
     assert polls.poll().advice is RestartAdvice.STOP
-    assert polls.poll(wrong=both[:1]).advice is RestartAdvice.TROUBLE, "it was well in between"
+    assert polls.poll(problems=both[:1]).advice is RestartAdvice.TROUBLE, "it was well in between"
 
 
 def test_rolling_restart_postpones_a_broker_that_is_not_safe_to_stop() -> None:
@@ -207,12 +207,12 @@ def test_time_until_in_sync_is_estimated_from_the_catch_up_rate(behind: int, lef
     assert polls.round.turns[1].remaining_s(polls.now) == (None if left_s is None else pytest.approx(left_s))
 
 
-@pytest.mark.parametrize(("asked_about", "first"), [(3, 3), (102, 1), (None, 1)])
-def test_the_requested_node_restarts_first_unless_it_is_the_active_controller(
-    asked_about: int | None, first: int
+@pytest.mark.parametrize(("requested_node", "first"), [(3, 3), (102, 1), (None, 1)])
+def test_rolling_restart_starts_with_the_node_the_user_chose_unless_it_is_the_active_controller(
+    requested_node: int | None, first: int
 ) -> None:
     polls = PolledRestart(*VOTERS, ONE, TWO, THREE)
-    polls.round = replace(polls.round, asked_about=asked_about)
+    polls.round = replace(polls.round, asked_about=requested_node)
     polls.poll()
     assert polls.next == first
 

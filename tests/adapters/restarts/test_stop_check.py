@@ -16,7 +16,7 @@ from ktui.adapters.restarts.model import MissingEvidence, ReasonKind, StopAssess
 from ktui.adapters.restarts.stop_check import StopCheck
 from tests.adapters.client.requests.metadata.responses import P, T
 from tests.adapters.restarts.fake_brokers import FakeBrokers
-from tests.adapters.restarts.stop_check_helpers import WELL, check, snapshot
+from tests.adapters.restarts.stop_check_helpers import HEALTHY_TOPICS, check, snapshot
 from tests.support.broker_faults import replica
 from tests.tui.builders import broker
 
@@ -35,7 +35,7 @@ def blocks(judgement: StopAssessment, node: int = 1) -> list[tuple[ReasonKind, t
 
 
 async def test_safe_to_stop_check_requests_metadata_from_every_broker_twice() -> None:
-    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS))
     assert (await check(brokers).check()).may_stop
     queried = [node for node, key in brokers.received if key == ApiKey.METADATA]
     assert sorted(filter(None, queried)) == [1, 1, 2, 2, 3, 3]
@@ -45,31 +45,31 @@ async def test_safe_to_stop_check_requests_metadata_from_every_broker_twice() ->
 async def test_safe_to_stop_check_counts_a_replica_as_in_sync_only_if_all_brokers_agree(
     doubting: int,
 ) -> None:
-    brokers = FakeBrokers({**dict.fromkeys((1, 2, 3), WELL), doubting: SHORT})
+    brokers = FakeBrokers({**dict.fromkeys((1, 2, 3), HEALTHY_TOPICS), doubting: SHORT})
     found = await check(brokers).check()
     assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,))]
     assert blocks(found, 3) == []
 
 
 async def test_safe_to_stop_check_treats_the_replicas_of_an_unresponsive_broker_as_out_of_sync() -> None:
-    found = await check(FakeBrokers(dict.fromkeys((1, 2), WELL))).check()
+    found = await check(FakeBrokers(dict.fromkeys((1, 2), HEALTHY_TOPICS))).check()
     assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,)), (ReasonKind.UNKNOWN, (3,))]
 
 
 async def test_safe_to_stop_check_does_not_query_a_missing_broker() -> None:
     known = replace(snapshot(), brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
-    brokers = FakeBrokers(dict.fromkeys((1, 2), WELL))
+    brokers = FakeBrokers(dict.fromkeys((1, 2), HEALTHY_TOPICS))
     assert blocks(await check(brokers, known=known).check()) == [(ReasonKind.REFUSES_WRITES, (3,))]
     assert 3 not in {node for node, _ in brokers.received}
 
 
 async def test_broker_is_safe_to_stop_only_after_two_consecutive_healthy_polls() -> None:
-    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS))
     checker = check(brokers, 1)
     assert (await checker.check()).may_stop
     brokers.topics[1] = SHORT
     assert not (await checker.check()).may_stop
-    brokers.topics[1] = WELL
+    brokers.topics[1] = HEALTHY_TOPICS
     assert not (await checker.check()).may_stop
     assert (await checker.check()).may_stop
 
@@ -80,7 +80,7 @@ async def test_safe_to_stop_check_raises_if_no_broker_responds() -> None:
 
 
 async def test_safe_to_stop_check_detects_a_lagging_voter_with_a_fresh_describe_quorum_request() -> None:
-    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), voters={101: 0, 102: 0, 103: 2600})
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS), voters={101: 0, 102: 0, 103: 2600})
     found = await check(brokers).check()
     assert blocks(found, 101) == [(ReasonKind.NO_MAJORITY, (103,))]
     assert blocks(found, 103) == []
@@ -88,11 +88,13 @@ async def test_safe_to_stop_check_detects_a_lagging_voter_with_a_fresh_describe_
 
 async def test_safe_to_stop_check_ignores_a_stale_controller_outage_if_the_quorum_leader_responds() -> None:
     known = replace(snapshot(), has_no_controller=True)
-    assert (await check(FakeBrokers(dict.fromkeys((1, 2, 3), WELL)), known=known).check()).may_stop
+    assert (await check(FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS)), known=known).check()).may_stop
 
 
 async def test_broker_is_not_safe_to_stop_while_the_quorum_does_not_respond() -> None:
-    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
+    brokers = FakeBrokers(
+        dict.fromkeys((1, 2, 3), HEALTHY_TOPICS), quorum_error=NoResponseError("it has no leader")
+    )
     verdict = (await check(brokers).check()).verdict_for(1)
     assert verdict is not None
     assert [reason.unseen for reason in verdict.blocks] == [MissingEvidence.CONTROLLERS]
@@ -100,7 +102,7 @@ async def test_broker_is_not_safe_to_stop_while_the_quorum_does_not_respond() ->
 
 async def test_safe_to_stop_check_uses_the_cached_quorum_if_describe_quorum_is_denied() -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
-    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS), quorum_error=refusal)
     assert (await check(brokers).check()).may_stop
 
 
@@ -121,12 +123,16 @@ async def test_safe_to_stop_check_estimates_when_the_lagging_replica_will_be_in_
 
 
 async def test_controller_is_not_safe_to_stop_while_the_quorum_does_not_respond() -> None:
-    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
+    brokers = FakeBrokers(
+        dict.fromkeys((1, 2, 3), HEALTHY_TOPICS), quorum_error=NoResponseError("it has no leader")
+    )
     assert not (await check(brokers, 102).check()).may_stop
 
 
 async def test_controller_is_safe_to_stop_only_on_the_second_check_after_the_quorum_recovers() -> None:
-    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
+    brokers = FakeBrokers(
+        dict.fromkeys((1, 2, 3), HEALTHY_TOPICS), quorum_error=NoResponseError("it has no leader")
+    )
     checker = check(brokers)
     await checker.check()
     brokers.quorum_error = None
@@ -134,9 +140,9 @@ async def test_controller_is_safe_to_stop_only_on_the_second_check_after_the_quo
     assert blocks(await checker.check(), 102) == []
 
 
-async def test_stop_verdict_is_unknown_if_describe_quorum_is_denied_and_no_quorum_is_cached() -> None:
+async def test_safe_to_stop_verdict_is_unknown_if_describe_quorum_is_denied_and_no_quorum_is_cached() -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
-    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS), quorum_error=refusal)
     found = await check(brokers, 1, known=replace(snapshot(), quorum=None)).check()
     (block,) = found.blocks
     assert (found.answer, block.is_permanent, block.detail) == ("unknown", True, str(refusal))
@@ -151,13 +157,13 @@ async def count_polls(checker: StopCheck, brokers: FakeBrokers) -> int:
 async def test_safe_to_stop_check_polls_once_instead_of_twice_after_a_recent_successful_check(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS))
     checker = check(brokers)
     assert [await count_polls(checker, brokers) for _ in range(2)] == [2, 1]
-    well, brokers.topics = brokers.topics, {}
+    healthy, brokers.topics = brokers.topics, {}
     with pytest.raises(NoResponseError):
         await checker.check()
-    brokers.topics = well
+    brokers.topics = healthy
     assert await count_polls(checker, brokers) == 2
     monkeypatch.setattr(stop_check, "MAX_CHECK_AGE_S", -1)
     assert await count_polls(checker, brokers) == 2
@@ -169,7 +175,7 @@ async def test_refusal_to_stop_a_voter_lists_the_combined_nodes_that_are_not_vot
     fresh = Quorum(1, 7, 5_000, (replica(1), replica(2)), (replica(3),))
     polled = replace(fresh, observers=(replace(replica(3), is_combined=True),))
     monkeypatch.setattr(stop_check, "describe_quorum", AsyncMock(return_value=QuorumResponse(fresh, {})))
-    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), WELL))
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS))
 
     (verdict,) = (await check(brokers, 2, known=replace(snapshot(), quorum=polled)).check()).verdicts
 

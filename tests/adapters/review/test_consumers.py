@@ -47,7 +47,7 @@ class Endpoint:
         ({}, None, None, []),
     ],
 )
-async def test_topic_review_concludes_that_a_topic_is_unread_only_with_metrics_from_every_broker(
+async def test_topic_review_concludes_that_nobody_consumes_a_topic_only_if_all_brokers_provide_metrics(
     monkeypatch: pytest.MonkeyPatch,
     urls: Mapping[int, str],
     read: Traffic | None,

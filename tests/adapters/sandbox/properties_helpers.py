@@ -8,11 +8,11 @@ from ktui.adapters.sandbox.layout import new_state, ports_needed
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import SandboxState
 
-FOLDER = Path("/data")
+DIRECTORY = Path("/data")
 
 
 def state_of(mode: SandboxMode, **given: object) -> SandboxState:
-    spec = SandboxSpec(mode, FOLDER, **given)  # type: ignore[arg-type]
+    spec = SandboxSpec(mode, DIRECTORY, **given)  # type: ignore[arg-type]
     return new_state(spec, range(20_000, 20_000 + ports_needed(spec)))
 
 

@@ -26,14 +26,14 @@ def sandbox(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Sandbox:
     return Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path, brokers=1, controllers=1))
 
 
-@pytest.mark.parametrize("asked", ["3.6", "4.1.1"])
+@pytest.mark.parametrize("requested", ["3.6", "4.1.1"])
 def test_sandbox_refuses_to_start_in_a_directory_created_for_another_kafka_version(
-    asked: str, sandbox: Sandbox, tmp_path: Path
+    requested: str, sandbox: Sandbox, tmp_path: Path
 ) -> None:
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path, brokers=1, controllers=1)
     save_state(tmp_path, new_state(spec, range(20_000, 20_000 + ports_needed(spec))))
     with pytest.raises(SandboxError, match=r"already has a kraft sandbox \(Kafka 4\.4\.0, .*--data-dir"):
-        Sandbox(replace(spec, kafka_version=asked)).up()
+        Sandbox(replace(spec, kafka_version=requested)).up()
     with pytest.raises(SandboxError, match="no Java"):
         Sandbox(replace(spec, kafka_version="4.4")).up()
 

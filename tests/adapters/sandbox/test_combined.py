@@ -15,22 +15,22 @@ from ktui.adapters.sandbox.spec import SandboxMode
 from ktui.adapters.sandbox.state import STATE_FILE, load_state, save_state
 from ktui.tui.cli.sandboxes.choice import SandboxOptions, build_sandbox_spec
 from ktui.tui.cli.sandboxes.commands import sandbox
-from tests.adapters.sandbox.properties_helpers import FOLDER, read, state_of
+from tests.adapters.sandbox.properties_helpers import DIRECTORY, read, state_of
 
 
 def test_first_three_brokers_of_a_combined_sandbox_are_also_the_controllers() -> None:
     state = state_of(SandboxMode.KRAFT, brokers=4, is_combined=True)
-    settings = [read(server_properties(FOLDER, state, node)) for node in state.nodes]
+    settings = [read(server_properties(DIRECTORY, state, node)) for node in state.nodes]
     assert [each["process.roles"] for each in settings] == [*["broker,controller"] * 3, "broker"]
     assert settings[0]["listeners"] == "PLAINTEXT://127.0.0.1:20000,CONTROLLER://127.0.0.1:20001"
     controllers = "127.0.0.1:20001,127.0.0.1:20003,127.0.0.1:20005"
     assert {each["controller.quorum.bootstrap.servers"] for each in settings} == {controllers}
-    assert inspect_sandbox(FOLDER, SandboxMode.KRAFT, state).bootstrap_controllers == controllers
+    assert inspect_sandbox(DIRECTORY, SandboxMode.KRAFT, state).bootstrap_controllers == controllers
 
 
 def test_static_voter_list_uses_the_controller_port_of_a_combined_sandbox_node() -> None:
     state = state_of(SandboxMode.KRAFT, brokers=1, is_combined=True, kafka_version="3.6")
-    settings = read(server_properties(FOLDER, state, state.nodes[0]))
+    settings = read(server_properties(DIRECTORY, state, state.nodes[0]))
     assert settings["controller.quorum.voters"] == "1@127.0.0.1:20001"
 
 

@@ -16,7 +16,7 @@ from ktui.adapters.sandbox.properties import (
 )
 from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import Node, SandboxState
-from tests.adapters.sandbox.properties_helpers import FOLDER, read, state_of
+from tests.adapters.sandbox.properties_helpers import DIRECTORY, read, state_of
 
 
 def named(state: SandboxState, name: str) -> Node:
@@ -25,7 +25,7 @@ def named(state: SandboxState, name: str) -> Node:
 
 def test_sandbox_kraft_broker_config_has_its_node_id_and_every_controller_address() -> None:
     state = state_of(SandboxMode.KRAFT)
-    settings = read(server_properties(FOLDER, state, named(state, "broker-2")))
+    settings = read(server_properties(DIRECTORY, state, named(state, "broker-2")))
     assert settings["process.roles"] == "broker"
     assert settings["node.id"] == "2"
     assert settings["listeners"] == "PLAINTEXT://127.0.0.1:20001"
@@ -39,7 +39,7 @@ def test_sandbox_kraft_broker_config_has_its_node_id_and_every_controller_addres
 
 def test_sandbox_brokers_and_controller_get_the_same_kraft_migration_settings() -> None:
     state = with_controller(state_of(SandboxMode.ZOOKEEPER), "id", 20_900)
-    assert state.spec(FOLDER).controllers == 1
+    assert state.spec(DIRECTORY).controllers == 1
     both = {
         "zookeeper.metadata.migration.enable": "true",
         "zookeeper.connect": "127.0.0.1:20003",
@@ -47,11 +47,11 @@ def test_sandbox_brokers_and_controller_get_the_same_kraft_migration_settings() 
         "controller.listener.names": "CONTROLLER",
         "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
     }
-    broker = read(server_properties(FOLDER, state, named(state, "broker-2")))
+    broker = read(server_properties(DIRECTORY, state, named(state, "broker-2")))
     assert both.items() <= broker.items()
     assert (broker["broker.id"], broker["listeners"]) == ("2", "PLAINTEXT://127.0.0.1:20001")
     assert "process.roles" not in broker
-    controller = read(server_properties(FOLDER, state, named(state, "controller-101")))
+    controller = read(server_properties(DIRECTORY, state, named(state, "controller-101")))
     assert both.items() <= controller.items()
     assert (controller["process.roles"], controller["node.id"]) == ("controller", "101")
     assert controller["listeners"] == "CONTROLLER://127.0.0.1:20900"
@@ -60,7 +60,7 @@ def test_sandbox_brokers_and_controller_get_the_same_kraft_migration_settings() 
 
 def test_dedicated_sandbox_controller_has_only_a_controller_listener() -> None:
     state = state_of(SandboxMode.KRAFT)
-    settings = read(server_properties(FOLDER, state, named(state, "controller-102")))
+    settings = read(server_properties(DIRECTORY, state, named(state, "controller-102")))
     assert settings["process.roles"] == "controller"
     assert settings["listeners"] == "CONTROLLER://127.0.0.1:20004"
     assert "broker.rack" not in settings
@@ -68,7 +68,7 @@ def test_dedicated_sandbox_controller_has_only_a_controller_listener() -> None:
 
 def test_sandbox_zookeeper_mode_broker_has_no_quorum_settings() -> None:
     state = state_of(SandboxMode.ZOOKEEPER)
-    settings = read(server_properties(FOLDER, state, named(state, "broker-1")))
+    settings = read(server_properties(DIRECTORY, state, named(state, "broker-1")))
     assert settings["zookeeper.connect"] == "127.0.0.1:20003"
     assert settings["zookeeper.session.timeout.ms"] == "2000"
     assert not [name for name in settings if name.startswith("controller.quorum") or name == "process.roles"]
@@ -78,7 +78,7 @@ def test_server_properties_set_by_the_user_override_the_sandbox_defaults() -> No
     state = state_of(
         SandboxMode.KRAFT, properties={"auto.create.topics.enable": "true", "delete.topic.enable": "false"}
     )
-    settings = read(server_properties(FOLDER, state, state.nodes[0]))
+    settings = read(server_properties(DIRECTORY, state, state.nodes[0]))
     assert settings["auto.create.topics.enable"] == "true"
     assert settings["delete.topic.enable"] == "false"
 
@@ -86,16 +86,16 @@ def test_server_properties_set_by_the_user_override_the_sandbox_defaults() -> No
 def test_sandbox_internal_topic_replication_factor_is_capped_at_the_broker_count() -> None:
     for brokers, replicas in ((1, "1"), (2, "2"), (5, "3")):
         state = state_of(SandboxMode.KRAFT, brokers=brokers)
-        settings = read(server_properties(FOLDER, state, state.nodes[0]))
+        settings = read(server_properties(DIRECTORY, state, state.nodes[0]))
         assert settings["offsets.topic.replication.factor"] == replicas
         assert settings["share.coordinator.state.topic.replication.factor"] == replicas
 
 
 def test_zookeeper_config_has_server_entries_only_for_a_multi_node_ensemble() -> None:
     single, ensemble = state_of(SandboxMode.ZOOKEEPER), state_of(SandboxMode.ZOOKEEPER, controllers=3)
-    alone = read(zookeeper_properties(FOLDER, single, named(single, "zookeeper-1")))
+    alone = read(zookeeper_properties(DIRECTORY, single, named(single, "zookeeper-1")))
     assert not [name for name in alone if name.startswith("server.")]
-    member = read(zookeeper_properties(FOLDER, ensemble, named(ensemble, "zookeeper-2")))
+    member = read(zookeeper_properties(DIRECTORY, ensemble, named(ensemble, "zookeeper-2")))
     assert member["clientPort"] == "20006"
     assert member["server.1"] == "127.0.0.1:20004:20005"
     assert len({port for node in ensemble.nodes for port in (node.port, *node.peer_ports)}) == 12
@@ -111,17 +111,17 @@ def test_sandbox_refuses_a_user_override_of_node_id() -> None:
 
 
 @pytest.mark.parametrize(
-    ("spec", "said"),
+    ("spec", "message"),
     [
-        (SandboxSpec(SandboxMode.KRAFT, FOLDER, brokers=0), "1 to 30 brokers, not 0"),
-        (SandboxSpec(SandboxMode.KRAFT, FOLDER, controllers=31), "1 to 30 controllers, not 31"),
+        (SandboxSpec(SandboxMode.KRAFT, DIRECTORY, brokers=0), "1 to 30 brokers, not 0"),
+        (SandboxSpec(SandboxMode.KRAFT, DIRECTORY, controllers=31), "1 to 30 controllers, not 31"),
         (SandboxSpec(SandboxMode.KRAFT, Path("/a,b")), "comma"),
     ],
 )
 def test_sandbox_rejects_out_of_range_node_counts_and_a_directory_with_a_comma(
-    spec: SandboxSpec, said: str
+    spec: SandboxSpec, message: str
 ) -> None:
-    with pytest.raises(SandboxError, match=said):
+    with pytest.raises(SandboxError, match=message):
         check_spec(spec)
 
 

@@ -12,31 +12,31 @@ from ktui.adapters.sandbox.properties import server_properties
 from ktui.adapters.sandbox.releases import NEWEST, VERSIONS, can_migrate, exact_version, resolve_version
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
 
-FOLDER = Path("/data")
+DIRECTORY = Path("/data")
 
 
 def spec(
     mode: SandboxMode, version: str | None, security: SandboxSecurity = SandboxSecurity.PLAINTEXT
 ) -> SandboxSpec:
-    return SandboxSpec(mode, FOLDER, 1, 2, kafka_version=version, security=security)
+    return SandboxSpec(mode, DIRECTORY, 1, 2, kafka_version=version, security=security)
 
 
-@pytest.mark.parametrize(("asked", "meant"), [("2.4", "2.4.1"), ("2.4.1", "2.4.1"), ("3.9", "3.9.2")])
+@pytest.mark.parametrize(("requested", "meant"), [("2.4", "2.4.1"), ("2.4.1", "2.4.1"), ("3.9", "3.9.2")])
 def test_minor_kafka_version_resolves_to_the_patch_release_that_the_sandbox_offers(
-    asked: str, meant: str
+    requested: str, meant: str
 ) -> None:
-    assert exact_version(asked) == meant
+    assert exact_version(requested) == meant
 
 
-@pytest.mark.parametrize("asked", ["2.4.0", "2.5", "5.0", "3", "", "4.4.0.1", "four"])
+@pytest.mark.parametrize("requested", ["2.4.0", "2.5", "5.0", "3", "", "4.4.0.1", "four"])
 def test_error_for_an_unavailable_kafka_version_lists_the_versions_that_the_sandbox_offers(
-    asked: str,
+    requested: str,
 ) -> None:
     with pytest.raises(
         SandboxError,
-        match=rf"Kafka {asked} is not available in the sandbox; choose one of 2\.4\.1, .*, 4\.4\.0$",
+        match=rf"Kafka {requested} is not available in the sandbox; choose one of 2\.4\.1, .*, 4\.4\.0$",
     ):
-        exact_version(asked)
+        exact_version(requested)
 
 
 def test_sandbox_defaults_to_the_newest_kafka_version_that_supports_the_chosen_mode() -> None:
@@ -47,7 +47,7 @@ def test_sandbox_defaults_to_the_newest_kafka_version_that_supports_the_chosen_m
 
 
 @pytest.mark.parametrize(
-    ("mode", "version", "said"),
+    ("mode", "version", "message"),
     [
         (
             SandboxMode.KRAFT,
@@ -63,9 +63,9 @@ def test_sandbox_defaults_to_the_newest_kafka_version_that_supports_the_chosen_m
     ],
 )
 def test_sandbox_refuses_kraft_on_kafka_2_and_zookeeper_on_kafka_4(
-    mode: SandboxMode, version: str, said: str
+    mode: SandboxMode, version: str, message: str
 ) -> None:
-    with pytest.raises(SandboxError, match=said):
+    with pytest.raises(SandboxError, match=message):
         resolve_version(spec(mode, version))
 
 
@@ -84,7 +84,7 @@ def test_sandbox_uses_a_static_controller_quorum_only_before_kafka_3_9() -> None
     by_version = {}
     for version in ("3.6", "3.9"):
         state = new_state(spec(SandboxMode.KRAFT, version), range(20_000, 20_003))
-        text = server_properties(FOLDER, state, state.nodes[0])
+        text = server_properties(DIRECTORY, state, state.nodes[0])
         by_version[version] = [line for line in text.splitlines() if line.startswith("controller.quorum.")]
     assert "controller.quorum.voters=101@127.0.0.1:20001,102@127.0.0.1:20002" in by_version["3.6"]
     assert "controller.quorum.bootstrap.servers=127.0.0.1:20001,127.0.0.1:20002" in by_version["3.9"]

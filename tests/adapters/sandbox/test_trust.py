@@ -8,7 +8,7 @@ import pytest
 from ktui.adapters.sandbox.artifacts import downloads as jars
 
 
-def test_sandbox_uses_the_system_ca_bundle_unless_another_is_set(
+def test_jar_downloads_use_the_system_ca_bundle_unless_requests_ca_bundle_is_set(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     bundle = tmp_path / "authorities.pem"

@@ -14,12 +14,12 @@ from ktui.adapters.sandbox.properties import server_properties
 from ktui.adapters.sandbox.spec import SandboxMode
 from ktui.adapters.sandbox.state import STATE_FILE, SandboxState, load_state, save_state
 from ktui.tui.cli.sandboxes.choice import SandboxOptions, build_sandbox_spec
-from tests.adapters.sandbox.properties_helpers import FOLDER, read, state_of
+from tests.adapters.sandbox.properties_helpers import DIRECTORY, read, state_of
 
 
 def values(state: SandboxState, key: str) -> list[str | None]:
     nodes = [node for node in state.nodes if node.role != "zookeeper"]
-    return [read(server_properties(FOLDER, state, node)).get(key) for node in nodes]
+    return [read(server_properties(DIRECTORY, state, node)).get(key) for node in nodes]
 
 
 def test_role_specific_sandbox_properties_apply_only_to_nodes_with_that_role(tmp_path: Path) -> None:
@@ -35,7 +35,7 @@ def test_role_specific_sandbox_properties_apply_only_to_nodes_with_that_role(tmp
     assert build_sandbox_spec(SandboxOptions(data_dir=tmp_path)).broker_properties == {"a": "broker"}
 
 
-def test_sandbox_state_file_without_the_upgrade_fields_still_opens(tmp_path: Path) -> None:
+def test_older_sandbox_state_file_without_the_fields_for_kafka_upgrades_still_loads(tmp_path: Path) -> None:
     state = state_of(SandboxMode.KRAFT, brokers=1, controllers=1)
     save_state(tmp_path, state)
     raw = json.loads((tmp_path / STATE_FILE).read_text())

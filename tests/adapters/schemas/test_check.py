@@ -46,7 +46,7 @@ def check_schema(stub: StubRegistry, schema: object) -> SchemaCheck:
 
 
 @pytest.mark.parametrize(
-    ("generation", "answer"),
+    ("generation", "response"),
     [
         (CONFLUENT_5_4, BARE),
         (CONFLUENT_7_3, {**BARE, "messages": [OLDER]}),
@@ -56,11 +56,11 @@ def check_schema(stub: StubRegistry, schema: object) -> SchemaCheck:
     ids=lambda value: value.name if isinstance(value, Generation) else "",
 )
 def test_compatibility_check_names_the_new_field_that_lacks_a_default(
-    generation: Generation, answer: object
+    generation: Generation, response: object
 ) -> None:
     with StubRegistry(generation) as stub:
         stub.add_subject("orders-value", record())
-        stub.responses["/compatibility/subjects/orders-value/versions/1"] = answer
+        stub.responses["/compatibility/subjects/orders-value/versions/1"] = response
         found = check_schema(stub, record({"name": "shop", "type": "string"}))
         assert found == SchemaCheck("BACKWARD", (1,), 1, "shop is new and has no default")
         assert [sent.keys() for sent in stub.sent] == [{"schema"}]
@@ -158,9 +158,9 @@ def test_schema_reference_is_parsed_with_or_without_a_version() -> None:
             SchemaReference("http://shop/item?v=1", ":.eu:item", 3),
         )
         assert parse_references(registry, []) is None
-        for wrong in ("item", "=item", "shop.Item="):
+        for invalid in ("item", "=item", "shop.Item="):
             with pytest.raises(ConfigError, match="is not a valid reference; expected NAME=SUBJECT"):
-                parse_references(registry, [wrong])
+                parse_references(registry, [invalid])
 
 
 def test_protobuf_incompatibility_is_explained_by_a_field_diff_if_the_registry_gives_no_reason() -> None:

@@ -107,7 +107,7 @@ def test_schema_diff_includes_changed_references() -> None:
 
 
 @pytest.mark.parametrize(
-    ("kind", "text", "told"),
+    ("kind", "text", "reason"),
     [
         ("AVRO", "{", "is not valid AVRO: Expecting"),
         ("AVRO", '{"type": "record", "name": "R", "fields": 3}', "not a valid AVRO schema"),
@@ -116,8 +116,8 @@ def test_schema_diff_includes_changed_references() -> None:
         ("PROTOBUF", "message {", "is not valid PROTOBUF: not a valid .proto file: line 1"),
     ],
 )
-def test_an_invalid_schema_is_rejected_with_the_reason(kind: str, text: str, told: str) -> None:
-    with pytest.raises(ConfigError, match=re.escape(told)):
+def test_an_invalid_schema_is_rejected_with_the_reason(kind: str, text: str, reason: str) -> None:
+    with pytest.raises(ConfigError, match=re.escape(reason)):
         parse_schema_fields(kind, text)
 
 

@@ -20,14 +20,14 @@ class Reader:
     """Drives a subject cache until it has no pending requests."""
 
     def __init__(self, url: str, clock: Callable[[], float] = lambda: 0.0) -> None:
-        self._told = asyncio.Event()
-        self.book = SubjectCache(SubjectRegistry(url, 5), self._told.set, clock)
+        self._changed = asyncio.Event()
+        self.book = SubjectCache(SubjectRegistry(url, 5), self._changed.set, clock)
 
     async def load(self, wish: ShownSubjects) -> None:
         self.book.set_visible(wish)
         while self.book._tasks:
-            self._told.clear()
-            await self._told.wait()
+            self._changed.clear()
+            await self._changed.wait()
 
 
 async def test_failed_schema_registry_refresh_keeps_the_cached_subjects() -> None:

@@ -120,5 +120,5 @@ def kinds(entries: Iterable[TimelineEntry]) -> list[EventKind]:
     return [entry.kind for entry in entries]
 
 
-def counts(story: EventGroup) -> Mapping[str, int]:
-    return {str(kind): count for kind, count in story.counts.items()}
+def counts(event_group: EventGroup) -> Mapping[str, int]:
+    return {str(kind): count for kind, count in event_group.counts.items()}

@@ -52,7 +52,7 @@ def test_broker_failure_is_reported_before_its_isr_changes_even_if_observed_afte
     scripted.apply(scripted.brokers(1, 3))
     assert scripted.lines()[0] == "broker-left 2"
     assert set(scripted.lines()[1:]) == AWAY
-    assert [story.head is not None for story in scripted.event_groups] == [True]
+    assert [event_group.head is not None for event_group in scripted.event_groups] == [True]
 
 
 def test_broker_fencing_logged_long_after_its_effects_is_still_reported_first() -> None:
@@ -69,7 +69,7 @@ def test_broker_fencing_logged_long_after_its_effects_is_still_reported_first() 
     assert scripted.lines()[0] == "broker-fenced 2"
     assert len(scripted.lines()) == 1 + 4 * len(topics)
     assert all(line.endswith("← broker-fenced 2") for line in scripted.lines()[1:])
-    assert [story.head is not None for story in scripted.event_groups] == [True]
+    assert [event_group.head is not None for event_group in scripted.event_groups] == [True]
 
 
 def test_isr_shrink_event_for_one_broker_is_not_delayed_by_later_shrinks_for_a_second_broker() -> None:
@@ -98,7 +98,7 @@ def test_unexplained_isr_shrink_appears_in_the_timeline_at_once_and_in_the_event
     scripted.load(A)
     scripted.apply(scripted.topics(topic("a", partition(0, isr=(1, 3)), partition(1, 2), partition(2, 3))))
     assert scripted.entries == []
-    assert [counts(story) for story in scripted.event_groups] == [{"isr-shrank": 1}]
+    assert [counts(event_group) for event_group in scripted.event_groups] == [{"isr-shrank": 1}]
     scripted.wait(3)
     assert scripted.lines() == ["isr-shrank a-0 (1, 2, 3) → (1, 3)"]
 
@@ -109,22 +109,22 @@ def test_broker_outage_resolves_when_the_broker_is_back_and_fully_in_sync() -> N
     scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
     scripted.wait(40)
     scripted.apply(scripted.brokers(1, 2, 3))
-    (story,) = scripted.event_groups
-    assert story.is_open
+    (event_group,) = scripted.event_groups
+    assert event_group.is_open
     scripted.wait(1)
     back = topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))
     scripted.apply(scripted.topics(back))
-    (story,) = scripted.event_groups
-    assert not story.is_open
-    assert story.healed_at is not None
-    assert story.healed_at - story.started_at == 41
-    assert counts(story) == {
+    (event_group,) = scripted.event_groups
+    assert not event_group.is_open
+    assert event_group.healed_at is not None
+    assert event_group.healed_at - event_group.started_at == 41
+    assert counts(event_group) == {
         "broker-left": 1, "leader-moved": 1, "isr-shrank": 3, "broker-joined": 1, "isr-expanded": 3,
     }  # fmt: skip
     assert {line.split(" ← ")[1] for line in scripted.lines() if "expanded" in line} == {"broker-joined 2"}
 
 
-def test_isr_expansions_are_held_back_until_the_broker_is_seen_to_rejoin() -> None:
+def test_isr_expansion_events_are_delayed_until_the_broker_rejoin_is_reported_as_their_cause() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
@@ -157,8 +157,8 @@ def test_isr_shrink_seen_seconds_before_a_broker_leaves_is_grouped_with_the_outa
     scripted.wait(4)
     assert scripted.lines() == ["isr-shrank a-0 (1, 2, 3) → (1, 3)"]
     scripted.apply(scripted.brokers(1, 3), scripted.topics(without(B, 2)))
-    (story,) = scripted.event_groups
-    assert counts(story) == {"broker-left": 1, "isr-shrank": 4, "leader-moved": 1}
+    (event_group,) = scripted.event_groups
+    assert counts(event_group) == {"broker-left": 1, "isr-shrank": 4, "leader-moved": 1}
 
 
 def test_isr_shrink_unrelated_to_a_broker_outage_forms_its_own_event_group() -> None:
@@ -167,7 +167,7 @@ def test_isr_shrink_unrelated_to_a_broker_outage_forms_its_own_event_group() -> 
     lagging = topic("b", partition(0, isr=(1, 2)), partition(1, 2), partition(2, 3))
     scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2), lagging))
     scripted.wait(3)
-    assert [counts(story) for story in scripted.event_groups] == [
+    assert [counts(event_group) for event_group in scripted.event_groups] == [
         {"broker-left": 1, "leader-moved": 1, "isr-shrank": 3},
         {"isr-shrank": 1},
     ]
@@ -194,12 +194,12 @@ def test_controlled_shutdown_and_restart_are_one_timeline_event_group() -> None:
     assert "broker-fenced 2 ← broker-shutting-down 2" in lines
     assert "broker-restarted 2" in [line.split(" ←")[0] for line in lines]
     assert lines[-1] == "isr-expanded a-2 (1, 3) → (1, 2, 3) ← broker-unfenced 2"
-    story = scripted.event_groups[-1]
-    assert counts(story)["isr-shrank"] == counts(story)["isr-expanded"] == 3
-    assert story.healed_at is not None
+    event_group = scripted.event_groups[-1]
+    assert counts(event_group)["isr-shrank"] == counts(event_group)["isr-expanded"] == 3
+    assert event_group.healed_at is not None
 
 
-def test_new_event_group_starts_if_a_broker_fails_again_before_it_is_back_in_sync() -> None:
+def test_broker_that_fails_again_before_it_is_back_in_sync_starts_a_new_timeline_event_group() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
@@ -259,8 +259,8 @@ def test_loss_of_leaders_and_the_following_elections_are_grouped_with_the_broker
     scripted.wait(0.3)
     if not is_broker_first:
         scripted.apply(scripted.brokers(1, 3))
-    (story,) = scripted.event_groups
-    assert counts(story) == {"broker-left": 1, "leader-lost": 2, "leader-moved": 2}
+    (event_group,) = scripted.event_groups
+    assert counts(event_group) == {"broker-left": 1, "leader-lost": 2, "leader-moved": 2}
     assert scripted.lines()[0] == "broker-left 2"
     assert set(scripted.lines()[1:]) == {
         "leader-lost a-1 2 → None ← broker-left 2",

@@ -64,7 +64,7 @@ def test_connectors_that_fail_at_different_times_get_separate_event_groups() -> 
     scripted = Watched(sink("a", "RUNNING", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", state="FAILED", trace=OTHER))
-    assert [summarize_event_group(story) for story in scripted.event_groups] == [
+    assert [summarize_event_group(event_group) for event_group in scripted.event_groups] == [
         "task 0 of a failed: no bucket (LoginException), ongoing",
         "connector b failed: no such table (DataException), ongoing",
     ]

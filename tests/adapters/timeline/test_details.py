@@ -100,9 +100,9 @@ def test_isr_changes_during_a_reassignment_are_attributed_to_the_reassignment(so
         "reassignment-finished a-0 (4, 1, 2, 3) → (4, 2, 3) ← reassignment-started None",
         "isr-shrank a-0 (4, 1, 2, 3) → (4, 2, 3) ← reassignment-started None",
     ]
-    (story,) = scripted.event_groups
-    assert not story.is_open
-    assert story.healed_at is not None
+    (event_group,) = scripted.event_groups
+    assert not event_group.is_open
+    assert event_group.healed_at is not None
 
 
 def test_reassignment_seen_in_both_metadata_and_the_reassignment_list_is_reported_once() -> None:
@@ -176,5 +176,7 @@ def test_timeline_reports_a_new_broker_as_joined_when_it_registers() -> None:
     scripted.apply(scripted.brokers(1, up(2, 9, BrokerState.FENCED)))
     scripted.apply(scripted.brokers(1, up(2, 9)))
     assert [line.split(" ←")[0] for line in scripted.lines()] == ["broker-joined 2", "broker-unfenced 2"]
-    assert [counts(story) for story in scripted.event_groups] == [{"broker-joined": 1, "broker-unfenced": 1}]
+    assert [counts(event_group) for event_group in scripted.event_groups] == [
+        {"broker-joined": 1, "broker-unfenced": 1}
+    ]
     assert not scripted.event_groups[0].is_open

@@ -15,17 +15,17 @@ from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic
 A, B = replace(topic("a"), moving=()), replace(topic("b"), moving=())
 
 
-@pytest.mark.parametrize("is_made_anew", [False, True])
-def test_reassignment_event_group_ends_when_all_of_its_topics_are_deleted(is_made_anew: bool) -> None:
+@pytest.mark.parametrize("is_recreated", [False, True])
+def test_reassignment_event_group_ends_when_all_of_its_topics_are_deleted(is_recreated: bool) -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, B)
     scripted.apply(scripted.topics(replace(A, moving=(0,)), replace(B, moving=(1,))))
-    assert [story.is_open for story in scripted.event_groups] == [True]
-    again = [topic("a", topic_id=b"another-topic-id")] if is_made_anew else []
-    scripted.apply(scripted.topics(*again, removed=[] if is_made_anew else ["a"]))
+    assert [event_group.is_open for event_group in scripted.event_groups] == [True]
+    again = [topic("a", topic_id=b"another-topic-id")] if is_recreated else []
+    scripted.apply(scripted.topics(*again, removed=[] if is_recreated else ["a"]))
     assert scripted.event_groups[0].is_open, "the other one goes on"
     scripted.apply(scripted.topics(removed=["b"]))
-    assert not any(story.is_open for story in scripted.event_groups)
+    assert not any(event_group.is_open for event_group in scripted.event_groups)
 
 
 def test_topic_creations_minutes_apart_stay_separate_event_groups_after_the_clock_is_set_back() -> None:
@@ -73,19 +73,19 @@ def test_recreated_quorum_is_reported_as_recovered_although_its_epochs_restart_a
         "quorum-lost", "controller-moved", "quorum-regained", "controller-moved",
     ]  # fmt: skip
     assert [entry.detail for entry in scripted.entries[1:]] == ["epoch 1", "epoch 1", "epoch 1 → 2"]
-    assert not any(story.is_open for story in scripted.event_groups)
+    assert not any(event_group.is_open for event_group in scripted.event_groups)
 
 
 def test_cluster_id_change_adds_a_timeline_gap_and_drops_the_old_brokers() -> None:
     scripted = ScriptedCluster()
     scripted.load(topic("a", partition(0, replicas=(1, 2, 3))))
     scripted.apply(ControllerChanged(scripted.stamp(), Controller(3, 9, "quorum")))
-    made_anew = topic("a", partition(0, replicas=(1,), isr=(1,)), topic_id=b"another-topic-id")
+    recreated = topic("a", partition(0, replicas=(1,), isr=(1,)), topic_id=b"another-topic-id")
     scripted.apply(
         ClusterIdentified(scripted.stamp(), "another id", Mode.KRAFT),
         scripted.brokers(1),
         ControllerChanged(scripted.stamp(), Controller(1, 1, "quorum")),
-        scripted.topics(made_anew, is_complete=True),
+        scripted.topics(recreated, is_complete=True),
     )
     snapshot = scripted.reducer.snapshot
     assert [broker.id for broker in snapshot.brokers] == [1]
@@ -93,7 +93,7 @@ def test_cluster_id_change_adds_a_timeline_gap_and_drops_the_old_brokers() -> No
     assert (snapshot.controller.id, snapshot.controller.epoch) == (1, 1)
     assert "gap" in scripted.lines()
     scripted.wait(10)
-    assert not any(story.is_open for story in scripted.event_groups)
+    assert not any(event_group.is_open for event_group in scripted.event_groups)
 
 
 def test_cluster_id_change_does_not_clear_a_controller_that_was_just_reported() -> None:

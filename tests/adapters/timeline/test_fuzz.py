@@ -70,11 +70,13 @@ def _check_order(scripted: ScriptedCluster) -> None:
             or (is_found and (entry.topic, cause.broker) in lost)
         )
     view = scripted.reducer.timeline.view
-    kept = Counter(entry.seq for story in view for entry in map(story.entry, range(story.size)))
+    kept = Counter(
+        entry.seq for event_group in view for entry in map(event_group.entry, range(event_group.size))
+    )
     assert kept == Counter(range(1, len(scripted.entries) + 1))
     assert view.kept == len(scripted.entries)
-    for story in view:
-        assert sum(story.counts.values()) == story.size
+    for event_group in view:
+        assert sum(event_group.counts.values()) == event_group.size
 
 
 def _brokers_of(entry: TimelineEntry) -> set[object]:

@@ -28,9 +28,9 @@ def test_outage_that_exceeds_the_timeline_memory_limit_is_reduced_to_a_summary()
     scripted.load(large)
     scripted.apply(scripted.brokers(1, 3), scripted.topics(without(large, 2)))
     scripted.wait(1)
-    (story,) = scripted.event_groups
-    assert counts(story) == {"broker-left": 1, "leader-moved": 4_000, "isr-shrank": 4_000}
-    assert (story.size, story.dropped) == (1, 8_000)
+    (event_group,) = scripted.event_groups
+    assert counts(event_group) == {"broker-left": 1, "leader-moved": 4_000, "isr-shrank": 4_000}
+    assert (event_group.size, event_group.dropped) == (1, 8_000)
     assert len(scripted.entries) == 8_001
 
 

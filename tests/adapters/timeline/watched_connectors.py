@@ -34,4 +34,4 @@ class Watched(ScriptedCluster):
         self.now += 1
         self.reducer.timeline.connectors_changed(self.stamp(), connectors)
         self.reducer.settle()
-        return [summarize_event_group(story) for story in self.event_groups]
+        return [summarize_event_group(event_group) for event_group in self.event_groups]

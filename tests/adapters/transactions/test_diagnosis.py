@@ -136,7 +136,7 @@ async def test_transaction_status_is_unknown_if_the_producer_writes_during_the_c
     assert found.status is TransactionStatus.UNKNOWN
 
 
-async def test_transaction_is_live_even_if_missing_from_the_first_list_transactions_response() -> None:
+async def test_transaction_is_not_hanging_if_only_the_first_list_transactions_response_omits_it() -> None:
     """The coordinator took over, or an ACL was added, just after the first ListTransactions."""
     assert await verdict(Broker(), Broker(empty_lists=1)) == TransactionVerdict(TransactionStatus.LIVE)
 

@@ -139,7 +139,7 @@ async def test_transaction_scan_of_5000_partitions_on_one_leader_needs_only_two_
 
 
 @pytest.mark.parametrize("reorders", [False, True])
-async def test_new_transaction_is_examined_only_after_two_scans_find_the_same_last_stable_offset(
+async def test_open_transaction_is_reported_as_hanging_only_after_two_scans_find_the_same_last_stable_offset(
     reorders: bool,
 ) -> None:
     scanner = Scanner()

@@ -12,7 +12,7 @@ def unread(entries):
     return partitions
 
 
-def test_unread_partitions_mapping_behaves_like_a_dict():
+def test_map_of_partition_read_errors_behaves_like_a_dict():
     rng, partitions, expected = random.Random(1), UnreadPartitions(), {}
     for _ in range(500):
         key = rng.choice("abc"), rng.randrange(3)

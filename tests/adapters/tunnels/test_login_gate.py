@@ -77,16 +77,16 @@ def test_rejected_proxy_credentials_are_sent_at_most_three_times(
 
 
 @pytest.mark.parametrize(
-    ("says", "expected"),
+    ("ssh_error", "expected"),
     [("Permission denied (publickey).", 3), ("Connection timed out", 20)],
 )
 def test_ssh_stops_retrying_after_three_authentication_failures(
-    says: str, expected: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    ssh_error: str, expected: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     program, clock = tmp_path / "ssh", Clock()
     program.write_text(SSH)
     program.chmod(0o755)
-    (tmp_path / "ssh.says").write_text(says)
+    (tmp_path / "ssh.says").write_text(ssh_error)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     route = SshTunnel("ssh:bastion", "bastion", ("bastion",), clock)
     for _ in range(20):
@@ -105,10 +105,10 @@ def test_ssh_stops_retrying_after_three_authentication_failures(
 
 
 class Locked(BaseHTTPRequestHandler):
-    asked = 0
+    request_count = 0
 
     def do_GET(self) -> None:
-        type(self).asked += 1
+        type(self).request_count += 1
         self.send_response(401)
         self.end_headers()
         self.wfile.write(b"who are you?")
@@ -133,9 +133,9 @@ def test_rejected_registry_credentials_are_sent_at_most_three_times(clock: Clock
         for _ in range(30):
             clock.now += MINUTE
             refused()
-        assert Locked.asked == 3
+        assert Locked.request_count == 3
         login_gate.retry_logins_now()
         refused()
         refused()
-        assert Locked.asked == 4
+        assert Locked.request_count == 4
         server.shutdown()

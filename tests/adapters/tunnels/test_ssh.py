@@ -156,15 +156,15 @@ async def test_connection_error_names_the_address_that_the_ssh_host_cannot_reach
 
 async def test_ssh_prompts_on_the_terminal_for_the_passphrase_of_an_encrypted_key(server: Sshd) -> None:
     server.lock_key("open sesame")
-    await answered_at_the_terminal(server, "Enter passphrase for key", "open sesame")
+    await connect_with_terminal_prompt(server, "Enter passphrase for key", "open sesame")
 
 
 async def test_ssh_prompts_to_confirm_a_new_host_key(server: Sshd, tmp_path: Path) -> None:
     (tmp_path / "known_hosts").write_text("")
-    await answered_at_the_terminal(server, "Are you sure you want to continue connecting", "yes")
+    await connect_with_terminal_prompt(server, "Are you sure you want to continue connecting", "yes")
 
 
-async def answered_at_the_terminal(server: Sshd, question: str, answer: str) -> None:
+async def connect_with_terminal_prompt(server: Sshd, prompt: str, reply: str) -> None:
     """Answer a single prompt, then connect through the tunnel to the SSH server itself."""
     script = f"""
 from ktui.adapters.common.addresses import Address
@@ -176,8 +176,8 @@ with route.open(Address("{server.address.partition(":")[0]}", {server.address.rp
     print(sock.recv(7).decode())
 """
     with Terminal([sys.executable, "-c", script], env={"SSH_AUTH_SOCK": None}) as terminal:
-        await asyncio.to_thread(terminal.wait_for, question)
-        terminal.press(answer, "enter")
+        await asyncio.to_thread(terminal.wait_for, prompt)
+        terminal.press(reply, "enter")
         await asyncio.to_thread(terminal.wait_for, "SSH-2.0")
 
 

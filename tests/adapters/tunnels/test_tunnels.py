@@ -122,9 +122,9 @@ async def test_proxy_credentials_are_sent_and_never_displayed(proxy: type[Socks 
             (await ConnectionOpener(Security(via=route)).open(broker, timeout_s=20)).abort()
             assert there.received == [("b.invalid", stub.address.port)]
             assert "hunter" not in f"{route!r} {route.label} {route.written} {Security(via=route)!r}"
-            wrong = await refusal(f"{scheme}://ann:hunter3@{there.address}", broker)
-            assert "rejected the username and password" in wrong.reason
-            assert "hunter3" not in str(wrong)
+            rejected = await refusal(f"{scheme}://ann:hunter3@{there.address}", broker)
+            assert "rejected the username and password" in rejected.reason
+            assert "hunter3" not in str(rejected)
             assert (
                 "requires a username and password"
                 in (await refusal(f"{scheme}://{there.address}", broker)).reason
@@ -195,12 +195,12 @@ def test_no_tunnel_process_outlives_a_killed_ktui(tmp_path: Path) -> None:
     """)
     with subprocess.Popen([sys.executable, "-c", script], stdout=subprocess.PIPE, text=True) as process:
         assert process.stdout is not None
-        *pids, folder = process.stdout.readline().split()
+        *pids, directory = process.stdout.readline().split()
         assert all(psutil.pid_exists(int(pid)) for pid in pids)
-        assert Path(folder).is_dir()
-        assert Path(folder).stat().st_mode & 0o77 == 0
+        assert Path(directory).is_dir()
+        assert Path(directory).stat().st_mode & 0o77 == 0
         os.kill(process.pid, signal.SIGKILL)
-    wait_until(lambda: not any(map(psutil.pid_exists, map(int, pids))) and not Path(folder).exists())
+    wait_until(lambda: not any(map(psutil.pid_exists, map(int, pids))) and not Path(directory).exists())
 
 
 class Counters(BaseHTTPRequestHandler):
@@ -239,8 +239,8 @@ async def test_https_through_a_tunnel_verifies_the_server_hostname(
     def get(host: str) -> int:
         with create_opener(parse_via(via)).open(
             f"https://{host}:{web.server_address[1]}/", timeout=20
-        ) as answer:
-            return int(answer.status)
+        ) as response:
+            return int(response.status)
 
     try:
         assert await asyncio.to_thread(get, "localhost") == 200
@@ -260,9 +260,9 @@ async def test_address_override_for_host_and_port_wins_over_an_override_for_the_
             "k.invalid:2": ("127.0.0.1", other.address.port),
         }
         connector = ConnectionOpener(Security(places=places))
-        for port, answer in ((1, b"one"), (2, b"other")):
+        for port, response in ((1, b"one"), (2, b"other")):
             connection = await connector.open(Address("k.invalid", port), timeout_s=20)
-            assert await connection.exchange(REQUEST) == answer
+            assert await connection.exchange(REQUEST) == response
             connection.abort()
 
 

@@ -62,13 +62,13 @@ def test_login_counts_toward_the_retry_limit_if_the_watcher_is_killed_before_the
     memory: WatchStateStore,
 ) -> None:
     AuthFailureStore(memory).record_failure(WRONG, "no", 30, 0)
-    for is_answered in (False, True):
+    for has_response in (False, True):
         login = AuthFailureStore(memory)
         login.record_attempt(WRONG, 100)
-        if is_answered:
+        if has_response:
             login.record_failure(WRONG, "no", 30, 100)
         refusals = AuthFailureStore(memory).failures_for(WRONG)
-        assert (refusals.count, refusals.wait_s(100)) == ((3, inf) if is_answered else (2, 600))
+        assert (refusals.count, refusals.wait_s(100)) == ((3, inf) if has_response else (2, 600))
 
 
 def test_login_does_not_count_toward_the_retry_limit_if_no_broker_was_reached(
@@ -119,12 +119,12 @@ async def watching(target: ConnectionConfig, alerts: list[Alert]) -> AsyncIterat
     watcher = ClusterWatcher(
         WatchConfig("prod", lambda: target, (), lambda _: {}, lambda _: None, alerts.append)
     )
-    looking = asyncio.create_task(watcher.sight.run())
+    task = asyncio.create_task(watcher.sight.run())
     try:
         yield watcher
     finally:
-        looking.cancel()
-        await asyncio.wait([looking])
+        task.cancel()
+        await asyncio.wait([task])
         os.close(watcher.lock)
 
 

@@ -82,7 +82,7 @@ def test_ignoring_a_problem_resolves_its_alert_and_records_the_cluster_as_health
     assert [one.state for one in read_health_history("prod").stretches] == [HealthState.RED, HealthState.WELL]
 
 
-def test_health_is_recorded_as_partly_known_while_the_controller_is_unknown() -> None:
+def test_cluster_health_is_recorded_as_partly_unknown_while_the_controller_is_unknown() -> None:
     with ScriptedWatcher() as watcher:
         assert watcher.show(replace(small(), controller=None), 600) == []
     assert [one.state for one in read_health_history("prod").stretches] == [HealthState.PARTLY_KNOWN]
@@ -194,8 +194,8 @@ async def test_alerts_are_queued_until_the_file_with_the_receiver_address_become
 
 
 async def test_watcher_restores_alerts_and_health_history_saved_by_the_first_ktui_release() -> None:
-    folder, pager = WatchStateStore("prod").folder, Pager()
-    shutil.copytree(RELEASED_STATE, folder)
+    directory, pager = WatchStateStore("prod").folder, Pager()
+    shutil.copytree(RELEASED_STATE, directory)
     assert [one.key for one in read_health_history("prod").stretches] == [
         "under-min-isr:test-1",
         "broker-missing:3",

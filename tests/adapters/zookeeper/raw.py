@@ -25,12 +25,12 @@ def got_names(names: Iterable[str]) -> bytes:
     return struct.pack("!i", len(encoded)) + b"".join(parts) + stat(ZNode(b"", 0, 1, 1))
 
 
-def multi_read_response(answers: Iterable[ZNode | int]) -> bytes:
+def multi_read_response(results: Iterable[ZNode | int]) -> bytes:
     """Encode a MultiRead response from znodes and error codes."""
     parts = [
-        struct.pack("!iBii", -1, 0, answer, answer)
-        if isinstance(answer, int)
-        else struct.pack("!iBi", 4, 0, 0) + got_data(answer)
-        for answer in answers
+        struct.pack("!iBii", -1, 0, result, result)
+        if isinstance(result, int)
+        else struct.pack("!iBi", 4, 0, 0) + got_data(result)
+        for result in results
     ]
     return b"".join(parts) + struct.pack("!iBi", -1, 1, -1)

@@ -155,14 +155,14 @@ class FakeServer:
         return self.tree.nodes.get(path, ZNode(b"", 0, 0, 0) if path == "/" else NO_NODE)
 
     def _many(self, body: bytes) -> bytes:
-        answers: list[ZNode | int] = []
+        results: list[ZNode | int] = []
         offset = 0
         while body[offset + 4] == 0:
             (length,) = struct.unpack_from("!i", body, offset + 9)
-            answers.append(self._find(body[offset + 13 : offset + 13 + length].decode()))
+            results.append(self._find(body[offset + 13 : offset + 13 + length].decode()))
             offset += 13 + length + 1
-        return multi_read_response(answers)
+        return multi_read_response(results)
 
     def _reply(self, writer: asyncio.StreamWriter, xid: int, body: bytes = b"", error: int = 0) -> None:
-        answer = struct.pack("!iqi", xid, self.tree.zxid, error) + body
-        writer.write(struct.pack("!i", len(answer)) + answer)
+        response = struct.pack("!iqi", xid, self.tree.zxid, error) + body
+        writer.write(struct.pack("!i", len(response)) + response)

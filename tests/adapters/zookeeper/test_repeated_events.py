@@ -10,7 +10,7 @@ from tests.adapters.zookeeper.tree import Tree
 from tests.support.patience import PATIENCE_S
 
 
-async def test_zookeeper_source_can_be_asked_to_emit_all_topics_again(tree: Tree) -> None:
+async def test_zookeeper_source_emits_all_topics_again_on_request(tree: Tree) -> None:
     events: list[ClusterEvent] = []
     source = ZooKeeperSource(ENSEMBLE, open_session=tree.open_session)
     source.pace(0.02)

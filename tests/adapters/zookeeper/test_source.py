@@ -231,7 +231,9 @@ async def test_cluster_is_reported_as_having_no_controller_while_the_controller_
     await watched.until(lambda: controllers(watched)[-1] == (3, 8, "b3:9092"))
 
 
-async def test_kraft_controller_in_zookeeper_means_the_cluster_is_migrating(watched: Watched) -> None:
+async def test_cluster_is_reported_as_migrating_if_the_controller_znode_names_a_kraft_controller(
+    watched: Watched,
+) -> None:
     watched.tree.controller(3000, 9, kraft_epoch=5)
     await watched.until(lambda: watched.of(ClusterIdentified)[-1].mode is Mode.MIGRATING)
     assert controllers(watched)[-1] == (3000, 9, None)
@@ -331,7 +333,7 @@ async def test_hung_zookeeper_server_makes_cluster_data_stale_until_it_responds(
     await watched.until(lambda: not watched.faults)
 
 
-async def test_errors_before_the_first_zookeeper_connection_are_reported(
+async def test_zookeeper_connection_errors_at_startup_are_reported_until_the_session_connects(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
     tree.is_up = False
@@ -415,7 +417,9 @@ async def test_error_about_a_malformed_topic_znode_clears_when_the_znode_is_dele
     await watched.until(lambda: not watched.faults)
 
 
-async def test_cluster_recreated_at_the_same_address_is_reloaded(watched: Watched) -> None:
+async def test_topics_are_reloaded_from_zookeeper_if_the_cluster_is_recreated_at_the_same_address(
+    watched: Watched,
+) -> None:
     """The new cluster's zxids start from zero."""
     tree = watched.tree
     watched.session.become(SessionState.SUSPENDED)

@@ -224,16 +224,16 @@ class FakeSession:
         node = self._tree.nodes.get(path)
         return NO_NODE if node is None else got_data(node)
 
-    async def _respond(self, asked: str) -> None:
-        self.received[asked] += 1
-        question = object()
-        self._open[question] = time.monotonic()
+    async def _respond(self, operation: str) -> None:
+        self.received[operation] += 1
+        request = object()
+        self._open[request] = time.monotonic()
         self.most_open = max(self.most_open, len(self._open))
         try:
             await asyncio.sleep(self._tree.delay_s)
             await self._tree.flows.wait()
         finally:
-            del self._open[question]
+            del self._open[request]
         if self.state is not SessionState.CONNECTED:
             raise NoResponseError("the connection to ZooKeeper was lost")
         self.heard_at = time.monotonic()

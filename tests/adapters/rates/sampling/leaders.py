@@ -42,7 +42,7 @@ class Leaders:
 
     topics: list[Topic]
     offsets: dict[tuple[str, int], int] = field(default_factory=dict)
-    asked: Counter[tuple[str, int]] = field(default_factory=Counter)
+    request_counts: Counter[tuple[str, int]] = field(default_factory=Counter)
     """The number of requests for each partition."""
     requests: Counter[int] = field(default_factory=Counter)
     missing: set[int] = field(default_factory=set)
@@ -67,10 +67,10 @@ class Leaders:
 
     _made: tuple[tuple[int, ...], TopicMap] | None = None
 
-    def answer(self, broker: int, asked: ReceivedRequest) -> bytes:
+    def respond(self, broker: int, received: ReceivedRequest) -> bytes:
         self.requests[broker] += 1
-        client_id = asked.tail[:2]
-        body = asked.tail[2 + int.from_bytes(client_id, "big") + 1 :]
+        client_id = received.tail[:2]
+        body = received.tail[2 + int.from_bytes(client_id, "big") + 1 :]
         request, _ = entity_reader(load_request_schema(API_KEY, VERSION))(body, 0)
         rows = [
             (str(t.name), [self._row(broker, str(t.name), p.partition_index) for p in t.partitions])
@@ -79,7 +79,7 @@ class Leaders:
         return b"\0" + offsets_response(VERSION, rows)
 
     def _row(self, broker: int, name: str, index: int) -> Row:
-        self.asked[name, index] += 1
+        self.request_counts[name, index] += 1
         if name in self.forbidden:
             return Row(index, -1, 29, -1)
         leaders = {each.name: each for each in self.topics}
@@ -114,9 +114,9 @@ class Watched:
 
 @asynccontextmanager
 async def watched(
-    *topics: Topic, brokers: Sequence[int] = (1, 2, 3), budget: int = 250_000, answer_s: float = PATIENCE_S
+    *topics: Topic, brokers: Sequence[int] = (1, 2, 3), budget: int = 250_000, timeout_s: float = PATIENCE_S
 ) -> AsyncIterator[Watched]:
-    """Run the sampler. `answer_s` is the request timeout, which must allow for stubs that share a busy CPU."""
+    """Run the sampler. `timeout_s` is the request timeout, which must allow for stubs that share a busy CPU."""
     leaders = Leaders(list(topics))
     leaders.stubs = {broker: _stub(leaders, broker) for broker in brokers}
     async with running(*leaders.stubs.values()):
@@ -126,7 +126,7 @@ async def watched(
         try:
             made = Watched(leaders, state, [])
             made.rates.lines._channels.update(
-                {b: OffsetsChannel(pool, b, timeout_s=answer_s) for b in brokers}
+                {b: OffsetsChannel(pool, b, timeout_s=timeout_s) for b in brokers}
             )
             yield made
         finally:
@@ -135,8 +135,8 @@ async def watched(
 
 def _stub(leaders: Leaders, broker: int) -> Stub:
     def respond(request: ReceivedRequest) -> bytes:
-        return leaders.answer(broker, request)
+        return leaders.respond(broker, request)
 
-    answers: dict[int, Callable[[ReceivedRequest], bytes | None] | bytes] = {API_KEY: respond}
+    responses: dict[int, Callable[[ReceivedRequest], bytes | None] | bytes] = {API_KEY: respond}
     versions: Mapping[int, tuple[int, int]] = {API_KEY: (1, VERSION)}
-    return Stub(responses=answers, versions=versions)
+    return Stub(responses=responses, versions=versions)

@@ -81,7 +81,7 @@ def test_leaderless_partition_is_ignored_when_classifying_a_topic_as_idle_or_act
     assert moved.track.rate() == 1
 
 
-def test_forgetting_a_topic_discards_its_previous_offset_sample() -> None:
+def test_idle_topic_detection_starts_over_for_a_topic_after_its_offset_sample_is_discarded() -> None:
     quiet = IdleTopics()
     classify_sample(quiet, {"t": [5, 6]}, 100.0)
     quiet.forget(["t"])

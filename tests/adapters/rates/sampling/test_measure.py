@@ -31,10 +31,10 @@ class Disks:
 
     def __init__(self) -> None:
         self.sizes: dict[str, dict[int, int]] = {}
-        self.asked = 0
+        self.request_count = 0
 
     async def describe(self, _link: Link) -> LogDirs:
-        self.asked += 1
+        self.request_count += 1
         return LogDirs((), {name: dict(sizes) for name, sizes in self.sizes.items()})
 
 
@@ -43,7 +43,7 @@ async def moving(leaders: Leaders, disks: Disks, **moved: tuple[int, int]) -> As
     """Add records and bytes to partition 0 of these topics after the first sample."""
 
     async def move() -> None:
-        while disks.asked < 3 or not (leaders.requests[1] and leaders.requests[2]):  # noqa: ASYNC110 - counters
+        while disks.request_count < 3 or not (leaders.requests[1] and leaders.requests[2]):  # noqa: ASYNC110 - counters
             await asyncio.sleep(0.001)
         for name, (records, size) in moved.items():
             leaders.offsets[name, 0] = leaders.offsets.get((name, 0), 0) + records

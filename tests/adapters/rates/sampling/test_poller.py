@@ -39,7 +39,7 @@ async def test_rate_sampling_sends_one_request_per_leader_per_poll() -> None:
         await cluster.tick(a=5, b=7)
         view = await cluster.tick(a=5, b=7)
         assert cluster.leaders.requests == {1: 3, 2: 3, 3: 3}
-        assert set(cluster.leaders.asked.values()) == {3}
+        assert set(cluster.leaders.request_counts.values()) == {3}
         a, b, whole = view.spark("a", 1)[0], view.spark("b", 1)[0], view.spark(CLUSTER, 1)[0]
         assert a
         assert b
@@ -56,7 +56,7 @@ async def test_rates_are_unknown_only_for_topics_with_a_dead_or_hung_leader(
 ) -> None:
     monkeypatch.setattr(module, "RESPONSE_WAIT_S", 0.5)
     topics = [topic(f"t{broker}", (broker,)) for broker in (1, 2, 3)]
-    async with watched(*topics, topic("all", (1, 2, 3)), topic("idle", (2,)), answer_s=2) as cluster:
+    async with watched(*topics, topic("all", (1, 2, 3)), topic("idle", (2,)), timeout_s=2) as cluster:
         for _ in range(3):
             view = await cluster.tick(t1=5, t2=5, t3=5)
         assert view.per_s("t2")
@@ -162,10 +162,10 @@ async def test_only_active_and_on_screen_topics_are_sampled_in_every_poll_on_a_l
     async with watched(*topics) as cluster:
         cluster.state.watched = frozenset({"t00007"})
         assert await cluster.tick() is not None
-        assert sum(cluster.leaders.asked.values()) == 1
+        assert sum(cluster.leaders.request_counts.values()) == 1
         await cluster.quiet.poll()
         await cluster.tick()
-        assert len(cluster.leaders.asked) == MANY
+        assert len(cluster.leaders.request_counts) == MANY
         await cluster.quiet.poll()
         view = await cluster.tick(t00500=50)
         assert view.per_s("t00001") == 0
@@ -176,9 +176,11 @@ async def test_only_active_and_on_screen_topics_are_sampled_in_every_poll_on_a_l
         assert view.per_s("t00500")
         assert view.per_s("t00007") == 0
         assert view.per_s(CLUSTER) == pytest.approx(view.per_s("t00500"))
-        request_counts = dict(cluster.leaders.asked)
+        request_counts = dict(cluster.leaders.request_counts)
         await cluster.tick(t00500=5)
-        assert {key for key, count in cluster.leaders.asked.items() if count > request_counts[key]} == {
+        assert {
+            key for key, count in cluster.leaders.request_counts.items() if count > request_counts[key]
+        } == {
             ("t00500", 0),
             ("t00007", 0),
         }
@@ -264,7 +266,7 @@ async def test_offset_requests_for_idle_topics_are_reused_until_a_topic_is_added
         await cluster.tick()
         assert await rounds(8)
         assert await rounds(8) == 0
-        assert cluster.leaders.asked["zz", 0]
+        assert cluster.leaders.request_counts["zz", 0]
 
 
 async def test_rate_of_an_idle_topic_becomes_unknown_when_its_leader_stops() -> None:
@@ -336,14 +338,14 @@ async def test_rate_sampling_continues_if_a_topic_is_recreated_with_fewer_partit
     async with watched(topic("a", (1,) * 6), brokers=(1,)) as cluster:
         await cluster.tick()
         line, arrives = cluster.rates.lines.for_broker(1), asyncio.Event()
-        ask = line.send
+        send = line.send
 
-        async def ask_slowly(request: LeaderOffsetsRequest) -> RawOffsetsResponse:
-            response = await ask(request)
+        async def send_slowly(request: LeaderOffsetsRequest) -> RawOffsetsResponse:
+            response = await send(request)
             await arrives.wait()
             return response
 
-        monkeypatch.setattr(line, "send", ask_slowly)
+        monkeypatch.setattr(line, "send", send_slowly)
         await cluster.tick(a=10)
         cluster.leaders.topics[:] = [topic("a", (1, 1))]
         await cluster.tick()

@@ -42,20 +42,20 @@ async def test_rate_calculation_pauses_on_an_idle_cluster_until_new_records_arri
         cluster.state.watched = frozenset({"a"})
         cluster.leaders.offsets = {("a", 0): 7, ("b", 1): 9}
         store, line, reported = cluster.rates.store, cluster.rates.lines.for_broker(1), list[float]()
-        finish, ask = store.record_tick, line.send
+        finish, send = store.record_tick, line.send
         ticks = list[Tick]()
 
         def finish_noted(tick: Tick, tracks: Mapping[str, TopicRateTracker]) -> Steps[None]:
             ticks.append(tick)
             return finish(tick, tracks)
 
-        async def ask_noted(request: LeaderOffsetsRequest) -> RawOffsetsResponse:
-            answer = await ask(request)
-            reported.append(answer.at)
-            return answer
+        async def send_and_record(request: LeaderOffsetsRequest) -> RawOffsetsResponse:
+            response = await send(request)
+            reported.append(response.at)
+            return response
 
         monkeypatch.setattr(store, "record_tick", finish_noted)
-        monkeypatch.setattr(line, "send", ask_noted)
+        monkeypatch.setattr(line, "send", send_and_record)
         for _ in range(3 * SETTLED_TICKS):
             view = await cluster.tick()
         assert SETTLED_TICKS <= len(ticks) < 2 * SETTLED_TICKS
@@ -115,8 +115,8 @@ async def test_rate_sampling_backs_off_after_repeated_failures_to_reach_a_leader
 def _count_request(
     tried: Counter[int],
     broker: int,
-    ask: Callable[[LeaderOffsetsRequest], Awaitable[RawOffsetsResponse]],
+    send: Callable[[LeaderOffsetsRequest], Awaitable[RawOffsetsResponse]],
     request: LeaderOffsetsRequest,
 ) -> Awaitable[RawOffsetsResponse]:
     tried[broker] += 1
-    return ask(request)
+    return send(request)

@@ -124,7 +124,7 @@ def test_replay_can_jump_to_group_and_connector_problems(tmp_path: Path) -> None
     assert (player.at - BEGAN, counted_keys(player)) == (20, ["group-stuck:reports"])
     assert player.find_next_problem()
     assert (player.at - BEGAN, counted_keys(player)) == (40, ["group-stuck:reports", "task-failed:warehouse"])
-    assert [story.entry(0).kind for story in player.timeline()] == [Happening.CONNECTOR_FAILED]
+    assert [event_group.entry(0).kind for event_group in player.timeline()] == [Happening.CONNECTOR_FAILED]
     assert player.step()
     assert (player.at - BEGAN, counted_keys(player)) == (60, ["task-failed:warehouse"])
     assert player.step_back()
@@ -195,7 +195,7 @@ def test_recording_from_the_first_ktui_release_replays_without_groups_connectors
     assert player.shown.problems() is None
 
 
-def test_recorded_group_updates_are_throttled_unless_the_group_gets_stuck() -> None:
+def test_recorder_throttles_consumer_group_updates_but_records_a_stuck_group_at_once() -> None:
     pacer, made = GroupPacer(), group("any", BEGAN, partitions=99)
     count, before = 0, dict[str, GroupDetail]()
     for second in range(40):

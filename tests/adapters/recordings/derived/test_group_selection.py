@@ -20,7 +20,7 @@ def test_stuck_group_is_selected_for_recording_regardless_of_the_group_limit() -
     assert (len(names), "g099" in names, "g098" in names) == (MAX_GROUPS, True, False)
 
 
-def test_very_large_group_is_not_selected_for_recording() -> None:
+def test_consumer_group_with_too_many_partitions_is_not_recorded() -> None:
     view = groups(group("a", 0.0, partitions=MAX_PARTITIONS + 1), group("b", 0.0))
     assert select_groups(view, ProblemsSnapshot()).groups == {"b"}
 

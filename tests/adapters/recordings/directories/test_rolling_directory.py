@@ -36,9 +36,9 @@ DEFAULT_RETENTION: Final = RecordingRetention()
 
 
 def cluster_in(
-    folder: Path, now: float = MIDNIGHT, keeping: RecordingRetention = DEFAULT_RETENTION
+    directory: Path, now: float = MIDNIGHT, keeping: RecordingRetention = DEFAULT_RETENTION
 ) -> RecordedCluster:
-    return RecordedCluster(folder, store=RecordingDirectory(folder, keeping), now=now)
+    return RecordedCluster(directory, store=RecordingDirectory(directory, keeping), now=now)
 
 
 def record_ticks(cluster: RecordedCluster, times: int, *, each_s: float = 1.0, partitions: int = 2) -> None:
@@ -47,12 +47,16 @@ def record_ticks(cluster: RecordedCluster, times: int, *, each_s: float = 1.0, p
         cluster.studio.now += each_s - 1
 
 
-def names(folder: Path) -> list[str]:
-    return [each.path.name for each in list_recordings(folder)]
+def names(directory: Path) -> list[str]:
+    return [each.path.name for each in list_recordings(directory)]
 
 
 def gaps(player: Player) -> list[str | None]:
-    return [story.entry(0).detail for story in player.timeline() if story.entry(0).kind is EventKind.GAP]
+    return [
+        event_group.entry(0).detail
+        for event_group in player.timeline()
+        if event_group.entry(0).kind is EventKind.GAP
+    ]
 
 
 def test_hourly_recording_files_replay_as_one_recording(tmp_path: Path) -> None:
@@ -67,7 +71,7 @@ def test_hourly_recording_files_replay_as_one_recording(tmp_path: Path) -> None:
         player.seek(at)
         assert comparable(player.shown.groups()) == comparable(lived.groups)
     player.seek(player.tape.ends_at)
-    assert [story.entry(0).kind for story in player.timeline()] == [EventKind.CONNECTOR_FAILED]
+    assert [event_group.entry(0).kind for event_group in player.timeline()] == [EventKind.CONNECTOR_FAILED]
     alone = Player(Recording(list_recordings(tmp_path)[1].path))
     assert comparable(alone.shown.groups()) == comparable(dict(cluster.lived)[MIDNIGHT].groups)
 
@@ -243,24 +247,24 @@ def test_recordings_are_looked_up_in_the_configured_or_last_used_directory(
     tmp_path: Path,
 ) -> None:
     name = f"found-{tmp_path.name}"
-    folder = cluster_directory(tmp_path, name)
-    cluster = cluster_in(folder)
+    directory = cluster_directory(tmp_path, name)
+    cluster = cluster_in(directory)
     record_ticks(cluster, 2)
-    assert (locate_recordings(name), locate_recordings(name, tmp_path)) == (None, folder)
+    assert (locate_recordings(name), locate_recordings(name, tmp_path)) == (None, directory)
     cluster.studio.file.announce(name)
     cluster.close()
-    assert (locate_recordings(name), locate_recordings("another", tmp_path)) == (folder, None)
+    assert (locate_recordings(name), locate_recordings("another", tmp_path)) == (directory, None)
 
 
 def test_retention_does_not_delete_files_that_merely_have_the_name_of_a_recording(tmp_path: Path) -> None:
-    text, folder, link, cut = (tmp_path / f"2020010{day}T000000Z.ktui" for day in (1, 2, 3, 4))
+    text, directory, link, cut = (tmp_path / f"2020010{day}T000000Z.ktui" for day in (1, 2, 3, 4))
     text.write_text("mine" * 50_000)
-    folder.mkdir()
+    directory.mkdir()
     link.symlink_to(text)
     cut.write_bytes(b"\x89KT")
     cluster = cluster_in(tmp_path, keeping=RecordingRetention(3 * FILE_DURATION_S, 100_000))
     record_ticks(cluster, 4, each_s=FILE_DURATION_S)
     assert cluster.studio.recorder.progress.failed is None
     cluster.close()
-    assert [each.exists() for each in (text, folder, link, cut)] == [True, True, True, False]
+    assert [each.exists() for each in (text, directory, link, cut)] == [True, True, True, False]
     assert len([name for name in names(tmp_path) if name.startswith("2023")]) == 4

@@ -100,12 +100,12 @@ class StubRegistry:
     def add(self, number: object, schema: object, kind: str = "AVRO", references: object = ()) -> None:
         """Add a schema. `number` is its ID, or its GUID as text."""
         text = schema if isinstance(schema, str) else json.dumps(schema)
-        answer: dict[str, object] = {"schema": text}
+        response: dict[str, object] = {"schema": text}
         if kind != "AVRO":
-            answer["schemaType"] = kind
+            response["schemaType"] = kind
         if references:
-            answer["references"] = references
-        self.responses[f"/schemas/{'guids' if isinstance(number, str) else 'ids'}/{number}"] = answer
+            response["references"] = references
+        self.responses[f"/schemas/{'guids' if isinstance(number, str) else 'ids'}/{number}"] = response
 
     def add_subject(
         self,
@@ -120,12 +120,12 @@ class StubRegistry:
         self.responses[path] = list(range(1, len(schemas) + 1))
         for number, schema in enumerate(schemas, 1):
             text = schema if isinstance(schema, str) else json.dumps(schema)
-            answer = {"subject": name, "version": number, "id": 100 + number, "schema": text}
+            response = {"subject": name, "version": number, "id": 100 + number, "schema": text}
             if kind != "AVRO":
-                answer["schemaType"] = kind
+                response["schemaType"] = kind
             if references:
-                answer["references"] = references
-            self.responses[f"{path}/{number}"] = self.responses[f"{path}/latest"] = answer
+                response["references"] = references
+            self.responses[f"{path}/{number}"] = self.responses[f"{path}/latest"] = response
         self.responses["/subjects"] = [*self.responses.get("/subjects", ()), name]
         self.responses.setdefault("/config", {"compatibilityLevel": "BACKWARD"})
         if rule is not None:
@@ -151,15 +151,15 @@ class StubRegistry:
         is_known = re.match(_KNOWN + ("|/schemas/guids/" if kind.has_guids else ""), inner)
         if not path.startswith(kind.base) or not is_known:
             return 404, kind.lost.encode()
-        answer = None if "subject" in query and self.limits_to_subject else self.responses.get(inner)
-        answer = self.responses.get(f"{inner}?subject={query.get('subject')}", answer)
-        if answer is None or (inner in self.deleted and query.get("deleted") != "true"):
+        response = None if "subject" in query and self.limits_to_subject else self.responses.get(inner)
+        response = self.responses.get(f"{inner}?subject={query.get('subject')}", response)
+        if response is None or (inner in self.deleted and query.get("deleted") != "true"):
             return 404, b'{"error_code":40403,"message":"Schema not found"}'
-        if query.get("format") == "serialized" and isinstance(answer, dict):
-            schema_type = answer.get("schemaType", "AVRO")
+        if query.get("format") == "serialized" and isinstance(response, dict):
+            schema_type = response.get("schemaType", "AVRO")
             if schema_type in kind.refuse_serialized:
                 return 500, b'{"error_code":500,"message":"Internal Server Error"}'
             if kind.gives_descriptors and inner in self.descriptors:
-                answer = {**answer, "schema": self.descriptors[inner]}
-        status = answer if isinstance(answer, int) else 200
-        return status, answer if isinstance(answer, bytes) else json.dumps(answer).encode()
+                response = {**response, "schema": self.descriptors[inner]}
+        status = response if isinstance(response, int) else 200
+        return status, response if isinstance(response, bytes) else json.dumps(response).encode()

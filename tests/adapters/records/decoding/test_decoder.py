@@ -195,7 +195,7 @@ async def test_record_is_shown_raw_with_the_reason_if_its_schema_is_invalid(
 
 
 @pytest.mark.parametrize(
-    ("answer", "note"),
+    ("response", "note"),
     [
         (None, "schema 8 is not in the registry"),
         (404, "no Schema Registry at this path (HTTP 404); check the URL"),
@@ -211,9 +211,9 @@ async def test_record_is_shown_raw_with_the_reason_if_its_schema_is_invalid(
     ],
 )
 async def test_record_is_shown_raw_with_the_reason_if_the_registry_returns_an_error_or_bad_json(
-    stub: StubRegistry, answer: object, note: str
+    stub: StubRegistry, response: object, note: str
 ) -> None:
-    stub.responses["/schemas/ids/8"] = answer
+    stub.responses["/schemas/ids/8"] = response
     assert await Reader(stub).read(framed(8, b"{}")) == DecodedText("\0\0\0\0\x08{}", TextForm.TEXT, note)
 
 
@@ -257,9 +257,9 @@ async def test_missing_schema_is_requested_again_only_after_the_cached_failure_e
 
 
 def test_invalid_registry_urls_are_rejected() -> None:
-    for wrong in ("registry:8081", "ftp://registry", "http://", "file:///etc/passwd", "http://[::1"):
+    for invalid in ("registry:8081", "ftp://registry", "http://", "file:///etc/passwd", "http://[::1"):
         with pytest.raises(ConfigError, match="--schema-registry"):
-            SchemaRegistry(wrong)
+            SchemaRegistry(invalid)
 
 
 async def test_decoder_says_which_package_to_install_if_the_avro_library_is_missing(

@@ -112,7 +112,7 @@ def test_field_presence_is_tracked_in_proto3_and_editions() -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         ("nonsense", "not a valid .proto file: line 1: "),
         ("message A {\n int32 a = ; }", "line 2: "),
@@ -124,9 +124,9 @@ def test_field_presence_is_tracked_in_proto3_and_editions() -> None:
     ],
 )
 def test_invalid_proto_text_raises_value_error_and_prints_nothing(
-    text: str, said: str, capfd: pytest.CaptureFixture[str]
+    text: str, message: str, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    with pytest.raises(ValueError, match=said):
+    with pytest.raises(ValueError, match=message):
         parse_proto(text)
     assert capfd.readouterr() == ("", "")
 

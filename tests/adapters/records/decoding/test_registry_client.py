@@ -111,7 +111,10 @@ async def test_schema_lookups_are_paused_after_the_registry_fails_to_respond() -
     requested: list[object] = []
     client = registry._client
     assert client is not None
-    ask, client.schema = client.schema, lambda wanted: requested.append(wanted) or ask(wanted)  # type: ignore
+    fetch_schema, client.schema = (
+        client.schema,
+        lambda wanted: requested.append(wanted) or fetch_schema(wanted),
+    )  # type: ignore
     await registry.ready([1])
     await registry.ready([2, 3, GUID])
     assert requested == [1]

@@ -63,8 +63,8 @@ async def test_an_avro_type_is_resolved_from_a_sibling_file(tmp_path: Path, besi
 
 
 async def test_proto_imports_are_resolved_from_the_parent_directory(tmp_path: Path) -> None:
-    for folder in ("shop", "shared"):
-        (tmp_path / folder).mkdir()
+    for directory in ("shop", "shared"):
+        (tmp_path / directory).mkdir()
     (tmp_path / "shop/order.proto").write_text(ORDER_PROTO.replace("\n", "\r\n"), "utf-16", newline="")
     (tmp_path / "shared/item.proto").write_text(ITEM_PROTO)
     path = str(tmp_path / "shop/order.proto")

@@ -72,11 +72,11 @@ def test_json_schema_patterns_support_unicode_classes_and_java_style_named_group
     }  # fmt: skip
     encode = create_encoder(schema(content)).encode
     assert encode({"Ä": 1, "next": {"name": "Zoë"}}) == '{"Ä":1,"next":{"name":"Zoë"}}'.encode()
-    for wrong, complaint in (
+    for invalid, complaint in (
         ({"next": {"name": "R2"}}, "next.name: 'R2' does not match"),
         ({"Ä": "x"}, "expected integer"),
         ({"ä": 1}, "Additional properties are not allowed"),
         ({"odd": "x"}, r"the schema's pattern '\(' cannot be used"),
     ):
         with pytest.raises(SchemaMismatchError, match=complaint):
-            encode(wrong)
+            encode(invalid)

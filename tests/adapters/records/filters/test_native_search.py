@@ -29,14 +29,14 @@ def test_bytearray_can_still_be_resized_after_a_native_byte_search() -> None:
     assert len(data) == 50_000
 
 
-@pytest.mark.parametrize("told", [None, "", "glibc 2.17", "other 9.9", ValueError(), OSError()])
+@pytest.mark.parametrize("libc_version", [None, "", "glibc 2.17", "other 9.9", ValueError(), OSError()])
 def test_native_byte_search_is_disabled_if_glibc_is_old_or_missing(
-    told: str | Exception | None, monkeypatch: pytest.MonkeyPatch
+    libc_version: str | Exception | None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def confstr(name: str) -> str | None:
-        if isinstance(told, Exception):
-            raise told
-        return told
+        if isinstance(libc_version, Exception):
+            raise libc_version
+        return libc_version
 
     needles._load_glibc.cache_clear()
     monkeypatch.setattr(needles.os, "confstr", confstr)

@@ -83,7 +83,7 @@ def test_keyless_tombstone_matches_null_conditions_but_not_json_field_conditions
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "reason"),
     [
         ("key~(", "invalid regular expression"),
         ('key="x', "quote"),
@@ -107,12 +107,12 @@ def test_keyless_tombstone_matches_null_conditions_but_not_json_field_conditions
         ("!partition=3", "cannot be negated"),
     ],
 )
-def test_invalid_filters_are_rejected_with_a_reason(text: str, said: str) -> None:
-    with pytest.raises(ValueError, match=said):
+def test_invalid_filters_are_rejected_with_a_reason(text: str, reason: str) -> None:
+    with pytest.raises(ValueError, match=reason):
         parse_filter(text, NOW)
 
 
-def test_parsed_filter_exposes_the_constraints_that_can_speed_up_a_search() -> None:
+def test_parsed_filter_exposes_its_required_bytes_exact_key_partitions_and_start_time() -> None:
     assert parse_filter("key=c42 key~order", NOW).needles == (b"order", b"\x06c42")
     assert parse_filter("!key=c42", NOW).needles == ()
     assert parse_filter("key~(?i)order", NOW).needles == ()

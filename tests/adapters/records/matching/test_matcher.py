@@ -137,7 +137,7 @@ def test_partitioner_detection_is_not_fooled_by_keys_that_match_by_chance() -> N
     assert "no known partitioner" in str(learner.evidence(b"user1").why_all)
 
 
-async def test_search_of_int64_keys_gives_a_schema_hint_only_if_nothing_matches() -> None:
+async def test_key_search_hints_that_int64_keys_may_be_schema_encoded_only_if_nothing_matches() -> None:
     records = [record(0, (987_654_321).to_bytes(8))]
     found = await search("key=987654321", records)
     assert (offsets(found), found.view().notes, found.view().hints) == ([0], (), ())

@@ -82,7 +82,7 @@ def test_tail_reports_a_gap_if_it_cannot_find_the_last_n_records_of_a_compacted_
 
 
 @pytest.mark.parametrize(("count", "is_offered"), [(29, True), (30, False)])
-def test_searching_further_back_is_offered_only_if_older_records_exist(
+def test_tail_offers_to_search_older_records_only_if_there_are_any(
     count: int, is_offered: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     cluster = LogCluster()

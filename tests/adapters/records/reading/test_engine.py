@@ -97,11 +97,11 @@ async def test_reading_the_last_n_records_of_a_log_with_gaps_always_includes_the
 
 
 @pytest.mark.parametrize(
-    ("most", "said"), [(1, "Stopped after 1 matching record."), (2, "Stopped after 2 matching records.")]
+    ("most", "message"), [(1, "Stopped after 1 matching record."), (2, "Stopped after 2 matching records.")]
 )
 async def test_tail_says_how_many_records_matched_when_it_stops_at_the_record_limit(
-    most: int, said: str
+    most: int, message: str
 ) -> None:
     run = TailContext(TailSpec("t", max_records=most), RecordBuffer(1 << 20, None))
     await run.deliver([Record("t", 0, n, 1, TimestampType.CREATE, b"k", b"v") for n in range(3)])
-    assert (run.matched, run.sentence) == (most, said)
+    assert (run.matched, run.sentence) == (most, message)

@@ -21,7 +21,7 @@ from tests.support.patience import PATIENCE_S
 
 
 @pytest.mark.parametrize(
-    ("before", "after", "is_told"),
+    ("before", "after", "has_warning"),
     [
         ("", "key=c1", False),
         ("key=c1", "key=c1 value*=a", False),
@@ -32,7 +32,7 @@ from tests.support.patience import PATIENCE_S
     ],
 )
 async def test_widening_a_tail_filter_warns_that_earlier_records_were_not_searched(
-    before: str, after: str, is_told: bool
+    before: str, after: str, has_warning: bool
 ) -> None:
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST, parse_filter(before, 0)), None)
     run = tail._context
@@ -41,7 +41,7 @@ async def test_widening_a_tail_filter_warns_that_earlier_records_were_not_search
     tail.want(replace(tail.spec, filter=parse_filter(after, 0)))
     await asyncio.sleep(0.01)
     assert run.filter.text == after
-    assert any("were not searched" in note for note in run.view().notes) is is_told
+    assert any("were not searched" in note for note in run.view().notes) is has_warning
     tail._context.reset_positions()
     assert run.view().notes == ()
 

@@ -250,8 +250,8 @@ async def test_tail_doubles_the_partition_fetch_size_if_a_batch_does_not_fit() -
     reader._claim_partitions()
     assert reader._process_response(fetch_response(DATA[:-1]), [cursor]) == []
     assert cursor.max_bytes == 2 * run.budget.partition_bytes
-    (ask,) = reader._partition_fetches([cursor])
-    assert (ask.max_bytes, ask.epoch) == (cursor.max_bytes, 4)
+    (partition_fetch,) = reader._partition_fetches([cursor])
+    assert (partition_fetch.max_bytes, partition_fetch.epoch) == (cursor.max_bytes, 4)
 
 
 async def test_each_partition_gets_at_least_a_minimum_share_of_the_fetch_size() -> None:
@@ -259,7 +259,9 @@ async def test_each_partition_gets_at_least_a_minimum_share_of_the_fetch_size() 
     reader._fetch_bytes = run.budget.fetch_bytes
     (alone,) = reader._partition_fetches([cursor])
     assert alone.max_bytes == run.budget.fetch_bytes
-    assert {ask.max_bytes for ask in reader._partition_fetches([cursor] * 9)} == {run.budget.partition_bytes}
+    assert {partition_fetch.max_bytes for partition_fetch in reader._partition_fetches([cursor] * 9)} == {
+        run.budget.partition_bytes
+    }
 
 
 async def test_tail_reports_a_partition_error_if_the_fetched_bytes_are_malformed() -> None:

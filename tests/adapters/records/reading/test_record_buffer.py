@@ -58,7 +58,7 @@ async def test_lazily_decoded_records_are_buffered_like_eagerly_decoded_records(
     assert all(one == theirs[one.offset] for one in both)
 
 
-async def test_refiltering_by_value_counts_partially_buffered_records_as_uncertain() -> None:
+async def test_new_value_filter_counts_buffered_records_with_truncated_values_as_uncertain_matches() -> None:
     keeper = RecordBuffer(1 << 20, 100)
     await keeper.take([record(1), record(2, size=101), record(3, size=102)])
     assert keeper.restart(parse_filter("key=odd value*=w", 0)) == 3

@@ -161,7 +161,7 @@ async def test_merge_by_timestamp_delivers_all_records_in_order_if_the_output_is
     assert not run.view().notes
 
 
-def test_notice_lists_at_most_six_unresponsive_partitions() -> None:
+def test_notice_about_unresponsive_partitions_lists_six_and_counts_the_rest() -> None:
     assert silent_partitions_message(list(range(9))).startswith(
         "Partitions 0, 1, 2, 3, 4, 5 and 3 more returned no data"
     )

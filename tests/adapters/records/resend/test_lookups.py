@@ -31,16 +31,16 @@ async def test_fetching_the_full_value_of_a_record_fails_if_the_broker_returns_a
     found: Future[tuple[Record, ...]] = Future()
     found.set_result((original._replace(**other),))
     monkeypatch.setattr(lookups, "fetch_nearby_records", lambda *_: found)
-    asking = lookups.fetch_full_record(CLUSTER, original._replace(value=b"beginning", cut=5))
+    lookup = lookups.fetch_full_record(CLUSTER, original._replace(value=b"beginning", cut=5))
     if not other:
-        assert await asking == original
+        assert await lookup == original
         return
     with pytest.raises(NoResponseError):
-        await asking
+        await lookup
 
 
 @pytest.mark.parametrize(("damaged", "written", "is_all"), [(0, 10, True), (1, 10, False), (0, 12, False)])
-async def test_search_for_newer_records_is_incomplete_if_part_of_the_log_cannot_be_read(
+async def test_check_for_newer_records_with_the_same_key_is_incomplete_if_part_of_the_log_is_unread(
     monkeypatch: pytest.MonkeyPatch, damaged: int, written: int, is_all: bool
 ) -> None:
     @asynccontextmanager

@@ -92,14 +92,14 @@ async def test_search_shows_matches_from_other_topics_if_reading_one_topic_fails
     await stop(run, handing_on)
 
 
-async def test_list_of_topics_without_matches_excludes_a_topic_that_was_not_read() -> None:
+async def test_search_does_not_report_no_matches_for_a_topic_that_it_has_not_read() -> None:
     run = search()
     run.topics["a"].cursors[0] = PartitionCursor(0, is_read=False)
     assert run.view().topics_without_matches == ()
 
 
 @pytest.mark.parametrize("text", ["amount > 100", "key=c42"])
-async def test_list_of_topics_without_matches_excludes_a_topic_with_undecodable_records(text: str) -> None:
+async def test_search_does_not_report_no_matches_for_a_topic_with_undecodable_records(text: str) -> None:
     run = search()
     a, b, _ = run.topics.values()
     for topic, data in ((a, b"\0\0\0\0\7\6c42"), (b, b"plain text")):

@@ -111,7 +111,9 @@ def test_search_is_incomplete_if_an_open_transaction_blocks_some_records(
     assert "payments, 2 offsets in partition 0 are blocked by an open transaction" in str(view.sentence)
 
 
-def test_a_transaction_that_commits_during_the_search_is_read(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_search_finds_the_records_of_a_transaction_that_commits_during_the_search(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     cluster = two_topics(payment_in=None)
     (log,) = cluster.create("payments")
     log.append([(b"other", b"x")])

@@ -19,15 +19,15 @@ def test_internal_topics_match_an_explicit_pattern_but_not_a_bare_wildcard() -> 
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "message"),
     [
         ("orders,paymnets", "Topic paymnets does not exist"),
         ("orders,x*", r"No topic matches x\*"),
         (",", "no topic"),
     ],
 )
-def test_search_fails_if_a_topic_name_or_pattern_matches_no_topic(text: str, said: str) -> None:
-    with pytest.raises(ConfigError, match=said):
+def test_search_fails_if_a_topic_name_or_pattern_matches_no_topic(text: str, message: str) -> None:
+    with pytest.raises(ConfigError, match=message):
         match_topics(text, KNOWN)
 
 

@@ -145,9 +145,9 @@ def test_invalid_json_input_line_is_reported_with_its_number_and_reason(line: by
 def test_produce_header_option_must_have_the_form_name_equals_value() -> None:
     assert parse_header("a=b=c") == ("a", b"b=c")
     assert parse_header("a=") == ("a", b"")
-    for wrong in ("a", "=b", ""):
+    for invalid in ("a", "=b", ""):
         with pytest.raises(ConfigError, match="NAME=VALUE"):
-            parse_header(wrong)
+            parse_header(invalid)
     with pytest.raises(
         ConfigError, match=r"'trace = 1': the name starts or ends with a space\. Use trace=VALUE"
     ):

@@ -45,12 +45,12 @@ class Repository:
     """A Maven repository on this machine."""
 
     url: str = ""
-    asked: list[str] = field(default_factory=list)
+    requests: list[str] = field(default_factory=list)
     content: dict[str, bytes] = field(default_factory=lambda: dict(CONTENT))
 
     @property
     def requested_jars(self) -> list[str]:
-        return [path for path in self.asked if path.endswith(".jar")]
+        return [path for path in self.requests if path.endswith(".jar")]
 
 
 @pytest.fixture
@@ -59,7 +59,7 @@ def repository() -> Iterator[Repository]:
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self) -> None:
-            found.asked.append(self.path)
+            found.requests.append(self.path)
             content = found.content.get(self.path.split("/")[-3]) if self.path.endswith(".jar") else None
             self.send_response(200 if content is not None else 404)
             self.send_header("Content-Length", str(len(content or b"")))

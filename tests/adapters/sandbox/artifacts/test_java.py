@@ -11,8 +11,8 @@ from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.errors import MissingExtraError
 
 
-def fake_java(folder: Path, version: str) -> Path:
-    program = folder / "bin" / "java"
+def fake_java(directory: Path, version: str) -> Path:
+    program = directory / "bin" / "java"
     program.parent.mkdir(parents=True)
     program.write_text(f"#!/bin/sh\necho 'openjdk version \"{version}\" 2025' >&2\n")
     program.chmod(0o755)

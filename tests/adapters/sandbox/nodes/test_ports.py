@@ -14,10 +14,10 @@ from ktui.adapters.sandbox.state import STATE_FILE
 
 
 def sandbox_directory(parent: Path, name: str) -> Path:
-    folder = parent / name
-    folder.mkdir()
-    (folder / STATE_FILE).touch()
-    return folder
+    directory = parent / name
+    directory.mkdir()
+    (directory / STATE_FILE).touch()
+    return directory
 
 
 def test_sandbox_ports_lie_below_the_ephemeral_range(tmp_path: Path) -> None:
@@ -43,9 +43,9 @@ def test_sandbox_keeps_its_reserved_ports_when_it_reserves_more(
     """Every search starts at the same port, so a released port would be claimed again."""
     monkeypatch.setattr(ports, "random", SimpleNamespace(randint=min))
     monkeypatch.setattr(ports, "_is_free", lambda port: True)
-    folder = sandbox_directory(tmp_path, "a")
-    first = ports.claim_ports(folder, 2)
-    more = ports.claim_ports(folder, 1, keeps=True)
+    directory = sandbox_directory(tmp_path, "a")
+    first = ports.claim_ports(directory, 2)
+    more = ports.claim_ports(directory, 1, keeps=True)
     others = ports.claim_ports(sandbox_directory(tmp_path, "b"), 50)
     assert len({*first, *more, *others}) == 53
 

@@ -92,7 +92,7 @@ def test_sigterm_stops_a_sandbox_process_even_if_its_parent_ignores_and_blocks_s
         processes.kill(child)
 
 
-def test_absent_sandbox_process_is_reported_as_gone() -> None:
+def test_sandbox_node_without_a_process_is_reported_as_gone() -> None:
     assert processes.process_state(None) is ProcessState.GONE
     assert not processes.wait_for_condition(lambda: False, 0.01)
 

@@ -14,17 +14,17 @@ from ktui.adapters.sandbox.nodes.readiness import brokers_known_to, is_listening
 
 
 @contextlib.contextmanager
-def server(answer: bytes, *, reads: int = 64) -> Iterator[int]:
+def server(response: bytes, *, reads: int = 64) -> Iterator[int]:
     """Respond to one connection with these bytes."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
 
-        def answer_one() -> None:
+        def respond_once() -> None:
             connection, _ = listener.accept()
             with connection:
                 connection.recv(reads)
-                connection.sendall(answer)
+                connection.sendall(response)
 
-        thread = threading.Thread(target=answer_one)
+        thread = threading.Thread(target=respond_once)
         thread.start()
         yield listener.getsockname()[1]
         thread.join()
@@ -48,17 +48,17 @@ def test_sandbox_readiness_probe_returns_the_broker_ids_from_a_metadata_response
 
 
 @pytest.mark.parametrize(
-    "answer", [metadata(-1, (1, None)), b"", b"HTTP/1.1 400 Bad Request\r\n", metadata(1, (1, "r"))[:20]]
+    "response", [metadata(-1, (1, None)), b"", b"HTTP/1.1 400 Bad Request\r\n", metadata(1, (1, "r"))[:20]]
 )
 def test_sandbox_broker_is_not_ready_if_its_metadata_is_malformed_or_names_no_controller(
-    answer: bytes,
+    response: bytes,
 ) -> None:
-    with server(answer) as port:
+    with server(response) as port:
         assert brokers_known_to(port) == frozenset()
 
 
 @pytest.mark.parametrize(
-    ("answer", "serves"),
+    ("response", "serves"),
     [
         (b"Zookeeper version: 3.8.4\nMode: standalone\n", True),
         (b"This ZooKeeper instance is not currently serving requests\n", False),
@@ -66,9 +66,9 @@ def test_sandbox_broker_is_not_ready_if_its_metadata_is_malformed_or_names_no_co
     ],
 )
 def test_sandbox_zookeeper_is_ready_only_if_its_status_output_has_a_mode_line(
-    answer: bytes, serves: bool
+    response: bytes, serves: bool
 ) -> None:
-    with server(answer) as port:
+    with server(response) as port:
         assert is_zookeeper_ready(port) is serves
 
 

@@ -14,10 +14,10 @@ ACCEPTED = bytes(9) + b"\x02" + b"\x04ann" + b"\x00\x00" + b"\x00\x00" + b"\x00"
 
 
 def test_sandbox_scram_request_that_times_out_is_retried(monkeypatch):
-    ask = Mock(side_effect=[TimeoutError, ACCEPTED, ACCEPTED])
-    monkeypatch.setattr(scram, "send_frame", ask)
+    send = Mock(side_effect=[TimeoutError, ACCEPTED, ACCEPTED])
+    monkeypatch.setattr(scram, "send_frame", send)
     scram.create_scram_users([1], {"ann": "secret"})
-    first, repeated, other_mechanism = ask.call_args_list
+    first, repeated, other_mechanism = send.call_args_list
     assert first == repeated != other_mechanism
 
 

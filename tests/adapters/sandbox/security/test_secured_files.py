@@ -28,26 +28,26 @@ from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
 from ktui.adapters.sandbox.state import SandboxState, load_state, save_state
 
 
-def state_of(folder: Path, mode: SandboxMode = SandboxMode.KRAFT) -> SandboxState:
-    spec = SandboxSpec(mode, folder, brokers=2, controllers=1, security=SandboxSecurity.ALL)
+def state_of(directory: Path, mode: SandboxMode = SandboxMode.KRAFT) -> SandboxState:
+    spec = SandboxSpec(mode, directory, brokers=2, controllers=1, security=SandboxSecurity.ALL)
     return new_state(spec, range(20_000, 20_000 + ports_needed(spec)))
 
 
 @pytest.fixture(scope="module")
 def prepared(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, SandboxState]:
-    folder = tmp_path_factory.mktemp("secured")
-    state = state_of(folder)
-    ensure_security_files(folder, state)
-    return folder, state
+    directory = tmp_path_factory.mktemp("secured")
+    state = state_of(directory)
+    ensure_security_files(directory, state)
+    return directory, state
 
 
 def test_sandbox_writes_a_client_properties_file_for_each_authentication_method(
     prepared: tuple[Path, SandboxState],
 ) -> None:
-    folder, state = prepared
-    ways = {way.name: way for way in connection_methods(folder, state)}
+    directory, state = prepared
+    ways = {way.name: way for way in connection_methods(directory, state)}
     logins = {name: read_security(way.command_config).login for name, way in ways.items()}
-    passwords = read_passwords(folder, state)
+    passwords = read_passwords(directory, state)
     assert logins["tls"] is logins["mtls"] is None
     assert isinstance(logins["oauthbearer"], OAuthLogin)
     for name, user in (
@@ -66,7 +66,7 @@ def test_sandbox_writes_a_client_properties_file_for_each_authentication_method(
 def test_each_sandbox_certificate_has_its_intended_expiry_date(
     prepared: tuple[Path, SandboxState],
 ) -> None:
-    folder, _ = prepared
+    directory, _ = prepared
     now = time.time()
     for name, days in (
         ("server", 3650),
@@ -75,7 +75,7 @@ def test_each_sandbox_certificate_has_its_intended_expiry_date(
         ("client", 3650),
         ("client-expired", -2),
     ):
-        identity = TlsSettings(identity=Secret((folder / FOLDER / f"{name}.pem").read_text()))
+        identity = TlsSettings(identity=Secret((directory / FOLDER / f"{name}.pem").read_text()))
         create_ssl_context(identity)
         life = client_certificate_validity(identity)
         assert life is not None
@@ -83,9 +83,9 @@ def test_each_sandbox_certificate_has_its_intended_expiry_date(
 
 
 def test_sandbox_secret_files_are_readable_only_by_the_owner(prepared: tuple[Path, SandboxState]) -> None:
-    folder, _ = prepared
-    kept = list((folder / FOLDER).iterdir())
-    assert (folder / FOLDER).stat().st_mode & 0o077 == 0
+    directory, _ = prepared
+    kept = list((directory / FOLDER).iterdir())
+    assert (directory / FOLDER).stat().st_mode & 0o077 == 0
     assert [
         path.name for path in kept if path.stat().st_mode & 0o077 and path.suffix in (".jwt", ".json", ".key")
     ] == []
@@ -94,10 +94,10 @@ def test_sandbox_secret_files_are_readable_only_by_the_owner(prepared: tuple[Pat
 def test_sandbox_keeps_its_passwords_when_security_setup_runs_again(
     prepared: tuple[Path, SandboxState],
 ) -> None:
-    folder, state = prepared
-    before = read_passwords(folder, state)
-    ensure_security_files(folder, state)
-    assert read_passwords(folder, state) == before
+    directory, state = prepared
+    before = read_passwords(directory, state)
+    ensure_security_files(directory, state)
+    assert read_passwords(directory, state) == before
 
 
 def test_sandbox_without_security_creates_no_security_files(tmp_path: Path) -> None:

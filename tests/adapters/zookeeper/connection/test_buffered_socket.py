@@ -32,12 +32,12 @@ def test_buffered_socket_reads_ahead_and_keeps_the_extra_bytes_for_the_next_recv
 
 def test_selector_polls_other_sockets_even_while_one_socket_has_buffered_responses() -> None:
     ours, theirs = socket.socketpair()
-    waiting, asks = socket.socketpair()
-    with theirs, waiting, asks:
+    waiting, sender = socket.socketpair()
+    with theirs, waiting, sender:
         ahead, readiness = BufferedSocket(ours), SocketSelector()
         frame = b"\0\0\0\x03abc"
         theirs.sendall(100 * frame + frame[:5])
-        asks.send(b"x")
+        sender.send(b"x")
         turns: list[int] = []
         for number in range(100):
             readable, _ = readiness.select([ahead, waiting], [], 1)

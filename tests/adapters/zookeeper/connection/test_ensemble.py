@@ -24,7 +24,7 @@ def test_zookeeper_connect_string_round_trips(text: str, expected: Ensemble) -> 
 
 
 @pytest.mark.parametrize(
-    ("text", "says"),
+    ("text", "reason"),
     [
         ("", "no address"),
         ("/kafka", "no address"),
@@ -35,8 +35,8 @@ def test_zookeeper_connect_string_round_trips(text: str, expected: Ensemble) -> 
         ("zk1:1/../b", "not a valid ZooKeeper path"),
     ],
 )
-def test_invalid_zookeeper_connect_string_is_rejected_with_the_reason(text: str, says: str) -> None:
-    with pytest.raises(ConfigError, match=says):
+def test_invalid_zookeeper_connect_string_is_rejected_with_the_reason(text: str, reason: str) -> None:
+    with pytest.raises(ConfigError, match=reason):
         parse_ensemble(text, "--zookeeper")
 
 

@@ -244,11 +244,11 @@ async def test_zookeeper_reads_fail_after_a_disconnect_until_the_session_reconne
 ) -> None:
     session = await connected(opened())
     server.is_silent = True
-    question = asyncio.create_task(session.get("/controller_epoch"))
+    pending_read = asyncio.create_task(session.get("/controller_epoch"))
     await until(session.waiting_since)
     server.drop()
     with pytest.raises(NoResponseError):
-        await question
+        await pending_read
     await until(lambda: session.state is SessionState.SUSPENDED)
     with pytest.raises(NoResponseError):
         await session.get("/controller_epoch")
@@ -280,16 +280,16 @@ def refused_port() -> int:
 
 
 @pytest.mark.parametrize(
-    ("host", "step", "says"),
+    ("host", "step", "message"),
     [
         ("127.0.0.1", ConnectStep.CONNECT, "connection refused"),
         ("no-such-host.invalid", ConnectStep.NAME, "does not resolve"),
     ],
 )
 async def test_zookeeper_connect_error_distinguishes_a_dns_failure_from_a_refused_connection(
-    host: str, step: ConnectStep, says: str
+    host: str, step: ConnectStep, message: str
 ) -> None:
-    with pytest.raises(ConnectError, match=says) as caught:
+    with pytest.raises(ConnectError, match=message) as caught:
         await look_up_cluster(Ensemble((Address(host, refused_port()),)), timeout_s=20)
     assert caught.value.step is step
 
@@ -386,7 +386,7 @@ async def test_zookeeper_session_refuses_write_requests(
 
 
 def test_source_code_calls_no_kazoo_write_method() -> None:
-    folder = Path(session_module.__file__).parent
-    text = "".join(path.read_text(encoding="utf-8") for path in folder.glob("*.py"))
+    directory = Path(session_module.__file__).parent
+    text = "".join(path.read_text(encoding="utf-8") for path in directory.glob("*.py"))
     calls = ("create", "set", "delete", "ensure_path", "transaction", "set_acls", "reconfig", "create2")
     assert [call for call in calls if f"_client.{call}" in text or f" client.{call}(" in text] == []

@@ -47,8 +47,13 @@ def test_znode_modification_time_is_converted_to_seconds() -> None:
 
 
 def test_zookeeper_multi_read_response_is_decoded_with_a_separate_error_code_per_znode() -> None:
-    answer = multi_read_response([NODES[0], NO_NODE, NODES[1], NO_AUTH])
-    assert decode_nodes(answer) == [NODES[0], ZNode(b"", error=NO_NODE), NODES[1], ZNode(b"", error=NO_AUTH)]
+    response = multi_read_response([NODES[0], NO_NODE, NODES[1], NO_AUTH])
+    assert decode_nodes(response) == [
+        NODES[0],
+        ZNode(b"", error=NO_NODE),
+        NODES[1],
+        ZNode(b"", error=NO_AUTH),
+    ]
 
 
 def test_reply_header_is_stripped_from_a_zookeeper_multi_read_response() -> None:
@@ -78,9 +83,9 @@ def test_zookeeper_get_data_response_is_decoded() -> None:
 
 def test_long_list_of_znode_children_can_be_decoded_in_batches() -> None:
     names = [f"topic-{number}" for number in range(25)]
-    answer, found, offset = got_names(names), list[str](), 4
-    while more := decode_children(answer, offset, 10)[0]:
-        offset = decode_children(answer, offset, 10)[1]
+    response, found, offset = got_names(names), list[str](), 4
+    while more := decode_children(response, offset, 10)[0]:
+        offset = decode_children(response, offset, 10)[1]
         found += more
     assert found == names
     assert decode_children(got_names([]))[0] == []

@@ -36,7 +36,7 @@ def test_zookeeper_tls_can_be_configured_with_kafka_style_or_native_property_nam
 
 
 @pytest.mark.parametrize(
-    ("text", "says"),
+    ("text", "message"),
     [
         ("zookeeper.auth=ip:1", "digest:USER:PASSWORD"),
         ("zookeeper.auth=digest:only", "digest:USER:PASSWORD"),
@@ -69,8 +69,8 @@ def test_zookeeper_tls_can_be_configured_with_kafka_style_or_native_property_nam
         ("zookeeper.session.timeout.ms=soon", "1000 to 300000"),
     ],
 )
-def test_invalid_zookeeper_config_is_rejected_with_a_one_line_explanation(text: str, says: str) -> None:
-    with pytest.raises(ConfigError, match=says) as caught:
+def test_invalid_zookeeper_config_is_rejected_with_a_one_line_explanation(text: str, message: str) -> None:
+    with pytest.raises(ConfigError, match=message) as caught:
         parse_zk_config(text, "zk.properties")
     assert "\n" not in str(caught.value)
 

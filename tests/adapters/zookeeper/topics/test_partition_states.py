@@ -46,19 +46,19 @@ def columns(states: PartitionStateColumns) -> list[object]:
     return [list(column) for column in states[:-1]] + [states.faults]
 
 
-def one_by_one(answer: bytes) -> list[object]:
-    return columns(partition_states._decode_individually(answer, len(BEFORE)))
+def one_by_one(response: bytes) -> list[object]:
+    return columns(partition_states._decode_individually(response, len(BEFORE)))
 
 
 def test_well_formed_partition_states_are_decoded_in_bulk_rather_than_one_by_one(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    answer = BEFORE + multi_read_response(random_nodes(random.Random(4), 500))
-    expected = one_by_one(answer)
+    response = BEFORE + multi_read_response(random_nodes(random.Random(4), 500))
+    expected = one_by_one(response)
     monkeypatch.setattr(
-        partition_states, "_decode_individually", lambda *answer: pytest.fail("read one at a time")
+        partition_states, "_decode_individually", lambda *response: pytest.fail("read one at a time")
     )
-    assert columns(decode_partition_states(answer, len(BEFORE))) == expected
+    assert columns(decode_partition_states(response, len(BEFORE))) == expected
 
 
 def test_bulk_partition_state_decoding_matches_individual_decoding_on_corrupted_data() -> None:
@@ -72,8 +72,8 @@ def test_bulk_partition_state_decoding_matches_individual_decoding_on_corrupted_
                 (b"", b"0", b"-", b" ", b",", b"]", b"}", b'"', b"9" * 12, b"\xff", b'"leader":', bytes(text))
             )
         nodes[2] = nodes[2]._replace(data=bytes(text))
-        answer = BEFORE + multi_read_response(nodes)
-        assert columns(decode_partition_states(answer, len(BEFORE))) == one_by_one(answer)
+        response = BEFORE + multi_read_response(nodes)
+        assert columns(decode_partition_states(response, len(BEFORE))) == one_by_one(response)
 
 
 def test_partition_leader_is_unknown_if_the_state_znode_is_missing_or_unreadable() -> None:

@@ -28,9 +28,9 @@ def state(leader: int, isr: Sequence[int], epoch: int = 0, version: int = 0) -> 
     return ZNode(json.dumps(held).encode(), version, 1, 1)
 
 
-def only(questions: Sequence[NodesRequest]) -> NodesRequest:
-    assert len(questions) == 1
-    return questions[0]
+def only(requests: Sequence[NodesRequest]) -> NodesRequest:
+    assert len(requests) == 1
+    return requests[0]
 
 
 @pytest.fixture
@@ -42,8 +42,8 @@ def store() -> TopicStore:
     return store
 
 
-def apply_response(store: TopicStore, answers: Sequence[ZNode | int]) -> ReadOutcome:
-    return store.apply_response(only(list(store.all_requests())), multi_read_response(answers))
+def apply_response(store: TopicStore, results: Sequence[ZNode | int]) -> ReadOutcome:
+    return store.apply_response(only(list(store.all_requests())), multi_read_response(results))
 
 
 def rows(topic: TopicState) -> list[Partition]:
@@ -76,10 +76,10 @@ def test_zookeeper_topic_store_does_not_decode_an_unchanged_response(
     request = only(list(store.all_requests()))
     monkeypatch.setattr(
         "ktui.adapters.zookeeper.topics.topic_store.decode_partition_states",
-        lambda *answer: pytest.fail("decoded"),
+        lambda *response: pytest.fail("decoded"),
     )
-    answer = multi_read_response([topic([[1, 2], [2, 1]]), state(1, [1, 2]), state(2, [2, 1])])
-    assert store.apply_response(request, answer) == ReadOutcome()
+    response = multi_read_response([topic([[1, 2], [2, 1]]), state(1, [1, 2]), state(2, [2, 1])])
+    assert store.apply_response(request, response) == ReadOutcome()
 
 
 def test_zookeeper_topic_store_reports_only_changed_topics(store: TopicStore) -> None:
@@ -169,11 +169,11 @@ def test_zookeeper_topic_store_marks_partitions_being_reassigned(store: TopicSto
 
 
 def test_zookeeper_topic_store_keeps_known_data_when_znodes_are_unreadable(store: TopicStore) -> None:
-    answers: list[list[ZNode | int]] = [
+    results: list[list[ZNode | int]] = [
         [ZNode(b"{", 1, 1, 2), state(3, [3]), state(3, [3])],
         [NO_AUTH, state(3, [3]), state(3, [3])],
     ]
-    for broken in answers:
+    for broken in results:
         assert apply_response(store, broken).changed == []
         assert list(store.unreadable) == ["orders"]
     outcome = apply_response(store, [topic([[1, 2], [2, 1]]), ZNode(b"?", 5, 1, 2), state(1, [1], 1, 1)])
@@ -225,10 +225,10 @@ def test_reading_all_topics_is_split_into_zookeeper_requests_of_limited_size() -
     for number in range(300):
         store.add(f"t{number}", topic([[1]] * 20))
     store.add("wide", topic([[1]] * 5_000))
-    questions = list(store.all_requests())
-    assert all(len(request.paths()) <= NODES_PER_REQUEST + 1 for request in questions)
-    assert sum(len(request.paths()) for request in questions) == 300 * 21 + 5_001
-    wide = [request.spans[0].rows for request in questions if request.spans[0][0].name == "wide"]
+    requests = list(store.all_requests())
+    assert all(len(request.paths()) <= NODES_PER_REQUEST + 1 for request in requests)
+    assert sum(len(request.paths()) for request in requests) == 300 * 21 + 5_001
+    wide = [request.spans[0].rows for request in requests if request.spans[0][0].name == "wide"]
     assert wide == [range(2_000), range(2_000, 4_000), range(4_000, 5_000)]
 
 
