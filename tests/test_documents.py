@@ -22,7 +22,7 @@ DOCUMENTS: Final = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")])
 TASKS: Final = sorted((ROOT / "docs/guide").glob("*.md"))
 HOW_TO: Final = ROOT / "docs/how-to.md"
 CODE: Final = sorted(
-    path for folder in ("adapters", "tui", "widgets") for path in (ROOT / folder).rglob("*.py")
+    path for directory in ("adapters", "tui", "widgets") for path in (ROOT / directory).rglob("*.py")
 )
 MIN_FRAGMENT_LENGTH: Final = 5
 """The minimum length of a message fragment that is searched for."""

@@ -32,9 +32,9 @@ UNUSED_BY_ONE_SHOT_COMMANDS = (
 HELP_MODULES = 120
 
 
-def modules(folder: str) -> list[str]:
+def modules(directory: str) -> list[str]:
     """Return the names of all modules in one of the three packages."""
-    paths = (ROOT / folder).rglob("*.py")
+    paths = (ROOT / directory).rglob("*.py")
     names = (path.relative_to(ROOT).with_suffix("").parts for path in paths if path.stem != "__main__")
     return sorted("ktui." + ".".join(parts).removesuffix(".__init__") for parts in names)
 
@@ -91,14 +91,16 @@ def test_importing_the_chart_screen_does_not_import_plotext() -> None:
 
 
 @pytest.mark.parametrize(
-    ("folder", "foreign"),
+    ("directory", "foreign"),
     [
         ("adapters", (*TERMINAL, "click", "ktui.tui", "ktui.widgets")),
         ("widgets", (*KAFKA, "ktui.adapters", "ktui.tui")),
     ],
 )
-def test_adapters_and_widgets_import_nothing_from_other_layers(folder: str, foreign: tuple[str, ...]) -> None:
-    names = modules(folder)
+def test_adapters_and_widgets_import_nothing_from_other_layers(
+    directory: str, foreign: tuple[str, ...]
+) -> None:
+    names = modules(directory)
     assert names
     _, loaded = loaded_by("\n".join([*(f"import {name}" for name in names), REPORT]))
     assert set(names) <= loaded

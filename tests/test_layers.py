@@ -63,12 +63,12 @@ PLANTS = [
 ]
 
 
-def lint(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
+def lint(directory: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
     """Run the linter on the package that is in `folder`/src."""
     return subprocess.run(
         [sys.executable, "-c", LINT, "--no-cache", *arguments],
-        cwd=folder,
-        env={**os.environ, "PYTHONPATH": str(folder / "src"), "COLUMNS": "200"},
+        cwd=directory,
+        env={**os.environ, "PYTHONPATH": str(directory / "src"), "COLUMNS": "200"},
         capture_output=True,
         text=True,
         check=False,
@@ -98,8 +98,8 @@ def found(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
     shutil.copy(ROOT / "pyproject.toml", tree)
     skip = shutil.ignore_patterns("__pycache__")
     shutil.copytree(ROOT / "src", tree / "src", symlinks=True, ignore=skip)
-    for folder in ("adapters", "tui", "widgets"):
-        shutil.copytree(ROOT / folder, tree / folder, ignore=skip)
+    for directory in ("adapters", "tui", "widgets"):
+        shutil.copytree(ROOT / directory, tree / directory, ignore=skip)
     for number, (_, path, violation) in enumerate(PLANTS):
         (tree / path).with_stem(f"planted_{number}").write_text(f"{violation}\n")
     (tree / "tui/planted_other.py").write_text(f"import ktui.tui.planted_{len(PLANTS) - 1}\n")

@@ -47,7 +47,7 @@ def test_every_released_python_api_name_still_resolves() -> None:
     found = json.loads(run(LOOK_UP, RELEASED.read_text(encoding="utf-8")))
 
     assert len(found) > 4_000
-    assert not {old: answer for old, answer in found.items() if answer[0] != "found"}
+    assert not {old: result for old, result in found.items() if result[0] != "found"}
 
 
 def test_renamed_api_name_returns_its_successor_with_a_deprecation_warning() -> None:
@@ -147,7 +147,7 @@ def test_python_api_is_backward_compatible_with_earlier_releases() -> None:
 
 
 @pytest.mark.parametrize("name", ["is_seen", "ChangeEvidence.is_seen", "ktui.adapters.changes.evidence"])
-def test_released_name_is_found_with_or_without_its_class_or_module(name) -> None:
+def test_released_api_lookup_accepts_a_bare_name_a_qualified_name_or_a_module(name) -> None:
     assert "ktui.adapters.changes.evidence:ChangeEvidence.is_seen" in released_api.find(name)
     assert released_api.find(name[:-1]) == []
 

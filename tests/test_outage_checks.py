@@ -51,7 +51,7 @@ def test_outage_checks_fail_if_the_screen_reports_a_running_node_as_down(
 
 
 @pytest.mark.parametrize(
-    ("check", "right", "wrong"),
+    ("check", "correct", "incorrect"),
     [
         (checks.throughput, "≥ 95 msg/s", "≥ 80 msg/s"),
         (checks.throughput, "110 msg/s", "? msg/s"),
@@ -74,10 +74,10 @@ def test_outage_checks_fail_if_the_screen_reports_a_running_node_as_down(
     ],
 )
 def test_outage_checks_fail_if_the_screen_contradicts_the_real_cluster_state(
-    truth: ClusterTruth, check, right: str, wrong: str
+    truth: ClusterTruth, check, correct: str, incorrect: str
 ) -> None:
-    assert not list(check(truth, right))
-    assert list(check(truth, wrong))
+    assert not list(check(truth, correct))
+    assert list(check(truth, incorrect))
 
 
 @pytest.mark.parametrize(

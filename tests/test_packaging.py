@@ -19,7 +19,7 @@ import ktui
 
 ROOT = Path(__file__).resolve().parents[1]
 PACKAGE = sorted(
-    path for folder in ("adapters", "tui", "widgets", "src") for path in (ROOT / folder).rglob("*.py")
+    path for directory in ("adapters", "tui", "widgets", "src") for path in (ROOT / directory).rglob("*.py")
 )
 TESTS = sorted((ROOT / "tests").rglob("*.py"))
 LOCKS = ("requirements.lock", "requirements-run.lock", "requirements-dev.lock")

@@ -227,6 +227,8 @@ READERS: Final[dict[str, tuple[Callable[[Path], object], object, Callable[[Chanc
 
 
 @pytest.mark.parametrize("name", READERS)
-def test_user_files_parse_the_same_regardless_of_encoding_and_line_endings(tmp_path: Path, name: str) -> None:
+def test_config_and_secret_files_parse_the_same_in_any_encoding_and_with_any_line_endings(
+    tmp_path: Path, name: str
+) -> None:
     read, expected, texts = READERS[name]
     check_saved(read, expected, texts, tmp_path / name)

@@ -31,7 +31,7 @@ def test_scheduler_prefers_tests_that_can_reuse_the_running_cluster():
     assert next_batch([KRAFT, UNIT, ZOOKEEPER], "zookeeper", [], 2) == ZOOKEEPER
 
 
-def test_scheduler_prefers_any_other_test_to_starting_a_duplicate_cluster():
+def test_scheduler_starts_a_duplicate_cluster_only_if_no_other_test_is_left():
     assert next_batch([KRAFT, UNIT, ZOOKEEPER], None, ["kraft"], 2) == ZOOKEEPER
     assert next_batch([KRAFT, UNIT], None, ["kraft"], 2) == UNIT
     assert next_batch([KRAFT], None, ["kraft"], 2) == KRAFT

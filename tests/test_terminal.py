@@ -43,10 +43,10 @@ def python(program: str, **options: object) -> Iterator[Terminal]:
 
 
 def test_terminal_helper_gives_the_program_a_controlling_tty_of_the_requested_size() -> None:
-    asks = (
+    program = (
         "import os; print(os.get_terminal_size().columns, os.tcgetpgrp(0) == os.getpid(), os.environ['TERM'])"
     )
-    with python(asks, columns=77, rows=24) as terminal:
+    with python(program, columns=77, rows=24) as terminal:
         terminal.wait_for("77 True xterm-256color")
         assert terminal.wait_exit() == 0
 

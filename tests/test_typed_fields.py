@@ -58,8 +58,8 @@ def duration(chance: Chance) -> tuple[str, object]:
 def size(chance: Chance) -> tuple[str, object]:
     (count, value), step = number(chance), chance.choice((1000, 1024))
     power = chance.randint("." in count, 4)  # a byte count must be a whole number
-    letter = "kmgt"[power - 1] + ("i" if step == 1024 else "") if power else ""
-    unit = letter + chance.choice(("", "b", "bytes"))
+    prefix = "kmgt"[power - 1] + ("i" if step == 1024 else "") if power else ""
+    unit = prefix + chance.choice(("", "b", "bytes"))
     return spaced(chance, count, chance.choice((unit, unit.upper()))), int(value * step**power)
 
 
@@ -125,7 +125,7 @@ READERS: Final[dict[str, tuple[Callable[[str], object], Callable[[Chance], tuple
 
 
 @pytest.mark.parametrize("name", READERS)
-def test_user_input_parses_the_same_regardless_of_spacing_and_case(name: str) -> None:
+def test_values_such_as_durations_and_sizes_parse_the_same_regardless_of_spacing_and_case(name: str) -> None:
     read, make = READERS[name]
     chance = Chance(name)
     for _ in range(300):

@@ -21,8 +21,8 @@ from ktui.tui.screen_names import ScreenName
 TUI = Path(__file__).resolve().parents[2] / "tui"
 CENTRE = sorted(
     path
-    for folder in ("application", "actions", "console", "dialogs", "views")
-    for path in (TUI / folder).glob("*.py")
+    for directory in ("application", "actions", "console", "dialogs", "views")
+    for path in (TUI / directory).glob("*.py")
 )
 OF_ALL = {"resources.cluster", "resources.topics", "overview", "problems", "events", "topic", "topics"}
 """Shared by all resource types: the cluster as a whole, and the selected topic."""
@@ -85,7 +85,7 @@ def test_delete_shortcut_resolves_to_the_command_for_the_selected_resource_type(
     assert resolve_command(delete, None, "group").name == "delete-group", "in a list without any"
 
 
-def test_grant_command_maps_to_the_same_operation_as_adding_an_acl() -> None:
+def test_grant_command_runs_the_same_operation_as_the_add_acl_command() -> None:
     assert BY_WORD["grant"].name == "make-rule"
     assert resolve_command(BY_NAME["add-rule"], None).operation == BY_WORD["grant"].operation
 

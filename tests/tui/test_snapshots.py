@@ -16,7 +16,7 @@ from tests.tui.frames import StyleNames, frame
 from tests.tui.harness import Console, console
 from tests.tui.states import ALL, State
 
-FOLDER: Final = Path(__file__).with_name("snapshots")
+SNAPSHOT_DIRECTORY: Final = Path(__file__).with_name("snapshots")
 REBUILD: Final = "rebuild"
 """The worker group that builds large lists in slices, or any list on a busy machine."""
 ROUNDS: Final = 10
@@ -46,8 +46,8 @@ async def test_rendered_screens_match_their_snapshots(
                 seen[place] += f"{columns}x{rows}\n{frame(strips, styles)}\n"
     found = {str(place.screen): text for place, text in seen.items()}
     if request.config.getoption("--renew-snapshots"):
-        write_snapshots(FOLDER / make.__name__, found)
-    compare(FOLDER / make.__name__, found, left_out)
+        write_snapshots(SNAPSHOT_DIRECTORY / make.__name__, found)
+    compare(SNAPSHOT_DIRECTORY / make.__name__, found, left_out)
 
 
 async def publish(shown: Console, state: State) -> None:
@@ -89,27 +89,27 @@ def assert_fills_window(strips: list[Strip], columns: int, rows: int) -> None:
     assert {strip.cell_length for strip in strips} == {columns}
 
 
-def write_snapshots(folder: Path, found: dict[str, str]) -> None:
-    folder.mkdir(parents=True, exist_ok=True)
-    for left_over in set(saved_snapshot_names(folder)) - set(found):
-        (folder / f"{left_over}.txt").unlink()
+def write_snapshots(directory: Path, found: dict[str, str]) -> None:
+    directory.mkdir(parents=True, exist_ok=True)
+    for left_over in set(saved_snapshot_names(directory)) - set(found):
+        (directory / f"{left_over}.txt").unlink()
     for name, text in found.items():
-        (folder / f"{name}.txt").write_text(text, encoding="utf-8")
+        (directory / f"{name}.txt").write_text(text, encoding="utf-8")
 
 
-def compare(folder: Path, found: dict[str, str], left_out: Sequence[tuple[int, int]]) -> None:
-    assert set(found) == set(saved_snapshot_names(folder)), f"{folder}: see python3 dev.py snapshots"
+def compare(directory: Path, found: dict[str, str], left_out: Sequence[tuple[int, int]]) -> None:
+    assert set(found) == set(saved_snapshot_names(directory)), f"{directory}: see python3 dev.py snapshots"
     for name, text in found.items():
-        file = folder / f"{name}.txt"
+        file = directory / f"{name}.txt"
         expected = file.read_text(encoding="utf-8")
         for columns, rows in left_out:
             expected = re.split(f"(?m)^{columns}x{rows}$", expected)[0]
         assert text == expected, f"{file}: if it ought to, run python3 dev.py snapshots"
 
 
-def saved_snapshot_names(folder: Path) -> Iterator[str]:
-    return (file.stem for file in folder.glob("*.txt"))
+def saved_snapshot_names(directory: Path) -> Iterator[str]:
+    return (file.stem for file in directory.glob("*.txt"))
 
 
 def test_snapshot_directories_correspond_exactly_to_the_tested_scenarios() -> None:
-    assert {folder.name for folder in FOLDER.iterdir()} == {make.__name__ for make in ALL}
+    assert {directory.name for directory in SNAPSHOT_DIRECTORY.iterdir()} == {make.__name__ for make in ALL}

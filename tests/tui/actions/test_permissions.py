@@ -44,7 +44,7 @@ def _shown(group: click.Group) -> list[str]:
     return [name for name, command in group.commands.items() if not command.hidden]
 
 
-def test_every_cluster_command_has_documented_permissions() -> None:
+def test_every_cli_command_that_uses_a_cluster_has_documented_permissions() -> None:
     group = command_line()
     assert isinstance(group, LazyGroup)
     context = click.Context(group)

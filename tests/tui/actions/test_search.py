@@ -77,6 +77,6 @@ def test_command_that_skips_confirmation_is_found_only_by_searching_its_exact_na
     assert find_by_synonym("restart connector") is None
 
 
-def test_screen_that_a_command_belongs_to_can_be_opened_without_an_argument() -> None:
+def test_every_screen_specific_command_points_to_a_screen_that_opens_without_an_argument() -> None:
     assert [each.name for each in COMMANDS if each.is_local and each.where is None] == ["unmark"]
     assert not any(SCREENS[each.where.screen].argument.is_required for each in COMMANDS if each.where)

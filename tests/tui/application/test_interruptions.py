@@ -90,7 +90,9 @@ def test_quitting_reports_all_interrupted_operations_and_removes_partial_files(
 
 
 @pytest.mark.thorough
-def test_retried_operation_reports_that_it_was_interrupted_by_a_terminal_hangup(tmp_path: Path) -> None:
+def test_terminal_hangup_removes_partial_files_and_logs_running_operations_as_interrupted(
+    tmp_path: Path,
+) -> None:
     with start(tmp_path, "console") as terminal:
         terminal.wait_for("Overview")
         terminal.hang_up()

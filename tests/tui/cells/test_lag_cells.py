@@ -8,7 +8,7 @@ from tests.tui.group_builders import detail, part
 
 
 @pytest.mark.parametrize(("behind_s", "words"), [(3.0, ("keeping up", NONE)), (90.0, ("lagging", "never"))])
-def test_group_with_growing_lag_is_labelled_as_lagging_only_if_it_is_far_behind(
+def test_group_with_growing_lag_is_labelled_as_lagging_only_if_its_time_lag_is_high(
     behind_s: float, words: tuple[str, str]
 ) -> None:
     group = detail("billing", part(0, 900, 1_000, trend=2.0, status=LagStatus.OK, behind_s=behind_s))

@@ -15,7 +15,7 @@ def test_partly_measured_rate_is_prefixed_with_a_greater_than_or_equal_sign() ->
     assert shown == ["≥0", "≥3.4", "≥104", "≥1.5k", "≥12k", "≥250k"]
 
 
-def test_topic_is_shown_as_just_written_to_if_any_partition_has_traffic() -> None:
+def test_last_write_is_shown_as_now_if_one_partition_has_traffic_and_another_is_unmeasured() -> None:
     orders = topic("orders", (1, 2))
     cluster = Cluster(orders)
     for second in range(5):

@@ -49,18 +49,18 @@ def picker_for(monkeypatch: pytest.MonkeyPatch) -> Callable[..., ClusterPicker |
 def test_safety_options_such_as_read_only_apply_to_a_cluster_entered_in_the_connect_form(
     picker_for: Callable[..., ClusterPicker | None],
 ) -> None:
-    ask = picker_for("--read-only", "--expect-cluster-id", "abc")
-    assert ask is not None
-    chosen = ask(None)
+    picker = picker_for("--read-only", "--expect-cluster-id", "abc")
+    assert picker is not None
+    chosen = picker(None)
     assert chosen.bootstrap_servers == TYPED.bootstrap_servers
     assert (chosen.is_read_only, chosen.expect_cluster_id) == (True, "abc")
 
 
-def test_live_log_option_applies_to_a_cluster_entered_in_the_connect_form(
+def test_option_to_follow_the_metadata_log_applies_to_a_cluster_entered_in_the_connect_form(
     picker_for: Callable[..., ClusterPicker | None],
 ) -> None:
-    asks = [picker_for("--live-log"), picker_for()]
-    assert [ask(None).live_log for ask in asks if ask is not None] == [True, False]
+    pickers = [picker_for("--live-log"), picker_for()]
+    assert [picker(None).live_log for picker in pickers if picker is not None] == [True, False]
 
 
 CONFIG = """
@@ -81,16 +81,16 @@ def test_options_such_as_allow_writes_are_dropped_when_switching_to_another_clus
     file = user_config_path("ktui", appauthor=False) / "config.toml"
     file.parent.mkdir(parents=True)
     file.write_text(CONFIG)
-    ask = picker_for(typed)
-    assert ask is not None
+    picker = picker_for(typed)
+    assert picker is not None
     left = ConnectionConfig(bootstrap_servers=(Address("one", 9092),))
-    typed_cluster = ask(left)
+    typed_cluster = picker(left)
     assert (typed_cluster.expect_cluster_id, typed_cluster.live_log) == (None, False)
 
     form = SimpleNamespace(run=lambda: UseProfile("prod"), failure=None)
     monkeypatch.setattr("ktui.tui.connect.app.ConnectApp", lambda *_, **__: form)
     with click.Context(click.Command("ktui")):
-        prod = ask(left)
+        prod = picker(left)
     assert (prod.is_locked, prod.is_read_only, prod.live_log) == (True, True, False)
     assert prod.expect_cluster_id == "of prod"
 

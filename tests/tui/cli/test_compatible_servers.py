@@ -96,9 +96,9 @@ async def test_rejected_admin_request_reports_which_api_or_permission_is_missing
                 "DescribeUserScramCredentials": fetch_users(cluster.pool),
                 "DescribeClientQuotas": fetch_quotas(cluster.pool),
             }
-            for request, answer in requests.items():
+            for request, response in requests.items():
                 with pytest.raises(AdapterError) as caught:
-                    await answer
+                    await response
                 right = "DescribeConfigs on Cluster" if "Quotas" in request else "Describe on Cluster"
                 assert str(caught.value).startswith(reason_prefix(how, request, right))
                 kind = AuthorizationError if how == CLUSTER_AUTHORIZATION_FAILED else NotSupportedError
@@ -133,10 +133,10 @@ async def test_lack_of_permission_to_describe_log_dirs_does_not_affect_unrelated
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
 
 
-async def test_check_for_hidden_topics_is_inconclusive_once_access_to_log_dirs_is_denied(
+async def test_check_for_topics_hidden_by_acls_is_inconclusive_if_describe_log_dirs_is_denied(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    ask, counted = LogDirsPoller.poll, asyncio.Event()
+    original_poll, counted = LogDirsPoller.poll, asyncio.Event()
     original_check = HiddenTopics.check
 
     async def check_first(self, *args):
@@ -145,7 +145,7 @@ async def test_check_for_hidden_topics_is_inconclusive_once_access_to_log_dirs_i
 
     async def poll_later(self):
         await counted.wait()
-        await ask(self)
+        await original_poll(self)
 
     monkeypatch.setattr(HiddenTopics, "check", check_first)
     monkeypatch.setattr(LogDirsPoller, "poll", poll_later)

@@ -91,7 +91,7 @@ def test_debug_log_records_a_refused_connection_without_the_sasl_password(tmp_pa
     assert "hunter2" not in written + done.stdout + done.stderr
 
 
-def test_unknown_log_level_is_reported() -> None:
+def test_unknown_log_level_exits_2_with_a_one_line_error() -> None:
     done = subprocess.run(
         ktui("status", "-b", "x:1"),
         env={"KTUI_LOG": "loud", "PATH": ""} | {"PYTHONPATH": str(Path(__file__).parents[3] / "src")},

@@ -26,7 +26,9 @@ run_command(work)
     "work", ["await AsyncStdout().write(['x' * 1_000_000])", "print_lines(['x' * 1_000_000])"]
 )
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_signal_ends_a_command_whose_output_is_blocked(work: str, number: signal.Signals) -> None:
+def test_signal_terminates_a_command_that_is_blocked_writing_to_a_full_pipe(
+    work: str, number: signal.Signals
+) -> None:
     with subprocess.Popen(
         [sys.executable, "-c", PROGRAM.format(work=work)], stdout=subprocess.PIPE, stderr=subprocess.PIPE
     ) as command:

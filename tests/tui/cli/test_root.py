@@ -31,7 +31,7 @@ def test_help_lists_the_main_commands_and_the_connection_options() -> None:
 
 
 @pytest.mark.parametrize(
-    ("arguments", "sentence"),
+    ("arguments", "message"),
     [
         (["status"], "no cluster specified"),
         (["status", "-b", "broker"], "--bootstrap-server: 'broker' has no port"),
@@ -48,11 +48,11 @@ def test_help_lists_the_main_commands_and_the_connection_options() -> None:
         (["sandbox", "fault", "break", "broker-1"], "break"),
     ],
 )
-def test_usage_error_is_one_line_with_exit_code_2(arguments: list[str], sentence: str) -> None:
+def test_usage_error_is_one_line_with_exit_code_2(arguments: list[str], message: str) -> None:
     done = ktui(*arguments)
     assert done.returncode == 2
     assert done.stdout == ""
-    assert sentence in done.stderr
+    assert message in done.stderr
     assert done.stderr.startswith("ktui: ")
     assert done.stderr.count("\n") == 1
     assert "Traceback" not in done.stderr
@@ -85,7 +85,7 @@ def test_status_exits_2_if_the_server_accepts_the_connection_but_never_responds(
 
 
 @pytest.mark.thorough
-def test_unreachable_zookeeper_is_reported() -> None:
+def test_status_exits_2_with_a_connection_error_if_zookeeper_is_unreachable() -> None:
     done = ktui("status", "-z", "127.0.0.1:1", "--timeout", "2")
     assert (done.returncode, done.stdout) == (2, "")
     assert "127.0.0.1:1: connect: " in done.stderr
@@ -176,7 +176,7 @@ def test_building_the_cli_parser_twice_does_not_duplicate_options() -> None:
 
 
 @pytest.mark.parametrize(
-    ("arguments", "sentence"),
+    ("arguments", "message"),
     [
         (
             ["--utc", "sandbox", "status"],
@@ -190,12 +190,12 @@ def test_building_the_cli_parser_twice_does_not_duplicate_options() -> None:
     ],
 )
 def test_global_option_that_the_command_does_not_use_is_ignored_with_a_note(
-    arguments: list[str], sentence: str
+    arguments: list[str], message: str
 ) -> None:
     done = ktui(*arguments)
     assert done.returncode == 0
-    assert sentence in done.stderr
-    assert done.stderr.count("\n") == bool(sentence)
+    assert message in done.stderr
+    assert done.stderr.count("\n") == bool(message)
 
 
 @pytest.mark.parametrize(

@@ -243,8 +243,8 @@ async def page() -> AsyncIterator[TestClient[Any, Any]]:
 
 
 async def test_served_page_urls_use_the_host_of_the_request(page: TestClient[Any, Any]) -> None:
-    answer = await page.get("/", headers={"Host": "kafka.example:8000"})
-    text = await answer.text()
+    response = await page.get("/", headers={"Host": "kafka.example:8000"})
+    text = await response.text()
     assert 'src="http://kafka.example:8000/static/' in text
     assert 'data-session-websocket-url="ws://kafka.example:8000/ws"' in text
 
@@ -252,13 +252,13 @@ async def test_served_page_urls_use_the_host_of_the_request(page: TestClient[Any
 async def test_served_page_has_a_title_and_an_icon_and_loads_nothing_from_other_hosts(
     page: TestClient[Any, Any],
 ) -> None:
-    answer = await page.get("/", headers={"Host": "kafka.example:8000"})
-    text = await answer.text()
+    response = await page.get("/", headers={"Host": "kafka.example:8000"})
+    text = await response.text()
     assert "<title>ktui</title>" in text
     assert '<link\n      rel="icon"\n      href="data:image/svg+xml,' in text
     origins = set(re.findall(r"(?:src|href|url)\W+(https?://[^/\"]+)", text))
     assert origins == {"http://kafka.example:8000"}
-    rules = answer.headers["Content-Security-Policy"]
+    rules = response.headers["Content-Security-Policy"]
     assert rules.startswith(
         "default-src 'self' 'unsafe-inline' data:; connect-src 'self' ws://kafka.example:8000 "
     )
@@ -272,8 +272,8 @@ async def test_serve_returns_a_page_for_a_valid_screen_url_and_404_for_an_unknow
     assert "width=device-width" in await (await page.get("/topics/orders")).text()
     assert (await page.get("/?screen=groups")).url.path == "/groups"
     for path in ("/nothing", "/brokers/one", "/ws/nothing", "/?screen=nothing"):
-        answer = await page.get(path)
-        assert (answer.status, "Try /topics/NAME" in await answer.text()) == (404, True)
+        response = await page.get(path)
+        assert (response.status, "Try /topics/NAME" in await response.text()) == (404, True)
 
 
 async def test_serve_opens_no_console_for_cross_origin_pages(
@@ -299,7 +299,7 @@ async def test_serve_opens_no_console_for_cross_origin_pages(
 
 
 @pytest.mark.parametrize(
-    ("listens", "asked", "expected"),
+    ("listens", "host_header", "expected"),
     [
         ("127.0.0.1", "127.0.0.1:8000", True), ("127.0.0.1", "localhost:9", True), ("127.0.0.1", "LOCALHOST", True),
         ("127.0.0.1", "[::1]:8000", True), ("127.0.0.1", "a.localhost:8000", True), ("::1", "[::1]:8000", True),
@@ -311,12 +311,12 @@ async def test_serve_opens_no_console_for_cross_origin_pages(
     ],
 )  # fmt: skip
 def test_host_header_is_accepted_only_if_it_matches_the_bind_address(
-    listens: str, asked: str, expected: bool
+    listens: str, host_header: str, expected: bool
 ) -> None:
     pytest.importorskip("textual_serve")
     from ktui.tui.cli.web_server import is_allowed_host
 
-    assert is_allowed_host(listens, asked) is expected
+    assert is_allowed_host(listens, host_header) is expected
 
 
 async def test_serve_returns_403_if_the_host_header_names_another_host() -> None:
@@ -328,9 +328,9 @@ async def test_serve_returns_403_if_the_host_header_names_another_host() -> None
     other = {"Host": "elsewhere.example:8000", "Origin": "http://elsewhere.example:8000"}
     async with TestClient(TestServer(await ConsoleServer("false", host="127.0.0.1")._make_app())) as client:
         for path in ("/", "/ws", "/static/js/textual.js"):
-            answer = await client.get(path, headers=other)
-            assert answer.status == 403
-            assert "Open http://127.0.0.1:8000, or restart the server with --host" in await answer.text()
+            response = await client.get(path, headers=other)
+            assert response.status == 403
+            assert "Open http://127.0.0.1:8000, or restart the server with --host" in await response.text()
         assert (await client.get("/")).status == 200
 
 
@@ -357,8 +357,8 @@ def fetch_page(address: str) -> str:
     until = time.monotonic() + PROCESS_PATIENCE_S
     while True:
         try:
-            with urllib.request.urlopen(address, timeout=5) as answer:
-                text: str = answer.read().decode()
+            with urllib.request.urlopen(address, timeout=5) as response:
+                text: str = response.read().decode()
                 return text
         except (urllib.error.URLError, ConnectionError):
             assert time.monotonic() < until

@@ -136,7 +136,7 @@ def test_client_properties_passed_as_server_config_are_rejected_with_a_hint() ->
         target("--server-config", "client.properties")
 
 
-def test_cluster_switcher_detects_that_the_server_config_option_was_given() -> None:
+def test_server_config_option_counts_as_a_connection_option_when_switching_clusters() -> None:
     command = click.command("test")(add_connection_options(lambda **given: ClusterSwitcher(given, target)))
     assert command.main(SERVER, standalone_mode=False)._has_options
     assert not command.main((), standalone_mode=False)._has_options

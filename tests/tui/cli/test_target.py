@@ -97,7 +97,7 @@ def test_client_rack_of_the_profile_is_ignored_if_a_command_config_is_given() ->
     assert target("-p", "prod").rack is None
 
 
-def test_write_access_of_a_profile_can_be_set_on_the_command_line() -> None:
+def test_read_only_and_allow_writes_options_apply_on_top_of_a_profile() -> None:
     assert target("-p", "prod", "--read-only").is_read_only
     assert target("-p", "prod", "--allow-writes").allows_writes
 
@@ -148,7 +148,7 @@ def test_profile_is_rejected_if_its_proxy_url_or_address_mapping_is_invalid(
     assert str(error).count(str(config)) == 1
 
 
-def test_generated_command_line_includes_the_options_that_override_the_profile() -> None:
+def test_suggested_ktui_command_includes_the_options_that_override_the_profile() -> None:
     typed = target("-p", "far", "-b", "staging:9092", "-c", "staging.properties")
     assert format_ktui_command(["topic", "list"], typed) == (
         "ktui topic list --profile far --bootstrap-server staging:9092 --command-config staging.properties"

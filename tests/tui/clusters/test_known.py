@@ -221,7 +221,7 @@ def test_refresh_resets_the_kafka_connect_login_backoff_only_for_the_refreshed_c
     assert other.wait_s == float("inf")
 
 
-def test_writable_ad_hoc_cluster_is_removed_from_the_list_when_the_user_switches_away(
+def test_cluster_opened_by_address_with_allow_writes_is_unlisted_after_switching_away(
     make_known_clusters: KnownClustersFactory,
 ) -> None:
     known = make_known_clusters(profile("a", closed_port(), 'environment = "production"'))

@@ -113,7 +113,7 @@ def test_unresponsive_cluster_shows_question_marks_and_its_last_seen_health() ->
     assert any("Last seen 11:30:00: healthy." in line for line in lines)
 
 
-def test_cluster_health_is_only_partly_known_if_groups_could_not_be_checked() -> None:
+def test_cluster_is_shown_as_healthy_so_far_if_its_groups_could_not_be_checked() -> None:
     glance = responding("a", not_known=("groups",))
     assert (glance.health, status_text(glance)) == (
         ClusterHealth.PARTLY_KNOWN,
@@ -168,7 +168,7 @@ def test_health_history_bar_is_dashed_for_hours_with_incomplete_data() -> None:
     assert HISTORY_STATES[responding("a", not_known=("groups",)).health] is HealthState.PARTLY_KNOWN
 
 
-def test_duration_of_a_health_state_is_computed_using_history_from_the_watch_command() -> None:
+def test_cluster_list_uses_ktui_watch_history_to_show_how_long_a_health_state_has_lasted() -> None:
     own = replace(responding("a"), day=day((0.5, 0, HealthState.WELL)))
     assert status_text(own) == "healthy for 30m+"
     assert (
@@ -189,7 +189,7 @@ def test_duration_of_a_health_state_is_computed_using_history_from_the_watch_com
     assert status_text(merge_watcher_history(seen_late, watcher, NOW)) == "broker 4 is missing (2h)"
 
 
-def test_problem_missed_by_the_watch_command_resets_how_long_the_cluster_has_been_healthy() -> None:
+def test_healthy_duration_counts_from_the_last_problem_even_if_ktui_watch_missed_it() -> None:
     own = replace(responding("a"), day=day((3, 2, HealthState.AMBER), (2, 0, HealthState.WELL)))
     assert status_text(merge_watcher_history(own, day((456, 0, HealthState.WELL)), NOW)) == "healthy for 2h"
 

@@ -53,7 +53,7 @@ async def test_start_screen_underlines_the_selected_entry_if_colours_are_disable
         assert underlined(app) == "Start a sandbox"
 
 
-async def test_the_start_screen_offers_the_sandbox(tmp_path: Path) -> None:
+async def test_choosing_the_sandbox_on_the_start_screen_selects_the_sandbox_command(tmp_path: Path) -> None:
     app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("j", "enter")
@@ -152,7 +152,7 @@ async def test_pasted_properties_file_fills_the_whole_connect_form(tmp_path: Pat
 
 
 @pytest.mark.parametrize(
-    ("text", "told"),
+    ("text", "message"),
     [
         ("kcat -b 127.0.0.1:1 -X sasl.password=hunter2", "> 127.0.0.1:1 "),
         ("sasl.password=hunter2", "sasl.username must also be set"),
@@ -162,7 +162,7 @@ async def test_pasted_properties_file_fills_the_whole_connect_form(tmp_path: Pat
     ],
 )
 async def test_connect_form_never_displays_a_password_from_pasted_text(
-    tmp_path: Path, text: str, told: str
+    tmp_path: Path, text: str, message: str
 ) -> None:
     app = make_connect_app(tmp_path)
     async with app.run_test(size=(80, 24), notifications=True) as pilot:
@@ -170,7 +170,7 @@ async def test_connect_form_never_displays_a_password_from_pasted_text(
         await wait_for(app, pilot, "Address *")
         assert app.screen.focused is not None
         app.screen.focused.post_message(Paste(text))
-        await wait_for(app, pilot, told)
+        await wait_for(app, pilot, message)
         assert "hunter2" not in lines(app)
 
 
@@ -201,9 +201,11 @@ async def test_the_address_field_accepts_a_properties_file_path(tmp_path: Path) 
 
 
 @pytest.mark.thorough_except("web_server-*")
-@pytest.mark.parametrize(("server", "told"), [(web_server, "not Kafka"), (black_hole, "no response within")])
+@pytest.mark.parametrize(
+    ("server", "message"), [(web_server, "not Kafka"), (black_hole, "no response within")]
+)
 async def test_connect_form_reports_a_server_that_is_not_kafka(
-    tmp_path: Path, server: Callable[[], LocalServer], told: str, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, server: Callable[[], LocalServer], message: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(form, "DETECTION_TIMEOUT_S", 0.3)
     app = make_connect_app(tmp_path)
@@ -212,7 +214,7 @@ async def test_connect_form_reports_a_server_that_is_not_kafka(
             await pilot.press("enter")
             await wait_for(app, pilot, "Address *")
             await pilot.press(*stranger.address, "enter")
-            await wait_for(app, pilot, told)
+            await wait_for(app, pilot, message)
 
 
 async def test_the_start_screen_help_opens_and_closes(tmp_path: Path) -> None:

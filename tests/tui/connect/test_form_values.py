@@ -120,7 +120,7 @@ def test_connect_form_has_no_credential_fields_for_gssapi_or_oauthbearer() -> No
 
 
 @pytest.mark.parametrize(
-    ("given", "field", "sentence"),
+    ("given", "field", "message"),
     [
         ({"address": "a"}, "address", "has no port"),
         ({"address": "a:1", "name": "taken"}, "name", "is already in use"),
@@ -128,9 +128,9 @@ def test_connect_form_has_no_credential_fields_for_gssapi_or_oauthbearer() -> No
     ],
 )
 def test_invalid_connect_form_value_is_reported_at_its_field(
-    given: dict[str, str], field: str, sentence: str
+    given: dict[str, str], field: str, message: str
 ) -> None:
-    assert sentence in validate_connection_form(given, frozenset({"taken"}))[field]
+    assert message in validate_connection_form(given, frozenset({"taken"}))[field]
 
 
 def test_connect_form_does_not_read_a_file_while_its_name_is_being_typed(
@@ -142,7 +142,7 @@ def test_connect_form_does_not_read_a_file_while_its_name_is_being_typed(
     assert validate_connection_form({"address": str(file)}, frozenset()) == {}
 
 
-def test_a_missing_certificate_file_is_reported() -> None:
+def test_connect_form_rejects_a_ca_file_that_does_not_exist() -> None:
     with pytest.raises(
         ConfigError, match=r"connection form: ssl\.truststore\.location: /nowhere\.pem cannot be read"
     ):

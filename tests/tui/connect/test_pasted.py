@@ -105,7 +105,7 @@ def test_connect_form_accepts_pasted_librdkafka_property_names() -> None:
     }
 
 
-def test_pasted_file_without_bootstrap_servers_is_reported(tmp_path: Path) -> None:
+def test_pasted_file_path_is_rejected_if_the_file_has_no_bootstrap_servers(tmp_path: Path) -> None:
     file = tmp_path / "notes.txt"
     file.write_text("nothing here")
     with pytest.raises(ConfigError, match="has no bootstrap"):

@@ -45,8 +45,8 @@ def test_delete_records_form_converts_a_relative_time_to_a_timestamp() -> None:
 
 def test_delete_records_form_reports_each_validation_error_at_the_invalid_field() -> None:
     assert form().faults(typed()) == {"until offset": "is required"}
-    wrong = {**typed(partitions="0, all"), "until offset": "5"}
-    assert form().faults(wrong) == {"partitions": "must be a whole number"}
+    invalid = {**typed(partitions="0, all"), "until offset": "5"}
+    assert form().faults(invalid) == {"partitions": "must be a whole number"}
     assert (
         "expected a time such as"
         in form().faults({**typed(until="a time"), "until time": "soon"})["until time"]
@@ -108,9 +108,9 @@ def test_delete_records_requires_either_an_offset_or_a_time_but_not_both() -> No
             parse_field_values(RECORDS, {**given, **more})
 
 
-@pytest.mark.parametrize("wrong", [{"offset": "", "time": None}, {"partitions": ("0", " ")}])
-def test_delete_records_rejects_an_empty_offset_or_partition_option(wrong: dict[str, Any]) -> None:
-    given = {"topic": "orders", "offset": "5", "time": None, "partitions": (), **wrong}
+@pytest.mark.parametrize("invalid", [{"offset": "", "time": None}, {"partitions": ("0", " ")}])
+def test_delete_records_rejects_an_empty_offset_or_partition_option(invalid: dict[str, Any]) -> None:
+    given = {"topic": "orders", "offset": "5", "time": None, "partitions": (), **invalid}
     with pytest.raises(click.UsageError, match="must not be empty"):
         parse_field_values(RECORDS, given)
 
@@ -145,7 +145,7 @@ def test_every_form_field_has_a_label_and_a_cli_option_or_argument_with_help(
     assert all(field.label for field in form_fields(operation))
 
 
-def test_all_change_operations_except_three_known_exceptions_define_form_fields() -> None:
+def test_only_alter_config_clear_throttle_and_cancel_balance_define_no_form_fields() -> None:
     """The fields of `alter-configs` also ask for the settings of one topic or broker."""
     assert {each.name for each in OPERATIONS if not each.fields} == {
         "alter-config",

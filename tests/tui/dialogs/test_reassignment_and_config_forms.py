@@ -36,7 +36,7 @@ def test_topics_field_is_invalid_if_it_contains_only_separators(signs: str) -> N
     assert move_faults(DRAIN_BROKER_LABEL, "1", signs) == {"topics": "enter at least one name"}
 
 
-def test_a_replication_factor_change_requires_topics() -> None:
+def test_replication_factor_change_is_rejected_if_no_topic_is_given() -> None:
     assert "specify at least one topic" in move_faults("change replication factor", "2", "")[""]
 
 

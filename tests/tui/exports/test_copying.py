@@ -134,7 +134,7 @@ def sorted_fields(content: Any) -> Any:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("count", [15, pytest.param(200, marks=pytest.mark.matrix)])
-async def test_copying_never_corrupts_a_record_if_the_target_avro_schema_is_ordered_differently(
+async def test_copying_to_a_reordered_avro_schema_keeps_the_value_types_or_is_refused(
     stub: StubRegistry, count: int
 ) -> None:
     """A union value that is ambiguous in the new schema is refused."""

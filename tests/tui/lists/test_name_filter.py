@@ -30,7 +30,9 @@ from ktui.widgets.text.cells import plain
         ("~[[p]ay", "payments", "orders"),
     ],
 )
-def test_each_filter_syntax_matches_only_the_intended_names(text: str, matching: str, other: str) -> None:
+def test_name_filter_supports_substrings_wildcards_regexes_and_negation(
+    text: str, matching: str, other: str
+) -> None:
     shown = NameFilter(text)
     assert shown.matches(matching)
     assert not shown.matches(other)

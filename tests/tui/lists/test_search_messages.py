@@ -23,7 +23,7 @@ from tests.tui.scripted_tail import AT_MS
 
 
 @pytest.mark.parametrize(
-    ("before", "at", "told"),
+    ("before", "at", "expected"),
     [
         (5, 5, "+0ms"),
         (0, 1_299, "+1.2s"),
@@ -33,8 +33,10 @@ from tests.tui.scripted_tail import AT_MS
         (-1, 5, ""),
     ],
 )
-def test_the_time_since_the_previous_record_is_formatted_with_a_sign(before: int, at: int, told: str) -> None:
-    assert format_time_delta(before, at) == told
+def test_the_time_since_the_previous_record_is_formatted_with_a_sign(
+    before: int, at: int, expected: str
+) -> None:
+    assert format_time_delta(before, at) == expected
 
 
 def test_only_a_fully_searched_topic_is_reported_as_having_no_match() -> None:

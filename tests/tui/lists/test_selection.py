@@ -21,10 +21,10 @@ class Counted:
 
     def __init__(self, holds: Callable[[Topic], bool]) -> None:
         self._holds = holds
-        self.asked = 0
+        self.calls = 0
 
     def __call__(self, one: Topic) -> bool:
-        self.asked += 1
+        self.calls += 1
         return self._holds(one)
 
 
@@ -33,10 +33,10 @@ def test_topic_filter_does_not_recheck_every_topic_after_a_single_change() -> No
     condition = Counted(lambda one: one.name.endswith("7"))
     kept = TopicSelector(condition)
     assert len(run_steps_sync(kept.select(topics))) == 200
-    assert condition.asked == 2_000
+    assert condition.calls == 2_000
     changed = topics.updated([topic("topic-000007", 5)])
     assert len(run_steps_sync(kept.select(changed))) == 200
-    assert condition.asked == 2_000 + 256
+    assert condition.calls == 2_000 + 256
 
 
 def test_topic_filter_returns_the_topic_list_unchanged_if_every_topic_matches() -> None:
@@ -86,7 +86,7 @@ def test_partition_filter_stops_scanning_topics_once_it_has_enough_matches() -> 
 
 
 @pytest.mark.parametrize(
-    ("ask", "expected"),
+    ("partition_filter", "expected"),
     [
         (BrokerPartitionFilter.ALL, [("a", 0), ("a", 1), ("b", 0)]),
         (BrokerPartitionFilter.LEADERS, [("a", 0)]),
@@ -94,7 +94,7 @@ def test_partition_filter_stops_scanning_topics_once_it_has_enough_matches() -> 
     ],
 )
 def test_partitions_of_a_broker_can_be_filtered_by_leadership_or_out_of_sync_state(
-    ask: BrokerPartitionFilter, expected: list[tuple[str, int]]
+    partition_filter: BrokerPartitionFilter, expected: list[tuple[str, int]]
 ) -> None:
     topics = TopicMap.of(
         [
@@ -102,9 +102,9 @@ def test_partitions_of_a_broker_can_be_filtered_by_leadership_or_out_of_sync_sta
             topic("b", [partition(0, [1, 2], [1])]),
         ]
     )
-    found = run_steps_sync(broker_partition_selector(2, ask).select(topics))
+    found = run_steps_sync(broker_partition_selector(2, partition_filter).select(topics))
     assert [(one.name, index) for one, index in found] == expected
-    assert run_steps_sync(broker_partition_selector(9, ask).select(topics)).count == 0
+    assert run_steps_sync(broker_partition_selector(9, partition_filter).select(topics)).count == 0
 
 
 def test_unhealthy_filter_matches_no_partitions_until_a_broker_goes_down() -> None:
@@ -112,7 +112,7 @@ def test_unhealthy_filter_matches_no_partitions_until_a_broker_goes_down() -> No
     assert run_steps_sync(unhealthy_partition_selector().select(without_broker_2(small()).topics)).count == 30
 
 
-def test_time_sliced_task_yields_when_its_time_budget_is_spent() -> None:
+def test_incremental_task_pauses_when_its_time_budget_is_spent_and_can_be_resumed() -> None:
     ticks = iter(range(100))
     done: list[int] = []
 

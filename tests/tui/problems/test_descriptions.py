@@ -6,7 +6,7 @@ from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Pr
 from ktui.tui.problems.descriptions import problem_title
 
 
-def test_title_of_the_single_replica_notice_is_pluralized_correctly() -> None:
+def test_single_replica_notice_uses_the_singular_for_one_topic_and_the_plural_for_two() -> None:
     others = [
         Problem(
             ProblemKind.ONE_COPY,

@@ -17,7 +17,7 @@ from ktui.tui.problems.document import problem_document
 from tests.tui.builders import NOW
 
 
-def test_problem_json_omits_subject_and_impact_fields_that_have_no_value() -> None:
+def test_problem_json_omits_empty_fields_from_its_about_and_effect_objects() -> None:
     about = ProblemSubject(topic="orders", partitions=(0, 3))
     offline = Problem(ProblemKind.PARTITIONS_OFFLINE, about, Severity.RED, NOW, ProblemImpact(offline=2))
     assert problem_document(offline) == {

@@ -23,8 +23,8 @@ def outage_lines(snapshot: ClusterSnapshot, width: int = WIDE) -> list[str]:
     return [] if stopped is None else [stopped.headline, *map(plain, stopped.lines(width))]
 
 
-def leaderless(*answers: bool | None) -> ClusterSnapshot:
-    probes = (ControllerProbe(101 + at, f"c:{at}", each, NOW - at) for at, each in enumerate(answers))
+def leaderless(*responding: bool | None) -> ClusterSnapshot:
+    probes = (ControllerProbe(101 + at, f"c:{at}", each, NOW - at) for at, each in enumerate(responding))
     return kraft([], quorum=None, controller=None, has_no_controller=True, controllers=tuple(probes))
 
 
@@ -47,7 +47,7 @@ def test_lost_quorum_summary_shortens_its_advice_to_fit_80_columns() -> None:
 
 
 @pytest.mark.parametrize(
-    ("answers", "headline", "following"),
+    ("responding", "headline", "following"),
     [
         ((False, False, False), "No active controller: none of the 3 controllers is reachable from this host.",
          "start 2 of 101, 102 and 103"),
@@ -60,9 +60,9 @@ def test_lost_quorum_summary_shortens_its_advice_to_fit_80_columns() -> None:
     ids=str,
 )  # fmt: skip
 def test_advice_for_a_leaderless_quorum_depends_on_how_many_controllers_respond(
-    answers: tuple[bool, ...], headline: str, following: str
+    responding: tuple[bool, ...], headline: str, following: str
 ) -> None:
-    first, *_, last = outage_lines(leaderless(*answers))
+    first, *_, last = outage_lines(leaderless(*responding))
     assert first == headline
     assert last.startswith(f"   Next       {following}")
 

@@ -12,9 +12,9 @@ from ktui.tui.profiles.config import read_config
 from tests.tui.profiles.secret_profiles import PROFILE, password_of
 
 
-def security(folder: Path, password: str) -> Security:
+def security(directory: Path, password: str) -> Security:
     """Return the security settings of a profile with the given password source."""
-    file = folder / "config.toml"
+    file = directory / "config.toml"
     file.write_text(PROFILE + password)
     file.chmod(0o600)
     found = read_config(file).profile("p").security()

@@ -41,7 +41,7 @@ def test_a_missing_config_file_is_an_empty_configuration(file: Path) -> None:
     assert read_config(file) == Config(file=str(file))
 
 
-def test_rate_history_backfill_is_on_unless_the_profile_turns_it_off(file: Path) -> None:
+def test_backfill_of_past_message_rates_is_enabled_unless_the_profile_disables_it(file: Path) -> None:
     assert profile_connection_config(profile(file, "")).backfills
     assert not profile_connection_config(profile(file, "backfill = false")).backfills
 
@@ -84,7 +84,7 @@ metrics = { 1 = "http://b1:7071/metrics" }
 
 
 @pytest.mark.parametrize(
-    ("text", "sentence"),
+    ("text", "message"),
     [
         ("theme = !", "Invalid value (at line 1, column 9)"),
         ("x = " + "[" * 5000, "lists or tables are nested too deeply"),
@@ -123,10 +123,10 @@ metrics = { 1 = "http://b1:7071/metrics" }
         ("[profiles.a]\nzookeeper='h:1'\nprotected_topics = [1]", "line 3: profiles.a.protected_topics: must be"),
     ],
 )  # fmt: skip
-def test_invalid_config_file_setting_is_reported_with_its_line(file: Path, text: str, sentence: str) -> None:
+def test_invalid_config_file_setting_is_reported_with_its_line(file: Path, text: str, message: str) -> None:
     with pytest.raises(ConfigError) as raised:
         read(file, text)
-    assert sentence in str(raised.value)
+    assert message in str(raised.value)
     assert str(raised.value).startswith(str(file))
 
 
@@ -197,7 +197,7 @@ def test_traffic_bytes_per_s_setting_accepts_a_size_with_a_unit(file: Path) -> N
     assert profile(file, "traffic_bytes_per_s = '1.5 MB'").traffic_bytes_per_s == 1_500_000
 
 
-def test_inline_secrets_require_an_opt_in_and_a_private_file(file: Path) -> None:
+def test_password_in_the_config_file_requires_an_opt_in_and_owner_only_file_permissions(file: Path) -> None:
     with pytest.raises(ConfigError, match=r"line 9: .*sasl.password: secrets cannot be stored in this file"):
         password(file, "'hunter2'")
     assert password(file, "'hunter2'", extra="inline_secrets = true") == "hunter2"
@@ -207,7 +207,7 @@ def test_inline_secrets_require_an_opt_in_and_a_private_file(file: Path) -> None
 
 
 @pytest.mark.parametrize(
-    ("source", "sentence"),
+    ("source", "message"),
     [
         ("{ env = 'NOT_SET_ANYWHERE' }", "the environment variable NOT_SET_ANYWHERE is not set"),
         ("{ file = 'nowhere' }", "cannot be read: no such file"),
@@ -221,10 +221,10 @@ def test_inline_secrets_require_an_opt_in_and_a_private_file(file: Path) -> None
         ("{}", "must have exactly one of env, file, command, prompt"),
     ],
 )
-def test_an_unavailable_secret_is_reported_with_the_reason(file: Path, source: str, sentence: str) -> None:
+def test_an_unavailable_secret_is_reported_with_the_reason(file: Path, source: str, message: str) -> None:
     with pytest.raises(ConfigError) as raised:
         password(file, source)
-    assert sentence in str(raised.value)
+    assert message in str(raised.value)
 
 
 def test_password_file_is_rejected_if_other_users_can_read_it(file: Path, tmp_path: Path) -> None:
@@ -307,7 +307,7 @@ def test_field_is_masked_even_if_the_masking_rule_contains_spaces_or_commas(file
 
 
 @pytest.mark.parametrize(
-    ("setting", "sentence"),
+    ("setting", "message"),
     [
         ("sasl.username = 'ann'", "line 5: profiles.p.client.sasl.username: sasl.password must also be set"),
         ("sasl.password = { command = 'echo x' }",
@@ -317,11 +317,11 @@ def test_field_is_masked_even_if_the_masking_rule_contains_spaces_or_commas(file
     ],
 )  # fmt: skip
 def test_incomplete_or_unsupported_client_property_is_rejected_with_its_line(
-    file: Path, setting: str, sentence: str
+    file: Path, setting: str, message: str
 ) -> None:
     with pytest.raises(ConfigError) as raised:
         profile(file, f"[profiles.p.client]\nsecurity.protocol = 'SASL_SSL'\n{setting}").security()
-    assert sentence in str(raised.value)
+    assert message in str(raised.value)
 
 
 def test_toml_key_with_thousands_of_dots_is_a_config_error(file: Path) -> None:

@@ -22,8 +22,8 @@ from tests.support.patience import PATIENCE_S
 from tests.tui.profiles.secret_profiles import PROFILE, password_of
 
 
-def opened(folder: Path, password: str) -> ConnectionConfig:
-    file = folder / "config.toml"
+def opened(directory: Path, password: str) -> ConnectionConfig:
+    file = directory / "config.toml"
     file.write_text(PROFILE + password)
     file.chmod(0o600)
     return unattended_connection_config(read_config(file).profile("p"))

@@ -11,8 +11,8 @@ from ktui.adapters.problems.limits import ProblemLimits
 from ktui.tui.profiles.config import read_config
 
 
-def limits_of(folder: Path, text: str) -> ProblemLimits:
-    file = folder / "config.toml"
+def limits_of(directory: Path, text: str) -> ProblemLimits:
+    file = directory / "config.toml"
     file.write_text(f'[profiles.a]\nbootstrap_servers = "one:9092"\n[profiles.a.problems]\n{text}\n')
     return read_config(file).profile("a").limits
 

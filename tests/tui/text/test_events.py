@@ -40,18 +40,21 @@ def healed() -> EventGroup:
 
 
 def test_a_broker_outage_is_summarized_in_one_line() -> None:
-    (story,) = dead_broker().event_groups
-    assert event_group_title(story) == "broker 2 left"
-    assert describe_consequences(story) == "2 leaders moved, 6 ISR shrinks"
-    assert describe_outcome(story, story.started_at + 41) == "ongoing for 41s"
-    assert summarize_event_group(story) == "broker 2 left: 2 leaders moved, 6 ISR shrinks, ongoing"
-    assert event_group_tone(story) is Tone.WARN
+    (event_group,) = dead_broker().event_groups
+    assert event_group_title(event_group) == "broker 2 left"
+    assert describe_consequences(event_group) == "2 leaders moved, 6 ISR shrinks"
+    assert describe_outcome(event_group, event_group.started_at + 41) == "ongoing for 41s"
+    assert summarize_event_group(event_group) == "broker 2 left: 2 leaders moved, 6 ISR shrinks, ongoing"
+    assert event_group_tone(event_group) is Tone.WARN
 
 
 def test_a_resolved_outage_summary_includes_its_duration() -> None:
-    story = healed()
-    assert summarize_event_group(story) == "broker 2 left: 2 leaders moved, 6 ISR shrinks, resolved after 41s"
-    assert event_group_tone(story) is Tone.NORMAL
+    event_group = healed()
+    assert (
+        summarize_event_group(event_group)
+        == "broker 2 left: 2 leaders moved, 6 ISR shrinks, resolved after 41s"
+    )
+    assert event_group_tone(event_group) is Tone.NORMAL
 
 
 def test_outage_summary_counts_a_partition_once_even_if_its_leader_changes_twice() -> None:
@@ -64,10 +67,10 @@ def test_outage_summary_counts_a_partition_once_even_if_its_leader_changes_twice
     scripted.apply(scripted.brokers(1, 2, 3))
     scripted.wait(1)
     scripted.apply(scripted.topics(topic("a", partition(0), partition(1, 2, epoch=2), partition(2, 3))))
-    (story,) = scripted.event_groups
-    assert story.counts[EventKind.LEADER_MOVED] == 2
-    assert describe_consequences(story) == "1 leader moved, 3 ISR shrinks"
-    assert story.started_at == story.head.at > min(part.at for part in story.parts)
+    (event_group,) = scripted.event_groups
+    assert event_group.counts[EventKind.LEADER_MOVED] == 2
+    assert describe_consequences(event_group) == "1 leader moved, 3 ISR shrinks"
+    assert event_group.started_at == event_group.head.at > min(part.at for part in event_group.parts)
 
 
 def test_a_reassignment_title_counts_partitions_and_names_the_source_broker() -> None:
@@ -78,14 +81,15 @@ def test_a_reassignment_title_counts_partitions_and_names_the_source_broker() ->
         scripted.apply(scripted.topics(replace(topic("a", *rows, partition(2)), moving=moving)))
         scripted.wait(5)
     assert "2 partitions reassigned from broker 2" in [
-        event_group_title(story) for story in scripted.event_groups
+        event_group_title(event_group) for event_group in scripted.event_groups
     ]
 
 
 def test_event_line_names_the_broker_or_partition_and_what_changed() -> None:
-    story = healed()
+    event_group = healed()
     lines = {
-        f"{entry_subject(entry)} {describe_entry(entry)}" for entry in map(story.entry, range(story.size))
+        f"{entry_subject(entry)} {describe_entry(entry)}"
+        for entry in map(event_group.entry, range(event_group.size))
     }
     assert {
         "broker 2 left",
@@ -102,9 +106,10 @@ def test_reassignment_started_event_omits_the_target_replicas_if_they_are_unknow
     for moving in ({}, {"a": (0,)}, {}):
         scripted.apply(MovingChanged(scripted.stamp(), moving))
         scripted.wait(5)
-    (story,) = scripted.event_groups
+    (event_group,) = scripted.event_groups
     lines = [
-        f"{entry_subject(entry)} {describe_entry(entry)}" for entry in map(story.entry, range(story.size))
+        f"{entry_subject(entry)} {describe_entry(entry)}"
+        for entry in map(event_group.entry, range(event_group.size))
     ]
     assert lines == ["a-0 reassignment started", "a-0 reassignment ended, replicas remain 1,2,3"]
 
@@ -121,7 +126,7 @@ def test_topics_created_at_the_same_time_are_summarized_in_one_line() -> None:
 
 
 @pytest.mark.parametrize(
-    ("kind", "name", "changes", "said"),
+    ("kind", "name", "changes", "expected"),
     [
         ("topic", "a", {"retention.ms": "86400000"}, "a  retention.ms = 1d"),
         ("topic", "a", {"retention.ms": None}, "a  retention.ms override removed"),
@@ -131,17 +136,17 @@ def test_topics_created_at_the_same_time_are_summarized_in_one_line() -> None:
     ],
 )
 def test_config_change_event_shows_the_new_value_without_control_characters(
-    kind: str, name: str, changes: dict[str, str | None], said: str | None
+    kind: str, name: str, changes: dict[str, str | None], expected: str | None
 ) -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
     scripted.apply(ConfigsChanged(scripted.stamp(), kind, name, changes))
     words = summarize_event_group(scripted.event_groups[0])
     assert words.isprintable()
-    assert said is None or words == said
+    assert expected is None or words == expected
 
 
-def test_stale_metadata_event_text_does_not_repeat_the_name_of_the_data_source() -> None:
+def test_stale_metadata_event_shows_the_reason_without_a_prefix_such_as_zookeeper_or_poll() -> None:
     message = "zookeeper: ZooKeeper does not answer; its data is stale"
     assert (
         describe_entry(TimelineEntry(EventKind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail=message))
@@ -163,8 +168,8 @@ def test_resolved_outage_shows_no_duration_if_the_broker_was_already_down_at_sta
     scripted.wait(30)
     back = topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))
     scripted.apply(scripted.brokers(1, 2, 3), scripted.topics(back))
-    (story,) = scripted.event_groups
-    assert (event_group_title(story), describe_outcome(story), short_outcome(story, 0)) == (
+    (event_group,) = scripted.event_groups
+    assert (event_group_title(event_group), describe_outcome(event_group), short_outcome(event_group, 0)) == (
         "broker 2 joined",
         "resolved",
         "resolved",
@@ -177,8 +182,8 @@ def test_outage_shows_no_recovery_time_if_the_broker_returns_before_any_isr_chan
     scripted.apply(scripted.brokers(1, 2))
     scripted.wait(0.3)
     scripted.apply(scripted.brokers(1, 2, 3))
-    (story,) = scripted.event_groups
-    assert (event_group_title(story), describe_outcome(story), short_outcome(story, 0)) == (
+    (event_group,) = scripted.event_groups
+    assert (event_group_title(event_group), describe_outcome(event_group), short_outcome(event_group, 0)) == (
         "broker 3 left",
         "",
         "",

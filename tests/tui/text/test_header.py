@@ -90,7 +90,7 @@ def test_cluster_name_in_the_header_is_coloured_by_the_profile_colour_or_environ
     assert [run.tone for run in runs] == tones
 
 
-def test_every_profile_colour_has_a_header_badge() -> None:
+def test_header_has_a_badge_style_for_every_colour_that_a_profile_can_set() -> None:
     assert tuple(BADGES) == COLORS
 
 

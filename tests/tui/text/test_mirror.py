@@ -13,7 +13,7 @@ HIDDEN = StandbyGroup("hidden", Readiness.UNKNOWN)
 FLOW = Flow("a", "b", True, 0.5, (MirroredTopic("orders", "a.orders", 0, 0.0, 0),), (BILLING,))
 
 
-def test_mirror_summary_counts_groups_of_unknown_failover_readiness_separately():
+def test_mirror_summary_says_how_many_groups_are_ready_to_fail_over_and_how_many_are_unknown():
     assert describe_flow(FLOW).endswith("1 of 1 group ready")
     assert describe_flow(replace(FLOW, groups=(BILLING, HIDDEN))).endswith("1 of 2 groups ready, 1 unknown")
 
@@ -24,7 +24,7 @@ def test_mirror_flow_without_mirrored_topics_is_shown_as_a_warning():
     assert (flow_tone(FLOW), flow_tone(empty)) == (Tone.GOOD, Tone.WARN)
 
 
-def test_number_of_duplicates_is_shown_as_an_estimate_without_access_to_the_source_cluster():
+def test_duplicates_after_a_failover_are_an_estimate_if_the_source_cluster_is_unavailable():
     alone = replace(FLOW, has_source=False)
     assert group_figures(FLOW, BILLING) == ("1,200", "0")
     assert group_figures(alone, replace(BILLING, missed=None)) == ("~1,200", "?")

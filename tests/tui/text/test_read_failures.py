@@ -12,7 +12,7 @@ WITHHELD = (
 )
 
 
-def test_read_failures_with_the_same_cause_share_a_line() -> None:
+def test_failed_cluster_reads_with_the_same_cause_are_shown_on_one_line() -> None:
     assert list(map(plain, read_failure_lines(WITHHELD, NOW))) == [
         "▲ configs, quotas: ZooKeeper is down (9s)"
     ]

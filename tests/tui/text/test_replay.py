@@ -16,15 +16,15 @@ AN_HOUR_AHEAD = TimeFormatter(zone=timezone(timedelta(hours=1)))
 
 
 def test_the_replay_header_shows_the_speed_and_playback_state() -> None:
-    def said(**changed: object) -> str:
+    def header_text(**changed: object) -> str:
         return plain(replay_line(replace(PLAYING, **changed), PLAYING.at, TimeFormatter(is_utc=True)))  # type: ignore[arg-type]
 
-    assert said() == "REPLAY 23:51:00Z"
-    assert said(speed=0.5) == "REPLAY 23:51:00Z 0.5x"
-    assert said(speed=1024.0) == "REPLAY 23:51:00Z 1024x"
-    assert said(is_running=False) == "REPLAY 23:51:00Z PAUSED"
-    assert said(is_running=False, is_at_end=True) == "REPLAY 23:51:00Z END"
-    assert said(is_running=False, is_searching=True) == "REPLAY 23:51:00Z SEEKING"
+    assert header_text() == "REPLAY 23:51:00Z"
+    assert header_text(speed=0.5) == "REPLAY 23:51:00Z 0.5x"
+    assert header_text(speed=1024.0) == "REPLAY 23:51:00Z 1024x"
+    assert header_text(is_running=False) == "REPLAY 23:51:00Z PAUSED"
+    assert header_text(is_running=False, is_at_end=True) == "REPLAY 23:51:00Z END"
+    assert header_text(is_running=False, is_searching=True) == "REPLAY 23:51:00Z SEEKING"
 
 
 @pytest.mark.parametrize(
@@ -66,7 +66,7 @@ def test_invalid_replay_seek_position_is_rejected(text: str) -> None:
         parse_seek_target(text, PLAYING, TimeFormatter(is_utc=True))
 
 
-def test_replay_seek_position_outside_the_recording_is_reported() -> None:
+def test_seeking_outside_a_recording_gives_a_message_with_its_start_or_end_time() -> None:
     utc = TimeFormatter(is_utc=True)
     assert out_of_range_message(parse_seek_target("0:10", PLAYING, utc), PLAYING, utc) == ""
     before, after = "2026-11-24 02:14:00 UTC", "2026-11-25 02:14:00 UTC"

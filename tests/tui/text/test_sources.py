@@ -10,7 +10,7 @@ from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, small
 
 FOLLOWED = "Source      metadata log (requires ClusterAction, which allows impersonation)"
-ASKED = "Source      broker polling (the metadata log cannot be read)"
+POLLING_FALLBACK = "Source      broker polling (the metadata log cannot be read)"
 
 
 def lines_of(snapshot: ClusterSnapshot, *, is_replay: bool = False) -> set[str]:
@@ -22,7 +22,7 @@ def lines_of(snapshot: ClusterSnapshot, *, is_replay: bool = False) -> set[str]:
     return printed
 
 
-def test_data_source_is_not_displayed_if_ktui_only_polls_the_brokers() -> None:
+def test_metadata_source_line_is_omitted_if_ktui_only_polls_the_brokers() -> None:
     assert not any("Source " in line for line in lines_of(small()))
 
 
@@ -32,12 +32,12 @@ def test_metadata_log_is_displayed_as_the_data_source_along_with_the_required_pe
     assert len(FOLLOWED) <= 80
 
 
-def test_replay_displays_the_data_source_without_mentioning_permissions() -> None:
+def test_metadata_source_line_in_a_replay_does_not_mention_permissions() -> None:
     played = replace(small(), sources=("metadata-log",))
     assert "Source      the metadata log" in lines_of(played, is_replay=True)
 
 
-def test_an_unreadable_metadata_log_is_reported_even_if_it_was_read_before() -> None:
+def test_metadata_source_line_shows_broker_polling_if_the_metadata_log_is_unreadable() -> None:
     fault = ReadFailure("metadata log", "controllers", "needs ClusterAction", NOW, blocks=True)
     for sources in (("poll",), ("metadata-log", "poll")):
-        assert ASKED in lines_of(replace(small(), sources=sources, faults=(fault,)))
+        assert POLLING_FALLBACK in lines_of(replace(small(), sources=sources, faults=(fault,)))

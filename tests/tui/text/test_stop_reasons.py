@@ -88,6 +88,6 @@ def test_safe_to_stop_warning_describes_the_impact_during_the_restart(
     assert describe_stop_reason(reason, is_warning=True) == expected
 
 
-def test_every_kind_of_safe_to_stop_reason_has_a_description() -> None:
+def test_every_reason_why_a_broker_is_unsafe_to_stop_has_a_description() -> None:
     for kind in ReasonKind:
         assert describe_stop_reason(UnsafeReason(kind, 1, ONE, (2,)))

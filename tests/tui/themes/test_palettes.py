@@ -111,8 +111,8 @@ async def test_theme_command_selects_the_named_theme_or_the_next_theme_if_none_i
         await shown.press("colon")
         await shown.type("theme pink")
         await shown.press("enter")
-        wrong = "Unknown theme 'pink'. Choose from: ktui-dark, ktui-light, ktui-high-contrast, terminal, textual-dark,"
-        assert any(message.startswith(wrong) for message in notifications(shown))
+        error = "Unknown theme 'pink'. Choose from: ktui-dark, ktui-light, ktui-high-contrast, terminal, textual-dark,"
+        assert any(message.startswith(error) for message in notifications(shown))
         for typed, worn in (("theme nord", "nord"), ("theme mocha", "catppuccin-mocha")):
             await shown.press("colon")
             await shown.type(typed)

@@ -19,7 +19,7 @@ class PriorityCheckApp(BaseApp[tuple[bool, bool]]):
         return True
 
 
-def test_ui_thread_has_priority_only_while_its_event_loop_is_busy() -> None:
+def test_ui_thread_has_priority_over_background_work_only_while_its_event_loop_is_busy() -> None:
     app = PriorityCheckApp()
     assert app.run(headless=True) == (True, True)
     assert not app.screen_priority.is_taken

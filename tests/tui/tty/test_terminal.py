@@ -18,7 +18,7 @@ def on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("on_a_terminal")
-def test_a_terminal_is_supported_unless_it_is_dumb() -> None:
+def test_terminal_is_unsupported_if_the_term_variable_is_dumb() -> None:
     assert terminal.unsupported_terminal_reason({"TERM": "xterm-256color"}) is None
     assert "TERM is dumb" in (terminal.unsupported_terminal_reason({"TERM": "dumb"}) or "")
 

@@ -164,14 +164,18 @@ def _stub_reads(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def _cluster(directory: Path) -> SimpleNamespace:
     """Return a cluster with two causes of dead letters, one of which has two records."""
-    letters = with_dead_letters(FakeAdmin(), 0)
+    dead_letters = with_dead_letters(FakeAdmin(), 0)
     for offset, error in enumerate(("a.Unknown", "a.Unknown", "b.Timeout")):
-        letters.put(("orders", 1), b"c%d" % offset, b"{}")
-        letters.put((DLQ, 0), b"c%d" % offset, b"{}", spring_headers("orders", 1, offset, error, "failed"))
+        dead_letters.put(("orders", 1), b"c%d" % offset, b"{}")
+        dead_letters.put(
+            (DLQ, 0), b"c%d" % offset, b"{}", spring_headers("orders", 1, offset, error, "failed")
+        )
     target = ConnectionConfig()
     return SimpleNamespace(
         target=target,
-        operator=ChangeExecutor(letters.admin, target, paths=ChangePaths(directory / "audit", directory)),
+        operator=ChangeExecutor(
+            dead_letters.admin, target, paths=ChangePaths(directory / "audit", directory)
+        ),
         pool=SilentPool(),
         poll=SimpleNamespace(rates=SimpleNamespace(borrowed_bytes=0.0)),
         log_level_timers=None,

@@ -26,14 +26,14 @@ class Brokers:
         nodes: Collection[int] | None,
         **_: object,
     ) -> SimpleNamespace:
-        async def look() -> StopAssessment:
+        async def assess() -> StopAssessment:
             while self.is_held:  # noqa: ASYNC110 - the test runs on another loop
                 await asyncio.sleep(0.01)
             if self.error is not None:
                 raise self.error
             return assess_stop(snapshot(), nodes)
 
-        return SimpleNamespace(check=look)
+        return SimpleNamespace(check=assess)
 
 
 async def quorum_of(_: object, snapshot: ClusterSnapshot) -> Quorum | None:

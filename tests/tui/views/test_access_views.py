@@ -28,7 +28,7 @@ SetResponse = Callable[[Any], None]
 
 @pytest.fixture
 def set_response(monkeypatch: pytest.MonkeyPatch) -> SetResponse:
-    def answer(result: Any) -> None:
+    def respond_with(result: Any) -> None:
         async def fetch(pool: Any) -> Any:
             if isinstance(result, Exception):
                 raise result
@@ -43,7 +43,7 @@ def set_response(monkeypatch: pytest.MonkeyPatch) -> SetResponse:
         return TopicDetails()
 
     monkeypatch.setattr(topic_details, "fetch_topic_details", no_details)
-    return answer
+    return respond_with
 
 
 async def go(ui: Console, words: str) -> None:

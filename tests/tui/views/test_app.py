@@ -62,7 +62,7 @@ async def test_tunnel_error_is_shown_when_all_brokers_are_unreachable() -> None:
         assert "bastion" not in ui.text
 
 
-async def test_manual_refresh_accepts_the_new_cluster_after_a_cluster_id_mismatch() -> None:
+async def test_refresh_key_switches_to_the_new_cluster_after_a_cluster_id_mismatch() -> None:
     cluster = Mock(switch_to_replacement=AsyncMock())
     async with console(small(), cluster=cluster) as ui:
         ui.feed.error = "b1:9092 belongs to cluster B, not A"
@@ -109,7 +109,7 @@ async def test_repeated_message_shows_one_toast() -> None:
         assert ui.text.count("Refreshing.") == 1
 
 
-async def test_user_can_unblock_requests_that_were_suspended_after_a_zookeeper_timeout() -> None:
+async def test_retry_zookeeper_command_unblocks_requests_that_were_suspended_after_a_timeout() -> None:
     async with console(small()) as ui:
         cluster_id = ui.app.state.snapshot.cluster_id
         slot = ClusterSlots(cluster_id).for_broker(1)
@@ -160,7 +160,7 @@ async def test_paused_console_keeps_showing_the_old_cluster_state_until_resumed(
         assert "✕ 2 b missing" in " ".join(ui.text.split())
 
 
-async def test_console_shows_the_newest_of_many_queued_snapshots() -> None:
+async def test_console_shows_the_newest_cluster_state_after_a_burst_of_updates() -> None:
     async with console(small()) as ui:
         for _ in range(50):
             ui.feed.publish(small())

@@ -40,7 +40,7 @@ HANGING = OpenTransaction(
 
 
 @pytest.mark.parametrize(
-    ("cause", "told", "said"),
+    ("cause", "evidence", "expected"),
     [
         (LagCause.STUCK_RECORD, StuckRecordEvidence(2, "app-1", (("orders", 3),)), "This also blocks orders-3 on the"),
         (LagCause.STUCK_RECORD, StuckRecordEvidence(2, "app-1", at_once=500), "consumer commits about 500 "
@@ -81,9 +81,11 @@ HANGING = OpenTransaction(
         (LagCause.BEYOND_END, BeyondEndEvidence(50, 5), "The committed offset is 50, but the end offset is 5"),
     ],
 )  # fmt: skip
-def test_each_lag_cause_is_explained_with_its_evidence(cause: LagCause, told: Evidence, said: str) -> None:
-    finding = Finding(cause, told, "orders", 2, 12, since=NOW - 60)
-    assert said in explain_finding(finding, NOW)
+def test_explanation_of_each_lag_cause_includes_the_supporting_details(
+    cause: LagCause, evidence: Evidence, expected: str
+) -> None:
+    finding = Finding(cause, evidence, "orders", 2, 12, since=NOW - 60)
+    assert expected in explain_finding(finding, NOW)
     assert TITLES[cause]
     assert format_finding_position(finding) == "orders-2 @ 12"
 
@@ -115,7 +117,7 @@ def test_lag_explanations_omit_masked_keys() -> None:
 
 
 @pytest.mark.parametrize(
-    ("facts", "said"),
+    ("facts", "expected"),
     [
         (group(part(end=5, committed=5)), "The group is not lagging."),
         (group(part(end=5, committed=5, owner=None), knows_past=False),
@@ -138,5 +140,7 @@ def test_lag_explanations_omit_masked_keys() -> None:
         ),
     ],
 )  # fmt: skip
-def test_lag_diagnosis_summarizes_the_groups_state_if_no_cause_is_found(facts: GroupFacts, said: str) -> None:
-    assert no_cause_message(facts).startswith(said)
+def test_lag_diagnosis_summarizes_the_groups_state_if_no_cause_is_found(
+    facts: GroupFacts, expected: str
+) -> None:
+    assert no_cause_message(facts).startswith(expected)

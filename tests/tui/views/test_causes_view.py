@@ -36,20 +36,20 @@ STUCK = group(part(1, end=50, committed=7, unread=unread(7, 60), seen_from=NOW -
 @pytest.fixture
 def responses(monkeypatch: pytest.MonkeyPatch) -> list[GroupFacts | AdapterError]:
     """Return the queue of poll results. The last result repeats."""
-    answers: list[GroupFacts | AdapterError] = [STUCK]
+    queued: list[GroupFacts | AdapterError] = [STUCK]
 
     class Inspection:
         def __init__(self, pool: object, snapshot: object, name: str, *, timeout_s: float) -> None:
             self.group = name
 
         async def poll(self) -> GroupFacts:
-            answer = answers.pop(0) if len(answers) > 1 else answers[0]
-            if isinstance(answer, AdapterError):
-                raise answer
-            return answer
+            response = queued.pop(0) if len(queued) > 1 else queued[0]
+            if isinstance(response, AdapterError):
+                raise response
+            return response
 
     monkeypatch.setattr(causes_view, "GroupInspection", Inspection)
-    return answers
+    return queued
 
 
 async def open_causes(ui: Console) -> None:
@@ -197,11 +197,11 @@ async def test_lag_diagnosis_shows_a_hot_key_unless_it_is_masked(
 
 
 @pytest.mark.parametrize(
-    ("seen_at", "said"),
+    ("seen_at", "expected"),
     [(7, "stuck on one record"), (6, "43 records are waiting. The diagnosis will be ready")],
 )
 async def test_lag_diagnosis_is_immediate_if_the_group_is_already_known_to_be_stuck(
-    responses: list[GroupFacts | AdapterError], seen_at: int, said: str
+    responses: list[GroupFacts | AdapterError], seen_at: int, expected: str
 ) -> None:
     responses[:] = [replace(STUCK, parts=(replace(STUCK.parts[0], watched_s=0.0),))]
     stalled = detail("billing", lagging(1, seen_at, 50, status=LagStatus.STALLED))
@@ -210,7 +210,7 @@ async def test_lag_diagnosis_is_immediate_if_the_group_is_already_known_to_be_st
         ui.feed.publish(groups=view(listed("billing"), details={"billing": stalled}))
         await ui.until(lambda: "STUCK" in ui.text)
         await ui.press("W")
-        await ui.until(lambda: said in ui.text)
+        await ui.until(lambda: expected in ui.text)
 
 
 async def test_lag_diagnosis_shows_the_next_record_if_there_is_none_at_the_committed_offset(

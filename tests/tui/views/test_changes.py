@@ -304,26 +304,26 @@ async def test_delete_dialog_refuses_to_delete_the_consumer_offsets_topic(
 
 def block_planning(admin: FakeAdmin) -> asyncio.Event:
     """Return an event that planning waits for."""
-    may_answer = asyncio.Event()
+    may_respond = asyncio.Event()
     real = admin.identity
 
     async def identity() -> ClusterInfo:
-        await may_answer.wait()
+        await may_respond.wait()
         return await real()
 
     admin.identity = identity  # type: ignore[method-assign]
-    return may_answer
+    return may_respond
 
 
 async def test_deleting_an_internal_topic_is_refused_even_if_confirmed_before_the_plan_loads(
     cluster: Any, admin: FakeAdmin
 ) -> None:
-    may_answer = block_planning(admin)
+    may_respond = block_planning(admin)
     async with topics(cluster) as ui:
         await opened(ui, "i", "G", "ctrl+d")
         await ui.type("__consumer_offsets")
         await ui.press("enter")
-        may_answer.set()
+        may_respond.set()
         await ui.until(lambda: "cannot be deleted" in ui.text and "Delete (refused)" in ui.text)
         assert "press enter again" not in ui.text
         assert admin.sent == []
@@ -332,13 +332,13 @@ async def test_deleting_an_internal_topic_is_refused_even_if_confirmed_before_th
 async def test_topic_deletion_needs_a_second_enter_if_confirmed_before_the_plan_loads(
     cluster: Any, admin: FakeAdmin
 ) -> None:
-    may_answer = block_planning(admin)
+    may_respond = block_planning(admin)
     async with topics(cluster) as ui:
         await opened(ui, "G", "ctrl+d")
         await ui.type("payments")
         await ui.press("enter")
         assert "Nothing has changed yet. Review the plan, then press enter again." in ui.text
-        may_answer.set()
+        may_respond.set()
         await ui.until(lambda: "definition will be saved" in ui.text)
         assert admin.sent == []
         await ui.press("enter")

@@ -25,7 +25,7 @@ async def test_chart_shortcut_charts_the_selected_topic() -> None:
         assert ui.lines[2].startswith("Topics")
 
 
-async def test_chart_title_says_whose_message_rate_is_plotted() -> None:
+async def test_chart_title_names_the_plotted_cluster_broker_or_topics() -> None:
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.press("c")
@@ -121,8 +121,8 @@ async def test_chart_updates_only_while_it_is_visible() -> None:
         assert chart.data is shown
 
 
-def written(folder: Path) -> list[str]:
-    return sorted(path.name for path in folder.iterdir())
+def written(directory: Path) -> list[str]:
+    return sorted(path.name for path in directory.iterdir())
 
 
 async def test_chart_export_writes_text_and_svg(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -161,7 +161,7 @@ async def test_export_is_unavailable_in_the_web_view(tmp_path: Path, monkeypatch
     assert written(tmp_path) == []
 
 
-async def test_chart_without_samples_shows_a_placeholder() -> None:
+async def test_chart_says_no_samples_yet_until_rates_are_measured() -> None:
     async with console(small()) as ui:
         await ui.press("c")
         assert "No samples yet." in ui.text

@@ -41,10 +41,10 @@ def dead_letters() -> InMemoryDeadLetters:
 
 
 def open_console(
-    dead_letters: InMemoryDeadLetters, folder: Path, **settings: Any
+    dead_letters: InMemoryDeadLetters, directory: Path, **settings: Any
 ) -> AbstractAsyncContextManager[Console]:
     operator = ChangeExecutor(
-        dead_letters.admin, ConnectionConfig(), paths=ChangePaths(folder / "audit", folder)
+        dead_letters.admin, ConnectionConfig(), paths=ChangePaths(directory / "audit", directory)
     )
     snapshot = replace(small(), topics=TopicMap.of([topic("orders"), topic(DLQ)]))
     return console(snapshot, cluster=SimpleNamespace(operator=operator, pool=SilentPool()), **settings)
@@ -85,8 +85,10 @@ async def test_dead_letter_field_is_masked_if_either_the_source_topic_or_the_dlq
         await ui.until(lambda: "Original" in ui.text)
         assert ui.text.count("***") == 2
         assert "4111" not in ui.text
-        letter = record(topic=DLQ, value=ORDER, headers=spring_headers("orders", 1, 0, "X", "no"))
-        in_the_tail = create_decoder(ui.app.state.settings, lambda: None).read_part(letter, RecordPart.VALUE)
+        dead_letter = record(topic=DLQ, value=ORDER, headers=spring_headers("orders", 1, 0, "X", "no"))
+        in_the_tail = create_decoder(ui.app.state.settings, lambda: None).read_part(
+            dead_letter, RecordPart.VALUE
+        )
         assert in_the_tail.text == '{"card":"***","order":7}'
 
 
@@ -143,7 +145,7 @@ async def test_dead_letter_timestamp_in_nanoseconds_is_shown_as_unknown(
         await ui.until(lambda: "1 dead letter with cause" in ui.text and "pending" in ui.text)
 
 
-async def test_dlq_shortcut_returns_from_the_record_list_to_the_list_of_causes(
+async def test_dlq_shortcut_returns_from_the_record_list_to_the_list_of_failure_causes(
     dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     async with open_console(dead_letters, tmp_path) as ui:
@@ -155,7 +157,7 @@ async def test_dlq_shortcut_returns_from_the_record_list_to_the_list_of_causes(
         await ui.until(lambda: "2 dead letters, 1 cause" in ui.text)
 
 
-async def test_only_dead_letters_with_the_marked_causes_are_redriven(
+async def test_only_dead_letters_with_the_selected_failure_causes_are_redriven(
     dead_letters: InMemoryDeadLetters, tmp_path: Path
 ) -> None:
     for offset, error in enumerate(("b.Timeout", "c.Invalid"), 2):

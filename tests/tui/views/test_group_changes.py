@@ -33,10 +33,10 @@ from tests.tui.scripted_feed import SilentPool
 
 
 class Stage:
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, directory: Path) -> None:
         admin = FakeAdmin()
         self.groups: InMemoryGroups = with_groups(admin)
-        paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
+        paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
         operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())
 
@@ -168,8 +168,8 @@ async def test_offset_reset_from_a_partition_row_applies_only_to_that_partition(
         assert "orders 0" not in ui.text
 
 
-def _only_file(folder: Path) -> Path:
-    (file,) = folder.glob("ktui-billing-*.csv")
+def _only_file(directory: Path) -> Path:
+    (file,) = directory.glob("ktui-billing-*.csv")
     return file
 
 

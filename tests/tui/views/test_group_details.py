@@ -43,8 +43,8 @@ def test_partitions_with_similar_time_lag_are_sorted_by_offset_lag() -> None:
 def test_lag_chart_appears_beside_the_partitions_in_a_wide_window() -> None:
     assert "Total lag" in " ".join(lines(ARCHIVER, 160))
     assert "Total lag" not in " ".join(lines(ARCHIVER, 80))
-    well = replace(BILLING, past=ARCHIVER.past, parts=(part(0, 9, 9, status=LagStatus.OK),))
-    assert "Total lag" not in " ".join(lines(well, 160))
+    healthy = replace(BILLING, past=ARCHIVER.past, parts=(part(0, 9, 9, status=LagStatus.OK),))
+    assert "Total lag" not in " ".join(lines(healthy, 160))
 
 
 def test_group_details_are_truncated_to_the_available_height() -> None:

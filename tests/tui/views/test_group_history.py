@@ -32,7 +32,7 @@ async def open_history(ui: Console) -> None:
     await ui.press("h")
 
 
-async def test_group_history_shows_the_onset_of_lag_alongside_membership_changes(
+async def test_group_history_shows_when_the_lag_began_and_which_members_left(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     requests: list[tuple[str, int]] = []

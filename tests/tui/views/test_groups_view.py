@@ -47,7 +47,7 @@ async def test_group_rows_show_consume_and_produce_rates() -> None:
         }
 
 
-async def test_only_visible_groups_are_polled() -> None:
+async def test_only_the_groups_visible_on_screen_are_polled() -> None:
     many = tuple(listed(f"g{number:05d}") for number in range(10_000))
     async with console(small()) as ui:
         await ui.press("2")

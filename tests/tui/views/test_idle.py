@@ -62,7 +62,7 @@ async def test_quorum_offset_changes_cause_no_redraw_outside_the_quorum_screen(
             assert repaints == [], key
 
 
-async def test_quorum_screen_shows_a_new_high_watermark_only_at_the_next_clock_tick() -> None:
+async def test_quorum_screen_shows_a_new_high_watermark_only_at_the_next_periodic_refresh() -> None:
     snapshot = small()
     async with console(snapshot) as ui:
         await ui.press("9")
@@ -72,7 +72,9 @@ async def test_quorum_screen_shows_a_new_high_watermark_only_at_the_next_clock_t
         assert "9,999" in ui.text
 
 
-async def test_clock_tick_redraws_only_the_header(repaints: list[Widget]) -> None:
+async def test_periodic_refresh_redraws_only_the_header_if_no_data_has_changed(
+    repaints: list[Widget],
+) -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.pass_time(2)

@@ -41,7 +41,7 @@ async def test_response_time_column_fits_on_a_narrow_screen_without_displacing_o
         assert before < set(ui.lines[3].split())
 
 
-async def test_slow_broker_problem_disappears_when_the_broker_goes_down() -> None:
+async def test_broker_is_no_longer_reported_as_slow_once_it_is_down() -> None:
     async with console(small()) as ui:
         ui.feed.publish(latency=LATENCY)
         assert shell_step(ui.feed.picture.problems.by_key["slow-broker:2"]) == "ktui broker why 2"

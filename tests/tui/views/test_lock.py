@@ -7,7 +7,7 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
-async def test_typing_the_cluster_name_unlocks_changes_for_15_minutes() -> None:
+async def test_typing_the_cluster_name_makes_a_locked_console_writable_for_15_minutes() -> None:
     now = [0.0]
     lock = WriteLock(is_locked=True, monotonic=lambda: now[0])
     async with console(small(), environment="production", lock=lock) as ui:

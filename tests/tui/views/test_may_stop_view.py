@@ -62,9 +62,9 @@ async def poll_again(ui: Console, snapshot: ClusterSnapshot | None = None, later
 
 def with_broker_2_back(snapshot: ClusterSnapshot, came_at: float) -> ClusterSnapshot:
     """Return a healthy cluster in which broker 2 has just returned."""
-    well = small()
-    brokers = tuple(replace(each, since=came_at) if each.id == 2 else each for each in well.brokers)
-    return replace(well, brokers=brokers, revision=snapshot.revision + 1)
+    healthy = small()
+    brokers = tuple(replace(each, since=came_at) if each.id == 2 else each for each in healthy.brokers)
+    return replace(healthy, brokers=brokers, revision=snapshot.revision + 1)
 
 
 async def test_safe_to_stop_check_opens_on_the_selected_broker(brokers: Brokers) -> None:
@@ -102,8 +102,8 @@ async def test_safe_to_stop_check_advises_waiting_until_a_down_broker_is_back_in
 async def test_safe_to_stop_check_warns_that_a_single_replica_partition_would_go_offline(
     brokers: Brokers,
 ) -> None:
-    well = small()
-    alone = replace(well, topics=TopicMap.of([*well.topics, topic("audit", [partition(0, (1,))])]))
+    healthy = small()
+    alone = replace(healthy, topics=TopicMap.of([*healthy.topics, topic("audit", [partition(0, (1,))])]))
     async with opened(alone) as ui:
         await ui.until(lambda: "─ Broker 1: causes outage" in ui.text)
         assert "audit-0 would be offline" in ui.line_with("▲ 1 ")
@@ -116,7 +116,7 @@ async def test_safe_to_stop_check_warns_that_a_single_replica_partition_would_go
             == view.current_selection()
             == Selection(resource=SelectedBroker(1))
         )
-        assert f"{well.shares[1].leaders} leaders would move" in ui.text
+        assert f"{healthy.shares[1].leaders} leaders would move" in ui.text
 
 
 async def test_safe_to_stop_check_stays_pending_while_no_broker_responds(brokers: Brokers) -> None:
@@ -312,7 +312,7 @@ async def test_rolling_restart_continues_after_the_user_skips_a_broker_that_is_d
         await ui.until(lambda: "Next: broker 1." in ui.text)
 
 
-def test_affected_partitions_without_metadata_are_counted_but_not_listed() -> None:
+def test_safe_to_stop_details_count_partitions_missing_from_metadata_without_listing_them() -> None:
     reason = UnsafeReason(ReasonKind.OFFLINE, 5_000, (("orders", tuple(range(5_000))),))
     lines = affected_partition_lines(
         StopVerdict(1, NodeRole.BROKER, (reason,)), kraft([topic("orders", 3)]), 80, 20
@@ -335,7 +335,7 @@ async def test_stuck_group_blocks_a_rolling_restart_only_if_it_got_stuck_after_t
         assert ("snooze the problem: press 5, then x." in ui.text) is holds_up
 
 
-async def test_safe_to_stop_screen_asks_the_user_to_resume_if_the_console_is_paused(brokers: Brokers) -> None:
+async def test_safe_to_stop_screen_says_how_to_resume_if_the_console_is_paused(brokers: Brokers) -> None:
     async with opened(small(), "p") as ui:
         await ui.until(lambda: "The console is paused. Press p to resume." in ui.text)
         await ui.press("p")
@@ -343,7 +343,7 @@ async def test_safe_to_stop_screen_asks_the_user_to_resume_if_the_console_is_pau
 
 
 @pytest.mark.thorough
-async def test_recently_finished_operation_does_not_clear_the_nodes_passed_to_safe_to_stop(
+async def test_safe_to_stop_command_keeps_its_node_ids_if_an_admin_operation_has_just_finished(
     brokers: Brokers,
 ) -> None:
     async with opened(small()) as ui:
@@ -363,7 +363,9 @@ def test_safe_to_stop_summary_gives_the_total_number_of_partitions_that_would_go
     )
 
 
-async def test_hidden_safe_to_stop_screen_polls_only_if_the_bell_is_enabled(brokers: Brokers) -> None:
+async def test_safe_to_stop_check_continues_in_the_background_only_if_the_bell_alert_is_enabled(
+    brokers: Brokers,
+) -> None:
     async with opened(small()) as ui:
         view = ui.app.pages.view
         await ui.press("escape")

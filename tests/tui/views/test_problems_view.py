@@ -89,7 +89,7 @@ async def test_cursor_skips_informational_rows_when_the_selected_problem_is_reso
 
 
 @pytest.mark.parametrize(("resolved", "selected"), [("a", "b is offline"), ("b", "no active controller")])
-async def test_cursor_prefers_the_next_similar_problem_when_the_selected_problem_is_resolved(
+async def test_cursor_moves_to_the_next_problem_of_the_same_kind_or_to_the_top_when_one_resolves(
     resolved, selected
 ):
     topics = [topic(name, [partition(0, [1, 2, 3], isr)]) for name, isr in (("a", []), ("b", []), ("c", [1]))]

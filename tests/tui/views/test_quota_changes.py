@@ -34,8 +34,8 @@ def quotas(monkeypatch: pytest.MonkeyPatch) -> InMemoryQuotas:
 
 
 @asynccontextmanager
-async def on_quotas(quotas: InMemoryQuotas, folder: Path, **settings: Any) -> AsyncIterator[Console]:
-    paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
+async def on_quotas(quotas: InMemoryQuotas, directory: Path, **settings: Any) -> AsyncIterator[Console]:
+    paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
     operator = ChangeExecutor(quotas.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
     cluster = SimpleNamespace(operator=operator, pool=SilentPool())
     async with console(small(), cluster=cluster, **settings) as ui:

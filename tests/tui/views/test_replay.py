@@ -34,7 +34,7 @@ def path(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return made
 
 
-async def test_review_command_is_refused_in_a_replay(path: Path) -> None:
+async def test_topic_review_is_refused_in_a_replay(path: Path) -> None:
     async with replay(path) as console:
         await console.command("review")
         await console.until(lambda: "Not available in a replay." in console.text)

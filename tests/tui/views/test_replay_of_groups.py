@@ -52,8 +52,8 @@ async def test_seek_command_in_a_live_console_opens_the_clusters_recording_at_th
     (tmp_path / "ktui" / "config.toml").write_text('recordings = "../recorded"\n')
     async with console() as running:
         state = running.app.state
-        folder = cluster_directory(tmp_path / "recorded", state.settings.name)
-        cluster = incident(folder, store=RecordingDirectory(folder, RecordingRetention()))
+        directory = cluster_directory(tmp_path / "recorded", state.settings.name)
+        cluster = incident(directory, store=RecordingDirectory(directory, RecordingRetention()))
         await running.publish(replace(cluster.picture.snapshot, cluster_id="another"))
         await command(running, "earlier")
         await shows(running, "made-up", "another", "anyway")

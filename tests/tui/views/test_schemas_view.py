@@ -145,7 +145,7 @@ async def test_schemas_screen_shows_both_incoming_and_outgoing_references() -> N
             await ui.until(lambda: "referenced by version 1 of cart" in ui.text)
 
 
-async def test_subject_row_shows_the_topic_where_the_schema_was_seen() -> None:
+async def test_subject_row_names_the_topic_whose_records_use_the_schema() -> None:
     with StatefulRegistry() as server:
         number = server.add("shop.Order", order())
         async with console(small(), size=WIDE, schema_registry=server.url) as ui:

@@ -21,7 +21,7 @@ def test_tail_status_shows_how_many_records_could_not_be_read_and_why() -> None:
     assert "7 deleted before being read  2 unreadable batches  1 blocked by an open transaction" in text
 
 
-def test_tail_advice_shows_custom_key_bindings() -> None:
+def test_keyboard_hints_in_the_tail_status_use_custom_key_bindings() -> None:
     spec = TailSpec("orders", start=LastRecords(20), filter=parse_filter("key=c42", 0))
     places = (PartitionPosition(0, start=5, position=10, end=10, is_read=True),)
     view = TailSnapshot(spec, state=TailState.WAITING, counts=TailCounts(seen=5, matched=1), places=places)

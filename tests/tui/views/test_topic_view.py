@@ -29,7 +29,7 @@ class Cluster:
     pool = None
 
     def __init__(self) -> None:
-        self.asked: list[str] = []
+        self.requested: list[str] = []
         self.faults: tuple[ReadFailure, ...] = ()
 
 
@@ -38,7 +38,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     made = Cluster()
 
     async def fetch(pool: Any, topic: Topic, *, timeout_s: float) -> TopicDetails:
-        made.asked.append(topic.name)
+        made.requested.append(topic.name)
         configs = (
             value("retention.ms", "604800000", ConfigSource.TOPIC),
             value("cleanup.policy", "delete", ConfigSource.DEFAULT),
@@ -64,14 +64,14 @@ async def test_topic_page_shows_a_summary_and_the_partition_offsets(cluster: Clu
 
 async def test_topic_details_are_polled_only_while_the_topic_page_is_open(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
-        await ui.until(lambda: cluster.asked == ["orders"])
+        await ui.until(lambda: cluster.requested == ["orders"])
         await ui.pass_time(1)
-        assert cluster.asked == ["orders"]
+        assert cluster.requested == ["orders"]
         await ui.pass_time(5)
-        await ui.until(lambda: cluster.asked == ["orders"] * 2)
+        await ui.until(lambda: cluster.requested == ["orders"] * 2)
         await ui.press("1")
         await ui.pass_time(60)
-        assert cluster.asked == ["orders"] * 2
+        assert cluster.requested == ["orders"] * 2
 
 
 async def test_topic_page_updates_its_summary_when_another_topic_is_opened() -> None:

@@ -59,7 +59,7 @@ async def test_topics_that_reject_writes_are_listed_first_followed_by_the_busies
         assert names(ui) == ["orders", "payments", "invoices", "audit.log"]
 
 
-async def test_sparklines_share_one_scale_until_toggled() -> None:
+async def test_topic_sparklines_share_one_scale_until_the_user_presses_the_equals_key() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(rates({"payments": (8_000.0,) * 8, "orders": (2_000.0,) * 8, "invoices": (0.0,) * 8}))
@@ -108,7 +108,7 @@ async def test_topic_filter_rejects_a_regular_expression_that_is_too_slow() -> N
         assert names(ui) == ["orders"]
 
 
-async def test_filter_without_matches_shows_a_message() -> None:
+async def test_topic_list_says_no_matches_if_the_filter_matches_nothing() -> None:
     async with console(small()) as ui:
         await ui.press("3", "slash")
         await ui.type("zzz")
@@ -162,7 +162,7 @@ async def test_cursor_stays_on_the_same_topic_when_new_topics_appear_above_it() 
         assert ui.lines[2].startswith("orders")
 
 
-async def test_deleted_topic_loses_its_mark_even_if_it_is_recreated() -> None:
+async def test_deleted_topic_is_deselected_and_stays_deselected_when_recreated() -> None:
     topics = list(small().topics)
     async with console(small()) as ui:
         await ui.press("3", "space")

@@ -26,11 +26,11 @@ SNAPSHOT = kraft([topic("orders", 2, brokers=(1,))], brokers=(broker(1),))
 
 
 @asynccontextmanager
-async def scanned(folder: Path, **settings: Any) -> AsyncIterator[tuple[Console, InMemoryTransactions]]:
+async def scanned(directory: Path, **settings: Any) -> AsyncIterator[tuple[Console, InMemoryTransactions]]:
     """Run the console after a scan has found orders-0 hanging and orders-1 live, with `billing` waiting for both."""
     fake = InMemoryTransactions(FakeAdmin())
     executor = ChangeExecutor(
-        fake.admin, ConnectionConfig(), paths=ChangePaths(folder / "audit", folder / "deleted")
+        fake.admin, ConnectionConfig(), paths=ChangePaths(directory / "audit", directory / "deleted")
     )
 
     def publish(scan: TransactionsSnapshot) -> None:
@@ -62,7 +62,7 @@ async def test_hanging_transaction_can_be_aborted_from_the_problems_screen(tmp_p
         assert [api for api, _ in fake.admin.link.changes] == [ApiKey.WRITE_TXN_MARKERS]
 
 
-async def test_shortcut_for_aborting_a_transaction_leads_from_the_overview_to_the_transaction_list(
+async def test_abort_transaction_shortcut_on_the_overview_opens_the_transaction_list(
     tmp_path: Path,
 ) -> None:
     async with scanned(tmp_path) as (ui, _):
@@ -109,7 +109,7 @@ async def test_advice_shows_the_command_to_type_if_aborting_a_transaction_has_no
         assert "Next: :abort-transaction" in ui.text
 
 
-async def test_a_transaction_on_two_partitions_counts_once(tmp_path: Path) -> None:
+async def test_transaction_list_counts_a_transaction_that_spans_two_partitions_once(tmp_path: Path) -> None:
     async with scanned(tmp_path) as (ui, _):
         await ui.command("transactions")
         await ui.until(lambda: "1 live" in ui.text)

@@ -91,7 +91,7 @@ async def test_finalize_step_shows_the_new_metadata_version_and_whether_it_can_b
         assert ui.text.count("ktui upgrade finalize") == 1
 
 
-async def test_readiness_message_says_how_many_manual_checks_the_first_upgrade_step_needs(
+async def test_upgrade_screen_says_how_many_manual_checks_the_first_step_needs(
     check: Check,
 ) -> None:
     check.facts = facts(node(1, level=None), reads_zookeeper=True)

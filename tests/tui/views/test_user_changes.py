@@ -21,10 +21,10 @@ from tests.tui.scripted_feed import SilentPool
 
 
 class Stage:
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, directory: Path) -> None:
         admin = FakeAdmin()
         self.users: InMemoryUsers = with_users(admin)
-        paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
+        paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
         operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())
 

@@ -40,10 +40,10 @@ def test_table_columns_fit_with_untruncated_titles(table: str) -> None:
     before: set[str] = set()
     for width in (*WIDTHS[:1], 100, *WIDTHS[1:]):
         columns = TABLES[table](width)
-        room = width - GUTTER - SCROLLBAR
-        placed = lay_out(columns, room)
+        available = width - GUTTER - SCROLLBAR
+        placed = lay_out(columns, available)
         last = placed[-1]
-        assert last.start + last.width <= room, f"{table} at {width}: {last.spec.title} is over the edge"
+        assert last.start + last.width <= available, f"{table} at {width}: {last.spec.title} is over the edge"
         cut = [each.spec.title for each in placed if text_width(each.spec.title.strip()) > each.width]
         assert not cut, f"{table} at {width}"
         shown = {each.spec.key for each in placed}

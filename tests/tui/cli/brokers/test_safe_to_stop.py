@@ -43,7 +43,7 @@ AT_MIN_ISR = (T("orders", (P(0, isr=(1, 2)), P(1, isr=(1, 2))), id=None), AUDIT)
 class Cluster:
     brokers: FakeBrokers
     known: ClusterSnapshot
-    looks: list[Any] = field(default_factory=list)
+    topics_per_poll: list[Any] = field(default_factory=list)
     """The topics that the brokers report on successive checks."""
     failures: list[AdapterError] = field(default_factory=list)
     """The errors of the first connection attempts."""
@@ -52,8 +52,8 @@ class Cluster:
         return self.known
 
     def newest(self) -> ClusterSnapshot:
-        if self.looks:
-            self.brokers.topics = dict.fromkeys((1, 2, 3), self.looks.pop(0))
+        if self.topics_per_poll:
+            self.brokers.topics = dict.fromkeys((1, 2, 3), self.topics_per_poll.pop(0))
         return replace(self.known, is_partial=False)  # only `snapshot` has a deadline
 
 
@@ -180,7 +180,7 @@ async def test_safe_to_stop_json_includes_the_verdict_and_the_blocking_partition
 async def test_safe_to_stop_with_wait_exits_0_once_the_broker_becomes_safe_to_stop(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    cluster.looks = [AT_MIN_ISR] * 6 + [HEALTHY] * 6
+    cluster.topics_per_poll = [AT_MIN_ISR] * 6 + [HEALTHY] * 6
     assert await may_stop(1, wait_s=60) == 0
     captured = capsys.readouterr()
     assert captured.out == "broker 1: yes\n"
@@ -199,17 +199,17 @@ async def test_safe_to_stop_with_wait_exits_1_if_stopping_is_still_unsafe_at_the
 
 
 @pytest.mark.parametrize(
-    ("asked", "sentence"),
+    ("options", "message"),
     [
         ({"ids": (9,)}, "broker or controller 9 does not exist. Known node IDs: 1, 2, 3, 101, 102, 103"),
         ({"rack": "z"}, "no broker is in rack z. Known racks: a, b, c"),
     ],
 )
 async def test_safe_to_stop_rejects_an_unknown_node_or_rack_and_lists_the_valid_values(
-    cluster: Cluster, asked: dict[str, Any], sentence: str
+    cluster: Cluster, options: dict[str, Any], message: str
 ) -> None:
-    with pytest.raises(ConfigError, match=sentence):
-        await may_stop(*asked.pop("ids", ()), **asked)
+    with pytest.raises(ConfigError, match=message):
+        await may_stop(*options.pop("ids", ()), **options)
 
 
 async def test_safe_to_stop_answers_unknown_if_metadata_cannot_be_read(

@@ -36,13 +36,15 @@ def run(tmp_path: Path) -> Run:
     return run
 
 
-def audited(folder: Path) -> list[tuple[str, str | None, str | None]]:
-    lines = map(json.loads, (folder / "ktui" / "audit.jsonl").read_text().splitlines())
+def audited(directory: Path) -> list[tuple[str, str | None, str | None]]:
+    lines = map(json.loads, (directory / "ktui" / "audit.jsonl").read_text().splitlines())
     return [(line["operation"], line["cluster_id"], line.get("outcome")) for line in lines]
 
 
 @pytest.mark.thorough
-def test_schema_changes_need_only_a_registry_address(run: Run, tmp_path: Path) -> None:
+def test_schemas_can_be_changed_with_only_a_registry_url_and_no_broker_address(
+    run: Run, tmp_path: Path
+) -> None:
     file = tmp_path / "order.avsc"
     file.write_text('"int"')
     with StatefulRegistry() as registry:

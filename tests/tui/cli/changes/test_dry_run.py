@@ -103,7 +103,7 @@ async def test_no_operation_is_applied_in_a_dry_run(
     assert (admin.sent, admin.link.changes, (tmp_path / "audit.jsonl").exists()) == ([], [], False)
 
 
-async def test_a_dry_run_against_the_wrong_cluster_is_not_audited(tmp_path: Path) -> None:
+async def test_cluster_id_mismatch_is_written_to_the_audit_log_except_in_a_dry_run(tmp_path: Path) -> None:
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     verify = AsyncMock(side_effect=WrongClusterError("broker 1 belongs to another cluster"))
     for is_dry_run in (True, False):

@@ -20,7 +20,7 @@ from tests.support.patience import PATIENCE_S
 
 
 @pytest.mark.parametrize("operation", OPERATIONS, ids=lambda each: each.name)
-def test_every_operation_correctly_declares_whether_it_reads_the_cluster_snapshot(
+def test_operation_sets_reads_snapshot_exactly_when_its_code_uses_the_cluster_snapshot(
     operation: Operation[Any],
 ) -> None:
     modules = {inspect.getmodule(base) for base in type(operation).__mro__ if issubclass(base, Operation)}

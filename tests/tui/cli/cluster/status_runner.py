@@ -10,10 +10,10 @@ from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ktui
 
 
-def status(folder: Path, config: str, *words: str, **env: str) -> subprocess.CompletedProcess[str]:
-    (folder / "ktui").mkdir(exist_ok=True)
-    (folder / "ktui" / "config.toml").write_text(config)
-    environment = {**os.environ, "XDG_CONFIG_HOME": str(folder), **env}
+def status(directory: Path, config: str, *words: str, **env: str) -> subprocess.CompletedProcess[str]:
+    (directory / "ktui").mkdir(exist_ok=True)
+    (directory / "ktui" / "config.toml").write_text(config)
+    environment = {**os.environ, "XDG_CONFIG_HOME": str(directory), **env}
     return subprocess.run(
         ktui(*words), env=environment, capture_output=True, text=True, timeout=PROCESS_PATIENCE_S, check=False
     )

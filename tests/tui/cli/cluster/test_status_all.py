@@ -26,15 +26,15 @@ NOTHING_OPTIONAL = dict.fromkeys(OPTIONAL, MISSING)
 
 
 def limited_status(
-    folder: Path, config: str, limits: tuple[int, int], timeout_s: float = 30
+    directory: Path, config: str, limits: tuple[int, int], timeout_s: float = 30
 ) -> tuple[int, list[dict]]:
     """Check all profiles under a soft and hard limit on open files, and return the exit code and the clusters."""
-    (folder / "ktui").mkdir()
-    (folder / "ktui" / "config.toml").write_text(config)
+    (directory / "ktui").mkdir()
+    (directory / "ktui" / "config.toml").write_text(config)
     limited = ["sh", "-c", 'ulimit -Sn {} && ulimit -Hn {} && exec "$@"'.format(*limits), "sh"]
     done = subprocess.run(
         [*limited, *ktui("status", "--all-profiles", "--json", "--timeout", str(timeout_s))],
-        env={**os.environ, "XDG_CONFIG_HOME": str(folder)},
+        env={**os.environ, "XDG_CONFIG_HOME": str(directory)},
         capture_output=True,
         text=True,
         timeout=PROCESS_PATIENCE_S,
@@ -43,11 +43,11 @@ def limited_status(
     return done.returncode, json.loads(done.stdout)["clusters"]
 
 
-def many_profiles(folder: Path, count: int, limits: tuple[int, int]) -> tuple[int, list[dict]]:
+def many_profiles(directory: Path, count: int, limits: tuple[int, int]) -> tuple[int, list[dict]]:
     """Run `limited_status` for `count` profiles of one healthy cluster."""
     with mock_cluster() as address:
         config = "".join(profile(f"c{number}", address) for number in range(count))
-        return limited_status(folder, config, limits)
+        return limited_status(directory, config, limits)
 
 
 def test_all_profiles_status_limits_concurrency_to_stay_within_the_open_file_limit(tmp_path: Path) -> None:
@@ -107,12 +107,12 @@ def test_all_profiles_status_reports_authentication_required_instead_of_promptin
 
 def test_unhealthy_cluster_is_listed_first_and_sets_the_exit_code(tmp_path: Path) -> None:
     with (
-        Foreign(NOTHING_OPTIONAL) as well,
+        Foreign(NOTHING_OPTIONAL) as healthy,
         Foreign({ApiKey.DESCRIBE_QUORUM: MISSING}, free_percent=1) as full,
     ):
         done = status(
             tmp_path,
-            profile("a", well.address) + profile("b", full.address),
+            profile("a", healthy.address) + profile("b", full.address),
             "status",
             "--all-profiles",
             "--strict",
@@ -138,18 +138,18 @@ def test_cluster_with_unreachable_advertised_addresses_is_listed_as_unknown(tmp_
 
 
 @pytest.mark.parametrize(
-    ("words", "said"),
+    ("words", "message"),
     [
         (("--via", "ssh:localhost", "status"), "--via applies to a single cluster"),
         (("status",), "no profiles are defined"),
     ],
 )
 def test_all_profiles_option_is_rejected_if_combined_with_via_or_if_no_profile_exists(
-    words: tuple[str, ...], said: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    words: tuple[str, ...], message: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
     monkeypatch.setattr("ktui.tui.cli.cluster.status_all.start_log", lambda *_: None)
-    with pytest.raises((click.UsageError, ConfigError), match=said):
+    with pytest.raises((click.UsageError, ConfigError), match=message):
         command_line().main([*words, "--all-profiles"], standalone_mode=False)
 
 

@@ -50,8 +50,8 @@ class WithMembers(Coordinator):
     def _state(self, name: str) -> str:
         return "Stable" if name in self._live else "Empty"
 
-    def _members(self, asked: ReceivedRequest) -> bytes:
-        names = [str(name) for name in read(asked).groups]
+    def _members(self, request: ReceivedRequest) -> bytes:
+        names = [str(name) for name in read(request).groups]
         self.described.update(names)
         member = {**MEMBER, "member_assignment": assignment((TOPIC, (0,)))}
         groups = [
@@ -63,7 +63,7 @@ class WithMembers(Coordinator):
             }
             for name in names
         ]
-        return NO_TAGS + response(DESCRIBE, asked.version, {"groups": groups})
+        return NO_TAGS + response(DESCRIBE, request.version, {"groups": groups})
 
 
 async def test_group_that_makes_no_progress_is_reported_as_stuck_only_if_it_has_members(

@@ -146,7 +146,7 @@ def test_status_lists_zookeeper_as_not_checked_if_no_zookeeper_address_is_given(
 
 
 @pytest.mark.usefixtures("failed_disk")
-async def test_status_observes_groups_for_the_requested_duration(
+async def test_status_monitors_consumer_groups_for_the_duration_given_in_the_groups_option(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     durations_s: list[float] = []
@@ -182,7 +182,7 @@ async def test_status_strict_exits_2_when_groups_cannot_be_listed(
     ("typed", "seconds"),
     [([], None), (["--groups", "--json"], DEFAULT_OBSERVATION_S), (["--groups", "2m"], 120.0)],
 )
-def test_status_observes_groups_for_a_default_duration_if_none_is_given(
+def test_groups_option_of_status_uses_a_default_duration_if_given_without_a_value(
     typed: list[str], seconds: float | None
 ) -> None:
     assert status.make_context("status", ["-b", "one:9092", *typed]).params["groups_s"] == seconds

@@ -98,7 +98,7 @@ def test_connector_describe_shows_why_a_task_failed_without_revealing_secrets(st
 
 
 @pytest.mark.thorough
-def test_connector_commands_take_the_connect_worker_from_the_profile(
+def test_connector_list_reads_the_connect_worker_url_from_the_profile(
     stub: StubWorker, tmp_path: Path
 ) -> None:
     (tmp_path / "ktui").mkdir()

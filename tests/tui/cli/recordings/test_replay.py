@@ -69,7 +69,7 @@ def test_replay_warns_if_no_data_was_recorded_at_the_requested_time(tmp_path: Pa
         studio.reducer.apply([*studio.batches[0], elected])
         studio.recorder.tick(SourceHealth(0.1))
         studio.recorder.close()
-    known, unknown = (ktui("replay", str(path), "--from", moment) for moment in ("start", "+2h"))
+    known, unknown = (ktui("replay", str(path), "--from", start) for start in ("start", "+2h"))
     assert (known.returncode, unknown.returncode) == (0, 1)
     assert "No data was received at that time. The state below is from 2h earlier." in unknown.stdout
 
@@ -90,13 +90,13 @@ def test_replay_warns_and_shows_the_start_if_the_given_time_precedes_the_recordi
 
 
 def test_replay_of_a_metadata_log_directory_suggests_the_metadata_log_option(tmp_path: Path) -> None:
-    for folder in (tmp_path, tmp_path / "__cluster_metadata-0"):
-        folder.mkdir(exist_ok=True)
-    for folder in (tmp_path, tmp_path / "__cluster_metadata-0"):
-        done = ktui("replay", str(folder))
+    for directory in (tmp_path, tmp_path / "__cluster_metadata-0"):
+        directory.mkdir(exist_ok=True)
+    for directory in (tmp_path, tmp_path / "__cluster_metadata-0"):
+        done = ktui("replay", str(directory))
         assert (done.returncode, done.stdout) == (2, "")
         assert (
-            f"is a directory with no recording; to replay a metadata log, run ktui replay --metadata-log {folder}"
+            f"is a directory with no recording; to replay a metadata log, run ktui replay --metadata-log {directory}"
             in done.stderr
         )
 
@@ -129,11 +129,11 @@ def test_replay_of_a_corrupt_recording_prints_the_byte_position_and_exits_1(
 
 
 @pytest.mark.parametrize(
-    ("content", "sentence"),
+    ("content", "message"),
     [(b"", "is empty"), (b"#!/bin/sh", "is not a ktui recording"), (None, "No such file")],
 )
 def test_empty_invalid_or_missing_recording_is_a_one_line_error(
-    path: Path, content: bytes | None, sentence: str
+    path: Path, content: bytes | None, message: str
 ) -> None:
     if content is None:
         path.unlink()
@@ -141,12 +141,12 @@ def test_empty_invalid_or_missing_recording_is_a_one_line_error(
         path.write_bytes(content)
     done = ktui("replay", str(path))
     assert (done.returncode, done.stdout) == (2, "")
-    assert sentence in done.stderr
+    assert message in done.stderr
     assert done.stderr.count("\n") == 1
 
 
 @pytest.mark.parametrize(
-    ("arguments", "sentence"),
+    ("arguments", "message"),
     [
         (["replay"], "specify either a recording"),
         (["replay", "PATH", "--metadata-log", "PATH"], "specify either a recording"),
@@ -158,10 +158,10 @@ def test_empty_invalid_or_missing_recording_is_a_one_line_error(
         (["record", "-b", "h:1"], "FILE"),
     ],
 )
-def test_record_and_replay_usage_errors_exit_2(path: Path, arguments: list[str], sentence: str) -> None:
+def test_record_and_replay_usage_errors_exit_2(path: Path, arguments: list[str], message: str) -> None:
     done = ktui(*(str(path) if each == "PATH" else each for each in arguments))
     assert (done.returncode, done.stdout) == (2, "")
-    assert sentence in done.stderr
+    assert message in done.stderr
 
 
 def test_record_command_does_not_overwrite_a_file_that_is_not_a_recording(tmp_path: Path) -> None:

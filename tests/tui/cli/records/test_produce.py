@@ -163,7 +163,7 @@ async def test_produce_input_reader_yields_none_while_waiting_for_the_rest_of_a_
         os.close(source)
 
 
-async def test_unreadable_standard_input_is_reported() -> None:
+async def test_produce_raises_a_config_error_if_standard_input_cannot_be_read() -> None:
     def read(most: int) -> bytes:
         raise OSError(5, "Input/output error")
 

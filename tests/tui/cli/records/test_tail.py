@@ -84,7 +84,7 @@ def test_tail_request_is_built_from_the_command_line_options() -> None:
 
 
 @pytest.mark.parametrize(
-    ("given", "said"),
+    ("given", "message"),
     [
         ({"key": "a", "key_regex": "b"}, "cannot be used together"),
         ({"key": "x", "key_format": "int64"}, "64-bit integer"),
@@ -97,8 +97,8 @@ def test_tail_request_is_built_from_the_command_line_options() -> None:
         ({"partitions": ("1",), "where": ("partition=2",)}, "A record is in only one partition"),
     ],
 )
-def test_invalid_or_conflicting_tail_options_are_refused(given: dict[str, Any], said: str) -> None:
-    with pytest.raises(click.UsageError, match=said):
+def test_invalid_or_conflicting_tail_options_are_refused(given: dict[str, Any], message: str) -> None:
+    with pytest.raises(click.UsageError, match=message):
         spec(**given)
 
 

@@ -32,14 +32,14 @@ GONE = ProcessIdentity(pid=2**22 + 1, started="never")
 
 def save_sandbox(
     mode: SandboxMode,
-    folder: Path | None = None,
+    directory: Path | None = None,
     *,
     running: bool = False,
     brokers: int = 2,
     kafka_version: str | None = None,
 ) -> SandboxState:
     """Write the state file of an earlier `up`. A running node gets the PID of this process."""
-    data_dir = folder or default_data_dir(mode)
+    data_dir = directory or default_data_dir(mode)
     spec = SandboxSpec(mode, data_dir, brokers, 1, {"a.b": "c"}, kafka_version=kafka_version)
     state = new_state(spec, range(20_000, 20_000 + ports_needed(spec)))
     if running:
@@ -84,12 +84,15 @@ def test_sandbox_defaults_to_zookeeper_for_kafka_2_4_and_to_kraft_for_3_6() -> N
 def test_existing_zookeeper_sandbox_stays_in_zookeeper_mode_unless_kafka_4_is_requested(
     tmp_path: Path,
 ) -> None:
-    folder = tmp_path / "z"
-    save_sandbox(SandboxMode.ZOOKEEPER, folder)
+    directory = tmp_path / "z"
+    save_sandbox(SandboxMode.ZOOKEEPER, directory)
     assert (
-        build_sandbox_spec(SandboxOptions(data_dir=folder, kafka_version="3.6")).mode is SandboxMode.ZOOKEEPER
+        build_sandbox_spec(SandboxOptions(data_dir=directory, kafka_version="3.6")).mode
+        is SandboxMode.ZOOKEEPER
     )
-    assert build_sandbox_spec(SandboxOptions(data_dir=folder, kafka_version="4.0")).mode is SandboxMode.KRAFT
+    assert (
+        build_sandbox_spec(SandboxOptions(data_dir=directory, kafka_version="4.0")).mode is SandboxMode.KRAFT
+    )
 
 
 @pytest.mark.parametrize("text", ["foo", "=bar", "a b=c", ""])
@@ -107,7 +110,7 @@ def test_sandbox_commands_prefer_a_running_sandbox_to_a_stopped_one() -> None:
     assert find_sandbox_with_node(SandboxOptions(), "broker-1", quiet).status().mode is SandboxMode.ZOOKEEPER
 
 
-def test_mode_option_is_required_when_both_sandboxes_have_the_named_node() -> None:
+def test_mode_option_is_required_if_the_node_exists_in_both_kraft_and_zookeeper_sandboxes() -> None:
     save_sandbox(SandboxMode.KRAFT, running=True)
     save_sandbox(SandboxMode.ZOOKEEPER, running=True)
     with pytest.raises(click.UsageError, match="--mode kraft or --mode zookeeper"):
@@ -170,14 +173,14 @@ def test_sandbox_options_can_be_placed_before_or_after_the_subcommand(tmp_path: 
 def test_sandbox_status_suggests_the_down_command_if_the_owning_ktui_process_is_gone(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    folder = tmp_path / "k"
-    state = save_sandbox(SandboxMode.KRAFT, folder, running=True)
-    save_state(folder, replace(state, owner=GONE))
+    directory = tmp_path / "k"
+    state = save_sandbox(SandboxMode.KRAFT, directory, running=True)
+    save_state(directory, replace(state, owner=GONE))
     with pytest.raises(SystemExit) as ended:
-        sandbox.main(["status", "--data-dir", str(folder)])
+        sandbox.main(["status", "--data-dir", str(directory)])
     assert ended.value.code == 0
-    assert f"`ktui sandbox down --data-dir {folder}`" in capsys.readouterr().err
-    assert load_state(folder) is not None
+    assert f"`ktui sandbox down --data-dir {directory}`" in capsys.readouterr().err
+    assert load_state(directory) is not None
 
 
 def test_sandbox_up_prints_an_install_command_if_optional_dependencies_are_missing(

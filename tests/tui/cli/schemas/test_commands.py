@@ -144,8 +144,8 @@ def test_schema_compatibility_prints_the_effective_level(stub: StubRegistry) -> 
     assert run(stub, "compatibility").stdout == "BACKWARD\n"
     assert run(stub, "compatibility", "orders-value").stdout == "FULL\n"
     assert run(stub, "compatibility", "shop.Item").stdout == "BACKWARD\n"
-    wrong = run(stub, "compatibility", "shop.Item", "--set", "STRICT", "-b", "127.0.0.1:1")
-    assert (wrong.returncode, "STRICT" in wrong.stderr) == (2, True)
+    invalid = run(stub, "compatibility", "shop.Item", "--set", "STRICT", "-b", "127.0.0.1:1")
+    assert (invalid.returncode, "STRICT" in invalid.stderr) == (2, True)
 
 
 def test_schema_list_shows_all_subjects_even_if_reading_one_returns_http_403(stub: StubRegistry) -> None:

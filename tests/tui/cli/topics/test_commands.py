@@ -366,7 +366,7 @@ def test_topic_description_lists_its_leaderless_partitions() -> None:
 
 @pytest.mark.thorough_except("words[029]-*")
 @pytest.mark.parametrize(
-    ("words", "code", "sentence"),
+    ("words", "code", "message"),
     [
         (["topic", "delete", "orders", "-b", "127.0.0.1:1"], 3, "was not confirmed"),
         (["topic", "delete", "orders", "--confirm", "order", "-b", "127.0.0.1:1"], 3, "does not match any"),
@@ -385,7 +385,7 @@ def test_topic_description_lists_its_leaderless_partitions() -> None:
     ],
 )
 def test_failed_topic_command_prints_a_one_line_error_and_exits_nonzero(
-    words: list[str], code: int, sentence: str
+    words: list[str], code: int, message: str
 ) -> None:
     done = subprocess.run(
         [sys.executable, "-m", "ktui", *words],
@@ -397,6 +397,6 @@ def test_failed_topic_command_prints_a_one_line_error_and_exits_nonzero(
         check=False,
     )
     assert done.returncode == code, done.stderr
-    assert sentence in done.stderr
+    assert message in done.stderr
     assert done.stdout == ""
     assert len(done.stderr.splitlines()) == 1

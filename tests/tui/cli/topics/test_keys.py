@@ -55,7 +55,7 @@ def run(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.Cap
     return run
 
 
-def test_keys_command_uses_the_same_limits_as_the_key_sampler() -> None:
+def test_option_limits_of_topic_keys_match_the_constants_in_the_sampling_code() -> None:
     """The command does not import these values, because every topic command would then load the record modules."""
     options = {option.name: option for option in commands.show_keys.params}
     assert isinstance(top := options["top"].type, click.IntRange)

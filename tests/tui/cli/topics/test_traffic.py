@@ -48,7 +48,7 @@ def test_traffic_chart_draws_uncertain_counts_differently_from_exact_counts(
     ("elapsed_ms", "messages", "peak"),
     [(600_000, 3_000, "5.0 at 1970-01-01 01:00"), (100, 5, "1.0 at 1970-01-01 00:00")],
 )
-def test_current_interval_counts_toward_the_peak_rate_unless_it_has_only_just_begun(
+def test_peak_message_rate_includes_the_unfinished_interval_unless_it_has_just_begun(
     elapsed_ms: int, messages: int, peak: str
 ) -> None:
     hour = 3_600_000

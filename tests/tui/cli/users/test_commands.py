@@ -58,12 +58,12 @@ def typing(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
         prompts: list[str] = []
         left = list(texts)
 
-        def answer(prompt: str) -> str:
+        def fake_getpass(prompt: str) -> str:
             prompts.append(prompt)
             return left.pop(0)
 
         monkeypatch.setattr(sys.stdin, "isatty", lambda: True)
-        monkeypatch.setattr(getpass, "getpass", answer)
+        monkeypatch.setattr(getpass, "getpass", fake_getpass)
         return prompts
 
     return types
@@ -130,7 +130,9 @@ def test_user_set_requires_a_password_file_or_command_if_there_is_no_terminal(
         run("set", "bob")
 
 
-def test_scram_user_is_deleted_by_name(users: InMemoryUsers, capsys: pytest.CaptureFixture[str]) -> None:
+def test_user_delete_removes_the_scram_user_when_the_name_is_confirmed(
+    users: InMemoryUsers, capsys: pytest.CaptureFixture[str]
+) -> None:
     run("delete", "ann", "--confirm", "ann")
     assert capsys.readouterr().out == "Deleted user ann.\n"
     assert users.users == {}

@@ -103,7 +103,7 @@ async def test_pressing_enter_on_a_cell_of_the_placement_map_lists_its_partition
         await ui.until(lambda: ui.lines[2].startswith("Broker 2"))
 
 
-async def test_filter_applies_to_topics_while_the_placement_map_is_active() -> None:
+async def test_filter_matches_topics_instead_of_brokers_while_the_placement_map_has_focus() -> None:
     async with console(small(), first_screen="brokers") as ui:
         await ui.until(lambda: "orders" in map_cells(ui))
         await ui.press("tab", "slash", *"pay", "enter")

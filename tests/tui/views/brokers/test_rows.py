@@ -51,7 +51,7 @@ def test_broker_column_titles_are_not_abbreviated_at_80_columns() -> None:
     assert titles == ["ID", "HOST", "STATE", "LEADERS", "OUT OF SYNC", "SIZE", "DISK", "MSG/S"]
 
 
-def test_broker_that_is_the_controller_is_marked() -> None:
+def test_controller_has_a_diamond_symbol_in_the_broker_list() -> None:
     assert broker_cells(zookeeper([]), 2)["sign"] == "◆"
     assert all(broker_cells(small(), i)["sign"] == "" for i in (1, 2, 3))
 
@@ -74,7 +74,7 @@ def test_broker_disk_column_shows_denied_if_describing_log_dirs_is_denied() -> N
     assert broker_cells(snapshot, 2)["disk"] == "?"
 
 
-def test_broker_that_was_never_seen_is_listed_without_an_address() -> None:
+def test_missing_broker_with_an_unknown_address_shows_a_question_mark_as_its_host() -> None:
     unseen = Broker(9, None, None, None, BrokerState.MISSING)
     row = broker_cells(kraft([], brokers=(unseen,)), 9)
     assert (row["host"], row["rack"], row["version"], row["state"]) == ("?", "-", "?", "missing")
@@ -127,7 +127,7 @@ def test_sorting_brokers_by_size_puts_the_largest_first_and_unknown_sizes_last()
     store, disk = SizeStore(), (LogDirUsage("/a", None, 100, 30),)
     for id, held in {1: {}, 2: {"a": {0: 100}}, 3: {"a": {0: 100, 1: 200}, "b": {0: 400}}, 4: {}}.items():
         store.take(LogDirsObserved(Stamp(SourceName.POLL, NOW), id, disk, held))
-    well = small()
-    snapshot = replace(well, brokers=(*well.brokers, broker(4)), sizes=store.follow(well.topics))
+    healthy = small()
+    snapshot = replace(healthy, brokers=(*healthy.brokers, broker(4)), sizes=store.follow(healthy.topics))
     assert [broker_cells(snapshot, id)["size"] for id in (1, 2, 3, 4)] == ["?", "100", "700", "0"]
     assert brokers.sorted_ids(snapshot, ("size", False)) == [3, 2, 4, 1]

@@ -55,7 +55,7 @@ def test_event_details_wrap_a_long_topic_name_instead_of_truncating_it() -> None
     assert name in "".join(plain(line).strip() for line in shown)
 
 
-def test_hint_about_earlier_events_suggests_the_metadata_log_option_only_on_kraft() -> None:
+def test_metadata_log_option_is_suggested_for_viewing_older_events_only_on_kraft() -> None:
     hints = {mode: " ".join(map(plain, earlier_events_hint(mode, is_recorded=False))) for mode in Mode}
     assert "--metadata-log" in hints[Mode.KRAFT]
     assert "--metadata-log" not in hints[Mode.ZOOKEEPER]

@@ -28,11 +28,11 @@ from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, wit
 TIME_FORMAT = EventTimeFormat(TimeFormatter(is_utc=True, zone=UTC), 5_000.0)
 
 
-def cluster_with_events(stories: int = 6) -> ScriptedCluster:
+def cluster_with_events(group_count: int = 6) -> ScriptedCluster:
     """Create topics and restart a broker, which gives event groups with one entry and with many."""
     scripted = ScriptedCluster()
     scripted.load(topic("a"), topic("b"))
-    for number in range(stories):
+    for number in range(group_count):
         scripted.wait(30)
         if number % 3:
             scripted.apply(scripted.topics(topic(f"new-{number}")))
@@ -101,7 +101,7 @@ def test_event_for_stale_zookeeper_data_includes_the_reason() -> None:
 def test_every_event_row_can_be_looked_up_by_its_row_key(seed: int) -> None:
     random = Random(seed)
     view = cluster_with_events(9).reducer.timeline.view
-    opened = {story.id for story in view if is_expandable(story) and random.random() < 0.6}
+    opened = {event_group.id for event_group in view if is_expandable(event_group) and random.random() < 0.6}
     model = rows(view, random.choice(["", "a", "!new"]), opened)
     keys = [model.row(index).key for index in range(model.count)]
     assert len(set(keys)) == model.count
@@ -128,7 +128,10 @@ def test_event_filter_keeps_only_the_events_that_match_the_topic_or_broker_name(
 def test_broker_filter_keeps_only_that_brokers_event_groups() -> None:
     view = cluster_with_events(3).reducer.timeline.view
     chosen = _result(EventGroupFilter(NameFilter(), broker=2).select(view, set()))
-    assert [story.head for story in chosen.stories] == [view.stories[0].head, view.stories[0].back]
+    assert [event_group.head for event_group in chosen.stories] == [
+        view.stories[0].head,
+        view.stories[0].back,
+    ]
     assert _result(EventGroupFilter(NameFilter(), broker=3).select(view, set())).stories == []
 
 
@@ -143,11 +146,11 @@ def test_title_shows_how_many_events_are_stored_and_how_many_were_dropped() -> N
 
 def test_events_can_be_filtered_by_their_exact_time() -> None:
     view = cluster_with_events(3).reducer.timeline.view
-    story = view.stories[-1]
-    clock = TIME_FORMAT.times.clock(story.started_at)
+    event_group = view.stories[-1]
+    clock = TIME_FORMAT.times.clock(event_group.started_at)
     assert _result(
         EventGroupFilter(NameFilter(clock[:8])).select(view, set(), TIME_FORMAT.times)
-    ).stories == [story]
+    ).stories == [event_group]
     assert not _result(EventGroupFilter(NameFilter(clock[:2])).select(view, set(), TIME_FORMAT.times)).stories
 
 

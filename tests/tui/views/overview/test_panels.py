@@ -271,11 +271,11 @@ def test_broker_panel_keeps_a_space_before_the_word_denied_in_the_disk_column(wi
     assert len(row) == width
 
 
-@pytest.mark.parametrize(("trend", "said"), [(0.9, "lagging"), (-0.9, "catching up")])
-def test_lagging_group_is_shown_as_catching_up_only_while_its_lag_shrinks(trend: float, said: str) -> None:
+@pytest.mark.parametrize(("trend", "label"), [(0.9, "lagging"), (-0.9, "catching up")])
+def test_lagging_group_is_shown_as_catching_up_only_while_its_lag_shrinks(trend: float, label: str) -> None:
     late = detail("billing", part(0, 0, 50, status=LagStatus.OK, trend=trend, behind_s=90))
     groups = view(listed("billing"), details={"billing": late})
-    assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == [f"billing {said} 50 1m"]
+    assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == [f"billing {label} 50 1m"]
 
 
 def test_group_is_shown_as_keeping_up_only_if_it_has_members_and_a_reachable_coordinator() -> None:
@@ -416,17 +416,17 @@ def test_health_panel_omits_the_address_and_rack_of_a_missing_broker_if_they_are
 
 
 def test_group_panel_explains_why_it_cannot_show_any_lag() -> None:
-    def said(*details: GroupDetail) -> str:
+    def label(*details: GroupDetail) -> str:
         groups = view(listed("secret"), listed("new"), details={one.name: one for one in details})
         return plain(group_panel(facts(small(), groups=groups), 70, 8).rows[0].line)
 
     new, secret = detail("new", part(0, None, 5)), replace(detail("secret"), is_partial=True, reason="needs")
-    assert said(new) == "2 groups, loading…"
-    assert said(new, secret) == "2 groups, lag unknown: requires Describe on Topic"
-    assert said(new, detail("secret", part(0, None, 5))) == "2 groups, no committed offsets"
+    assert label(new) == "2 groups, loading…"
+    assert label(new, secret) == "2 groups, lag unknown: requires Describe on Topic"
+    assert label(new, detail("secret", part(0, None, 5))) == "2 groups, no committed offsets"
     unread = replace(detail("secret"), parts=None, reason="no answer")
-    assert said(new, unread) == "2 groups, offsets could not be read"
-    assert said(new, detail("secret", part(0, 5, None))) == "2 groups, loading…"
+    assert label(new, unread) == "2 groups, offsets could not be read"
+    assert label(new, detail("secret", part(0, 5, None))) == "2 groups, loading…"
 
 
 def test_health_panel_names_a_missing_broker_even_if_its_id_is_zero() -> None:
@@ -438,7 +438,7 @@ def test_health_panel_names_a_missing_broker_even_if_its_id_is_zero() -> None:
     )
 
 
-def test_out_of_sync_count_is_omitted_until_topics_are_loaded() -> None:
+def test_broker_panel_omits_the_out_of_sync_replica_count_until_topics_are_loaded() -> None:
     brokers = (broker(1), broker(2, BrokerState.MISSING, since=NOW - 41))
     shown = lines(broker_panel(facts(kraft([], brokers=brokers, is_loaded=False)), 60, 5))
     assert "✕ 2 b missing 41s" in shown
@@ -488,7 +488,7 @@ def test_overview_events_keep_their_order_when_the_clock_is_set_back() -> None:
     assert [(row[0], "later" in row) for row in rows] == [("≈", True), ("≈", False)]
 
 
-def test_group_panel_shows_no_members_if_the_only_group_is_empty_and_has_no_lag() -> None:
+def test_group_panel_says_no_members_if_the_only_group_is_empty_and_has_no_lag() -> None:
     idle = detail("idle", part(0, 5, 5, member=None), members=())
     groups = view(listed("idle", "Empty"), details={"idle": idle})
     assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == ["1 group, no members"]

@@ -63,7 +63,7 @@ def test_leaderless_partition_is_labelled_being_deleted_during_topic_deletion() 
     )
 
 
-def test_changed_cells_are_marked_in_the_partition_row() -> None:
+def test_partition_row_highlights_a_leader_that_recently_changed() -> None:
     changed = RecentChanges({("orders", 0): frozenset({ChangedPart.LEADER})})
     row = partition_row(topic("orders", 1), partition(0, [1, 2, 3]), PartitionRowContext(STATES, changed))
     assert row.sign == "~"
@@ -92,7 +92,7 @@ def test_reordered_isr_is_not_treated_as_a_partition_change() -> None:
         (partition(0, [], [], leader=-1), PartitionClass.OFFLINE, "no replica left"),
     ],
 )
-def test_partition_problem_cause_lists_the_responsible_brokers(
+def test_cause_of_an_unhealthy_partition_names_the_down_or_lagging_brokers(
     row: Partition, which: PartitionClass, words: str
 ) -> None:
     assert describe_cause(row, which, STATES) == words

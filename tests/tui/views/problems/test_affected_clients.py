@@ -78,7 +78,7 @@ def test_internal_topic_outage_is_reported_as_affecting_offset_commits_and_trans
     assert result == "Affects  offset commits, and producers to orders (consumed by billing and reports)"
 
 
-def test_broker_outage_problem_names_the_affected_producers_and_consumer_groups() -> None:
+def test_broker_outage_details_name_the_affected_topics_and_their_consumer_groups() -> None:
     (result,) = affected_lines(ProblemSubject(broker=2))
     assert result.startswith("Affects  producers to ")
     assert "orders" in result

@@ -93,5 +93,7 @@ def test_problem_is_shown_with_the_events_that_happened_just_before_it_began() -
     "problem",
     [stuck(None), stuck(1_010.0, is_at_least=True), stuck(1_010.0 + LOOKBACK_S), stuck(900.0)],
 )
-def test_problem_is_shown_without_events_if_their_timing_suggests_no_connection(problem: Problem) -> None:
+def test_problem_has_no_related_events_unless_it_is_known_to_have_begun_just_after_them(
+    problem: Problem,
+) -> None:
     assert event_texts(after_broker_failure(), problem) == []

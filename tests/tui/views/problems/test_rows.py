@@ -112,7 +112,7 @@ def test_read_failures_beyond_the_line_limit_are_summarized_as_a_count() -> None
     assert len(read_failure_lines(faults, NOW, 3)) == 3
 
 
-def test_placeholder_for_a_missing_value_shows_whether_access_was_denied() -> None:
+def test_unreadable_value_is_shown_as_denied_if_unauthorized_and_otherwise_as_a_question_mark() -> None:
     faults = (
         ReadFailure("log dirs", "broker 3", "needs Describe on Cluster", NOW),
         ReadFailure("log dirs", "broker 2", "did not answer in 2 s", NOW),

@@ -52,7 +52,7 @@ def test_reassignment_of_an_empty_partition_is_100_percent_done() -> None:
     assert cells(move(0, 0), CopyRateTracker())[4] == "100%"
 
 
-def test_reassignment_throttle_note_shows_the_lowest_broker_rate() -> None:
+def test_reassignment_throttle_is_shown_as_the_lowest_rate_set_on_any_broker() -> None:
     assert plain(throttle_remark(ThrottleStatus({1: 5000, 2: 1000}, ()))) == "throttled to 1 kB/s"
     assert plain(throttle_remark(ThrottleStatus({1: None}, ()))) == "throttled to an unknown rate"
     assert throttle_remark(ThrottleStatus({}, ("orders",))) == ()

@@ -9,9 +9,9 @@ VALUE = '{"id":"k%d","amount":%d.50,"state":"ok","note":"%s"}'
 
 
 def columns_for(
-    count: int, room: int, note: str = "some words that are longer than any column may be"
+    count: int, width: int, note: str = "some words that are longer than any column may be"
 ) -> JsonColumns:
-    return choose_columns([(f"k{n}", parse_json_object(VALUE % (n, n, note))) for n in range(count)], room)
+    return choose_columns([(f"k{n}", parse_json_object(VALUE % (n, n, note))) for n in range(count)], width)
 
 
 def shown(columns: JsonColumns, text: str) -> str:

@@ -95,7 +95,7 @@ async def start_export(ui: Console, tails: Tails) -> None:
 
 @pytest.mark.usefixtures("_stalled_export")
 @pytest.mark.parametrize("is_cancelled", [True, False])
-async def test_interrupted_export_leaves_a_reminder_unless_the_user_cancelled_it(
+async def test_user_is_reminded_of_an_interrupted_record_export_unless_they_cancelled_it(
     tails: Tails, is_cancelled: bool
 ) -> None:
     async with tail_of(tails) as ui:

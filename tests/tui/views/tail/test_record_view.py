@@ -25,8 +25,8 @@ def tails(monkeypatch: pytest.MonkeyPatch) -> Tails:
     return patch_tails(monkeypatch)
 
 
-def only_file_text(folder: Path) -> str:
-    return next(folder.iterdir()).read_text()
+def only_file_text(directory: Path) -> str:
+    return next(directory.iterdir()).read_text()
 
 
 async def test_record_page_cycles_through_formatted_raw_and_hex_views(tails: Tails) -> None:
@@ -82,8 +82,8 @@ async def test_long_record_value_is_truncated_until_the_user_expands_it(tails: T
         await ui.until(lambda: "END" in ui.text)
 
 
-def files_in(folder: Path) -> list[Path]:
-    return list(folder.iterdir())
+def files_in(directory: Path) -> list[Path]:
+    return list(directory.iterdir())
 
 
 @pytest.mark.thorough

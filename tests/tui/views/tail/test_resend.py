@@ -106,14 +106,14 @@ async def test_resend_form_warns_of_newer_records_only_when_sending_to_the_origi
 async def test_resend_form_updates_its_count_of_newer_records_with_the_same_key_while_open(
     tails: Tails, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    answers = {
+    responses = {
         PAID.offset: NewerRecords(0, (), True, 900),
         899: NewerRecords(1, (), True, 950),
         949: NewerRecords(1, (), True),
     }
 
     async def newer_of(cluster: object, record: Record) -> NewerRecords:
-        return answers[record.offset]
+        return responses[record.offset]
 
     monkeypatch.setattr(form, "find_newer_records", newer_of)
     monkeypatch.setattr(form, "NEWER_CHECK_INTERVAL_S", 0)

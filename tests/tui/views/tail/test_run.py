@@ -19,9 +19,9 @@ class ImmediateFeed:
     """A feed that responds before `submit` returns."""
 
     def submit(self, work: Callable[[LiveCluster], Awaitable[Any]]) -> Future[Any]:
-        answer: Future[Any] = Future()
-        answer.set_exception(NoResponseError("there is no connection yet"))
-        return answer
+        future: Future[Any] = Future()
+        future.set_exception(NoResponseError("there is no connection yet"))
+        return future
 
 
 def test_tail_that_fails_immediately_reports_the_error_to_its_callback() -> None:

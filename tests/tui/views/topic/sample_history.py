@@ -13,5 +13,6 @@ def history(timeline: TimelineSnapshot, topic: str) -> list[tuple[TimelineEntry,
     """Return the rows of the history tab: each entry with its cause."""
     found = run_steps_sync(HistorySearch(topic, NameFilter()).find(timeline))
     return [
-        (story.entry(number), describe_entry_cause(story, story.entry(number))) for story, number in found
+        (event_group.entry(number), describe_entry_cause(event_group, event_group.entry(number)))
+        for event_group, number in found
     ]

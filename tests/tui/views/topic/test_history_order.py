@@ -33,7 +33,7 @@ def overlapping_outages() -> TimelineSnapshot:
     return cluster.reducer.timeline.view
 
 
-def test_topic_history_attributes_each_event_to_the_right_cause_when_outages_overlap() -> None:
+def test_topic_history_shows_the_cause_of_each_isr_change_when_broker_outages_overlap() -> None:
     assert [(describe_entry(entry), cause) for entry, cause in history(overlapping_outages(), "a")] == [
         ("ISR 3 → 3,2", "broker 2 returned"),
         ("ISR empty → 3", "unclean election"),
@@ -55,6 +55,6 @@ def test_topic_history_keeps_the_newest_events_if_there_are_too_many_to_list(
 
 def test_event_filter_finds_an_unclean_election_among_overlapping_outages() -> None:
     shown = run_steps_sync(EventGroupFilter(NameFilter("unclean")).select(overlapping_outages(), ()))
-    assert [summarize_event_group(story) for story in shown.stories] == [
+    assert [summarize_event_group(event_group) for event_group in shown.stories] == [
         "1 UNCLEAN election: possible data loss in a"
     ]

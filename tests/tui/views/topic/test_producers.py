@@ -64,7 +64,7 @@ async def test_ten_digit_offset_of_an_open_transaction_is_displayed_in_full(
         assert text in ui.line_with("payer")
 
 
-async def test_hanging_transaction_has_no_age_if_its_producer_has_started_a_newer_transaction(
+async def test_hanging_transaction_shows_no_age_if_its_producer_has_started_a_newer_transaction(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     hanging = replace(WRITER, verdicts={1: TransactionVerdict(TransactionStatus.HANGING)})
@@ -75,16 +75,16 @@ async def test_hanging_transaction_has_no_age_if_its_producer_has_started_a_newe
 
 
 @pytest.mark.parametrize(
-    ("told", "sentence"),
+    ("response", "message"),
     [
         (TopicProducers(), "No recent idempotent producers. Brokers do not track other producers."),
         (NotSupportedError("Brokers before Kafka 2.8 do not tell."), "Brokers before Kafka 2.8 do not tell."),
     ],
 )
 async def test_producers_tab_explains_why_it_is_empty(
-    monkeypatch: pytest.MonkeyPatch, told: TopicProducers | AdapterError, sentence: str
+    monkeypatch: pytest.MonkeyPatch, response: TopicProducers | AdapterError, message: str
 ) -> None:
-    set_response(monkeypatch, told)
+    set_response(monkeypatch, response)
     async with console(small(), cluster=SimpleNamespace(pool=None)) as ui:
         await show(ui)
-        assert sentence in ui.text
+        assert message in ui.text

@@ -35,12 +35,12 @@ BILLING = detail("billing", replace(HEALTHY, topic="payments"))
 PROBLEMS = problems(reports=(ProblemKind.GROUP_STUCK, Severity.RED))
 
 
-def update_index(book: ConsumerIndexer, known: GroupsSnapshot, wrong: ProblemsSnapshot) -> ConsumerIndex:
-    return run_steps_sync(book.update(known, wrong))
+def update_index(book: ConsumerIndexer, known: GroupsSnapshot, problems: ProblemsSnapshot) -> ConsumerIndex:
+    return run_steps_sync(book.update(known, problems))
 
 
-def consumers_cell(name: str, known: GroupsSnapshot, wrong: ProblemsSnapshot = PROBLEMS) -> str:
-    return plain(update_index(ConsumerIndexer(), known, wrong).cell(topic(name)))
+def consumers_cell(name: str, known: GroupsSnapshot, problems: ProblemsSnapshot = PROBLEMS) -> str:
+    return plain(update_index(ConsumerIndexer(), known, problems).cell(topic(name)))
 
 
 def test_worst_consumer_group_is_listed_first_with_its_severity_symbol() -> None:
@@ -94,7 +94,7 @@ def test_index_of_groups_by_topic_is_rebuilt_only_when_groups_or_problems_change
     assert update_index(book, known, ProblemsSnapshot()).for_topic("payments")[0].problem is None
 
 
-def test_index_of_groups_by_topic_is_built_in_several_steps_for_large_groups() -> None:
+def test_index_of_groups_by_topic_is_built_incrementally_for_large_groups() -> None:
     large = [part(index, 5, 5) for index in range(BATCH_SIZE)]
     known = groups(*(detail(f"g{number}", *large) for number in range(3)))
     book = ConsumerIndexer()
@@ -114,7 +114,7 @@ def test_failed_sink_connector_is_listed_as_a_consumer_even_without_committed_of
         assert plain(readers.cell(topic("payments"))) == "billing"
 
 
-def test_connect_worker_group_is_not_expected_to_have_offsets() -> None:
+def test_group_offsets_count_as_fully_loaded_even_if_a_connect_worker_group_has_none() -> None:
     known = {"billing": detail("billing", HEALTHY), "connect": GroupDetail("connect")}
     assert has_all_group_offsets(
         view(listed("billing"), listed("connect", protocol="connect"), details=known)

@@ -105,7 +105,7 @@ def test_change_plan_omits_undo_advice_if_the_change_is_refused() -> None:
     assert refused.undo not in " ".join(texts(plan_lines(refused, "prod-eu", None)))
 
 
-def test_topic_deletion_result_suggests_the_recreate_command_if_definitions_were_saved() -> None:
+def test_recreate_command_is_suggested_after_deletion_if_the_topic_definitions_were_saved() -> None:
     queued = ChangeOutcome(OutcomeState.QUEUED, "It is queued.", notes=("Broker 2 is down.",))
     assert texts(outcome_lines(queued)) == ["It is queued.", "Broker 2 is down."]
     saved = ChangeOutcome(OutcomeState.DONE, "Deleted.", saved_to=(Path("/a"), Path("/b")))

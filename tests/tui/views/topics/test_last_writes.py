@@ -26,14 +26,14 @@ class Leaders:
     """A stand-in for `fetch_last_writes` that records the requested topics."""
 
     def __init__(self, error: Exception | None = None) -> None:
-        self.asked: list[list[str]] = []
+        self.requests: list[list[str]] = []
         self._error = error
 
     async def __call__(self, _: object, topics: Iterable[Topic], **__: Any) -> dict[str, int | None]:
-        self.asked.append([topic.name for topic in topics])
+        self.requests.append([topic.name for topic in topics])
         if self._error is not None:
             raise self._error
-        return {name: None if name == "invoices" else HALF_A_MINUTE_AGO for name in self.asked[-1]}
+        return {name: None if name == "invoices" else HALF_A_MINUTE_AGO for name in self.requests[-1]}
 
 
 @pytest.fixture
@@ -54,9 +54,9 @@ async def test_last_write_time_is_queried_only_for_idle_topics(leaders: Leaders)
         await ui.until(lambda: "13:59:30" in ui.line_with("orders  "))
         assert "no record" in ui.line_with("invoices  ")
         assert " now " in ui.line_with("payments  ")
-        assert leaders.asked == [["audit.log", "invoices", "orders"]]
+        assert leaders.requests == [["audit.log", "invoices", "orders"]]
         await ui.pass_time(5)
-        assert len(leaders.asked) == 1
+        assert len(leaders.requests) == 1
 
 
 async def test_last_write_time_is_queried_only_for_the_selected_topic_in_a_narrow_terminal(
@@ -66,7 +66,7 @@ async def test_last_write_time_is_queried_only_for_the_selected_topic_in_a_narro
         ui.feed.cluster = CLUSTER
         await ui.press("3")
         await ui.until(lambda: "last write 13:59:30" in ui.text)
-        assert leaders.asked == [["audit.log"]]
+        assert leaders.requests == [["audit.log"]]
 
 
 async def test_last_write_queries_for_an_intermittently_idle_topic_are_rate_limited(
@@ -82,10 +82,10 @@ async def test_last_write_queries_for_an_intermittently_idle_topic_are_rate_limi
             await ui.move(rates({**still, "orders": (1.0,) * 8}, revision=2 * revision))
             await ui.move(rates(still, revision=2 * revision + 1))
         assert "13:59:30" not in ui.line_with("orders  ")
-        assert len(leaders.asked) == 1
+        assert len(leaders.requests) == 1
         await ui.pass_time(MIN_INTERVAL_S)
         await ui.until(lambda: "13:59:30" in ui.line_with("orders  "))
-        assert leaders.asked[1:] == [["orders"]]
+        assert leaders.requests[1:] == [["orders"]]
 
 
 async def test_last_write_query_is_retried_only_after_an_hour_if_the_brokers_do_not_support_it(
@@ -96,13 +96,13 @@ async def test_last_write_query_is_retried_only_after_an_hour_if_the_brokers_do_
     async with console(small(), size=WIDE) as ui:
         ui.feed.cluster = CLUSTER
         await ui.press("3")
-        await ui.until(lambda: bool(leaders.asked))
+        await ui.until(lambda: bool(leaders.requests))
         await ui.pass_time(100)
         await ui.press("i")
         await ui.pass_time(100)
-        assert len(leaders.asked) == 1
+        assert len(leaders.requests) == 1
         await ui.pass_time(UNSUPPORTED_RETRY_S)
-        await ui.until(lambda: len(leaders.asked) == 2)
+        await ui.until(lambda: len(leaders.requests) == 2)
 
 
 async def test_last_write_times_are_fetched_in_batches_when_they_are_needed_for_sorting(
@@ -120,6 +120,6 @@ async def test_last_write_times_are_fetched_in_batches_when_they_are_needed_for_
             await ui.pass_time(1)
         await ui.until(lambda: ui.lines[2].endswith("sort: last write ↓"))
         await ui.pass_time(5)
-        assert [len(batch) for batch in leaders.asked] == [20, 20, 19]
+        assert [len(batch) for batch in leaders.requests] == [20, 20, 19]
         assert sampler.borrowed_bytes == 59 * cost_bytes
         assert "topic-000059" in ui.lines[4]

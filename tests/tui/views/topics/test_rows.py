@@ -105,7 +105,7 @@ def test_topic_columns_are_no_wider_than_their_content() -> None:
 
 
 @pytest.mark.parametrize("is_reversed", [False, True])
-def test_topic_name_index_maps_rows_to_names_in_both_sort_directions(is_reversed: bool) -> None:
+def test_topic_list_maps_row_numbers_to_names_and_back_in_both_sort_directions(is_reversed: bool) -> None:
     index = rows.TopicsByName(large(1_000, 3).topics, is_reversed=is_reversed)
     assert index.count == 1_000
     assert index.name_at(0) == ("topic-000999" if is_reversed else "topic-000000")
@@ -150,14 +150,14 @@ def test_deleted_topic_keeps_its_row_in_the_sorted_list_and_is_labelled_deleted(
     assert moved.row_of("orders") == 2
 
 
-def test_sorted_topic_index_is_limited_to_10_000_topics() -> None:
+def test_sorting_topics_keeps_only_10_000_rows() -> None:
     index = run_steps_sync(
         sort_topics(large(12_000, 1).topics, rows.sort_key("partitions", {}), is_reversed=False)
     )
     assert index.count == 10_000
 
 
-def test_topic_name_comparison_detects_added_and_removed_topics() -> None:
+def test_two_topic_lists_have_the_same_names_unless_a_topic_was_added_or_removed() -> None:
     topics = large(600, 3).topics
     changed = topics.updated([replace(topic("topic-000003"), is_internal=True)])
     assert run_steps_sync(have_same_names(topics, topics))
@@ -166,7 +166,7 @@ def test_topic_name_comparison_detects_added_and_removed_topics() -> None:
     assert not run_steps_sync(have_same_names(topics, TopicMap()))
 
 
-def test_topic_rows_can_be_marked_through_the_deprecated_keyword_argument() -> None:
+def test_topic_row_is_drawn_as_selected_if_its_name_is_in_the_marks_argument() -> None:
     context = rows.TopicRowContext(marks={"orders"})
 
     assert [rows.topic_row(topic(name), context).marked for name in ("orders", "other")] == [True, False]
