@@ -25,7 +25,7 @@ def side(*names: str, **fields: object) -> Side:
         ({"cluster_id": None}, {"cluster_id": None}, False),
     ],
 )
-def test_clusters_count_as_the_same_only_if_they_share_the_cluster_id_and_a_broker(left, right, is_same):
+def test_diff_treats_two_clusters_as_one_only_if_they_share_the_cluster_id_and_a_broker(left, right, is_same):
     assert side(**left).is_same_cluster(side(**right)) is is_same
 
 

@@ -14,7 +14,7 @@ from ktui.adapters.common.errors import NotSupportedError
 from ktui.adapters.groups.requests.connect_groups import PROTOCOL
 
 
-async def test_mirror_maker_check_is_reported_as_incomplete_if_topics_cannot_be_listed() -> None:
+async def test_check_whether_mirror_maker_uses_a_topic_is_incomplete_if_topics_cannot_be_listed() -> None:
     client = AsyncMock()
     client.on_any_broker.side_effect = NotSupportedError("DescribeTopicPartitions")
     client.describe_topics.return_value = {}

@@ -49,7 +49,7 @@ def test_cidr_ranges_in_acls_match_the_same_client_addresses_as_in_kafka_4_4(
 
 
 @pytest.mark.parametrize(
-    ("allow", "deny", "has_cidr", "answer", "allowed"),
+    ("allow", "deny", "has_cidr", "decision", "allowed"),
     [
         ("10.0.0.0/8", "11.0.0.0/8", True, AccessDecision.ALLOWED, True),
         ("10.0.0.0/8", "11.0.0.0/8", False, AccessDecision.NOT_ALLOWED, False),
@@ -63,13 +63,13 @@ def test_cidr_ranges_in_acls_match_the_same_client_addresses_as_in_kafka_4_4(
     ],
 )
 def test_access_is_unknown_if_it_depends_on_a_cidr_acl_and_broker_cidr_support_is_unknown(
-    allow: str, deny: str, has_cidr: bool | None, answer: AccessDecision, allowed: bool | None
+    allow: str, deny: str, has_cidr: bool | None, decision: AccessDecision, allowed: bool | None
 ) -> None:
     acls = [make_acl(READ, host=allow), make_acl(READ, host=deny, permission=Permission.DENY)]
     verdict = evaluate_access(
         acls, ALICE, READ, ResourceKind.TOPIC, "orders", host="10.0.0.1", has_cidr=has_cidr
     )
-    assert (verdict.answer, verdict_document(READ, verdict)["allowed"]) == (answer, allowed)
+    assert (verdict.answer, verdict_document(READ, verdict)["allowed"]) == (decision, allowed)
     assert ("10.0.0.0/8" in verdict.explanation and "4.4" in verdict.explanation) is (allowed is None)
 
 

@@ -51,7 +51,7 @@ def cluster_state(
     return ClusterState(snapshot, groups=groups, connectors=connectors, problems=problems)
 
 
-def test_every_problem_kind_has_an_alert_pending_period_or_is_informational() -> None:
+def test_every_problem_kind_that_is_not_informational_has_an_alert_pending_period() -> None:
     notes = {
         ProblemKind.ONE_COPY,
         ProblemKind.VERSIONS_DIFFER,
@@ -94,18 +94,18 @@ def test_under_min_isr_alert_stays_active_while_a_missing_broker_keeps_the_isr_t
 
 
 @pytest.mark.parametrize(
-    ("in_sync", "least", "is_well"),
+    ("in_sync", "least", "is_recovered"),
     [((), 2, False), ((1,), None, False), ((1, 2), 2, True), ((1, 2, 3), None, True)],
 )
 def test_under_min_isr_alert_stays_active_if_the_partition_is_offline_or_min_isr_is_unknown(
-    in_sync: tuple[int, ...], least: int | None, is_well: bool
+    in_sync: tuple[int, ...], least: int | None, is_recovered: bool
 ) -> None:
     orders = builders.topic(
         "orders", [partition(0, (1, 2, 3), in_sync)], settings=replace(SETTINGS, min_isr=least)
     )
     assert (
         is_confirmed_recovered(ProblemKind.UNDER_MIN_ISR, "orders", cluster_state(kraft([orders])), LONG_S)
-        is is_well
+        is is_recovered
     )
 
 
@@ -147,14 +147,14 @@ def test_stuck_group_alert_resolves_only_after_the_group_has_been_observed_for_l
     assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "billing", cluster_state(small(), view()), 1)
 
 
-@pytest.mark.parametrize(("committed", "is_well"), [(5, False), (900, True)])
+@pytest.mark.parametrize(("committed", "is_recovered"), [(5, False), (900, True)])
 def test_stuck_group_alert_stays_active_if_all_consumers_leave_while_lag_remains(
-    committed: int, is_well: bool
+    committed: int, is_recovered: bool
 ) -> None:
-    left = part(0, committed, 900, member=None, status=LagStatus.OK if is_well else LagStatus.STOPPED)
+    left = part(0, committed, 900, member=None, status=LagStatus.OK if is_recovered else LagStatus.STOPPED)
     empty = cluster_state(small(), view(listed("g"), details={"g": detail("g", left, members=())}))
     assert not empty.problems.of(ProblemKind.GROUP_STUCK)
-    assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", empty, LONG_S) is is_well
+    assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", empty, LONG_S) is is_recovered
 
 
 @pytest.mark.parametrize("is_partial", [False, True])

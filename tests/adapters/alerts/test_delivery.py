@@ -296,7 +296,7 @@ async def test_alert_is_delivered_even_if_many_alerts_before_it_are_rejected(
     assert receiver.taken == ["good"]
 
 
-async def test_an_alert_in_flight_at_shutdown_is_not_sent_again(
+async def test_alert_delivered_during_shutdown_is_not_sent_a_second_time(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(sender, "SHUTDOWN_WAIT_S", PROCESS_PATIENCE_S)

@@ -188,7 +188,7 @@ def test_rc2_decryption_matches_the_test_vectors_of_rfc_2268(key: str, plain: st
     assert decrypt_rc2_cbc(bytes.fromhex(key), bytes(8), bytes.fromhex(encrypted)).hex() == plain
 
 
-WRONG: Final = "is wrong, or the file is damaged"
+BAD_PASSWORD: Final = "is wrong, or the file is damaged"
 LOCKED_KEY: Final = "has a private key that cannot be decrypted"
 
 
@@ -197,15 +197,21 @@ LOCKED_KEY: Final = "has a private key that cannot be decrypted"
     [
         (
             truststore(STORES / "trust.jks", "wrong-secret"),
-            f"cannot be opened: ssl.truststore.password {WRONG}",
+            f"cannot be opened: ssl.truststore.password {BAD_PASSWORD}",
         ),
         (
             truststore(STORES / "trust.p12", "wrong-secret"),
-            f"cannot be opened: ssl.truststore.password {WRONG}",
+            f"cannot be opened: ssl.truststore.password {BAD_PASSWORD}",
         ),
         (truststore(STORES / "trust.p12", ""), "cannot be opened: set ssl.truststore.password"),
-        (keystore(STORES / "rsa.jks", "wrong-secret"), f"cannot be opened: ssl.keystore.password {WRONG}"),
-        (keystore(STORES / "rsa.p12", "wrong-secret"), f"cannot be opened: ssl.keystore.password {WRONG}"),
+        (
+            keystore(STORES / "rsa.jks", "wrong-secret"),
+            f"cannot be opened: ssl.keystore.password {BAD_PASSWORD}",
+        ),
+        (
+            keystore(STORES / "rsa.p12", "wrong-secret"),
+            f"cannot be opened: ssl.keystore.password {BAD_PASSWORD}",
+        ),
         (
             keystore(STORES / "rsa.jks", f"{PASSWORD}\xa0"),
             "is wrong (the password contains a no-break space)",
@@ -213,8 +219,11 @@ LOCKED_KEY: Final = "has a private key that cannot be decrypted"
         (keystore(STORES / "rsa.jks", ""), f"{LOCKED_KEY}: set ssl.keystore.password"),
         (keystore(STORES / "ec.jks"), f"{LOCKED_KEY}: set ssl.key.password"),
         (keystore(STORES / "ec-key-password.p12"), f"{LOCKED_KEY}: set ssl.key.password"),
-        (keystore(STORES / "ec.jks") + "\nssl.key.password=wrong-secret", f"ssl.key.password {WRONG}"),
-        (keystore(STORES / "ec.p12") + f"\nssl.key.password={KEY_PASSWORD}", f"ssl.key.password {WRONG}"),
+        (keystore(STORES / "ec.jks") + "\nssl.key.password=wrong-secret", f"ssl.key.password {BAD_PASSWORD}"),
+        (
+            keystore(STORES / "ec.p12") + f"\nssl.key.password={KEY_PASSWORD}",
+            f"ssl.key.password {BAD_PASSWORD}",
+        ),
         (keystore(STORES / "trust.jks"), "contains no private key with a certificate"),
     ],
     ids=lambda text: re.sub(r".*/|\W+", " ", text)[:40],
@@ -241,7 +250,7 @@ def test_zookeeper_tls_config_loads_java_keystores(server: ssl.SSLContext, tmp_p
     assert config.tls is not None
     assert authenticated_name(config.tls.context(), server) == "ec"
     assert PASSWORD not in repr(config)
-    with pytest.raises(ConfigError, match=rf"zookeeper\.ssl\.truststore\.password {WRONG}"):
+    with pytest.raises(ConfigError, match=rf"zookeeper\.ssl\.truststore\.password {BAD_PASSWORD}"):
         parse_zk_config(f"{text}ssl.trustStore.password=x", "zk.properties")
 
 

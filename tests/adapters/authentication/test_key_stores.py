@@ -41,7 +41,7 @@ def test_pem_truststore_is_loaded_regardless_of_encoding_and_line_endings(tmp_pa
 
 
 @pytest.mark.parametrize(
-    ("data", "role", "sentence"),
+    ("data", "role", "message"),
     [
         (b"", StorePurpose.TRUST, "is empty"),
         (b"\n", StorePurpose.IDENTITY, "is empty"),
@@ -59,13 +59,13 @@ def test_pem_truststore_is_loaded_regardless_of_encoding_and_line_endings(tmp_pa
     ],
 )  # fmt: skip
 def test_error_for_an_unusable_keystore_says_what_is_wrong_with_the_file(
-    data: bytes, role: StorePurpose, sentence: str, tmp_path: Path
+    data: bytes, role: StorePurpose, message: str, tmp_path: Path
 ) -> None:
-    assert sentence in error_of(tmp_path, data, role)
+    assert message in error_of(tmp_path, data, role)
 
 
-def error_of(folder: Path, data: bytes, role: StorePurpose) -> str:
-    file = folder / "truststore.x"  # the advice follows the role, never the name
+def error_of(directory: Path, data: bytes, role: StorePurpose) -> str:
+    file = directory / "truststore.x"  # the advice follows the role, never the name
     file.write_bytes(data)
     with pytest.raises(ConfigError) as raised:
         read_pem_store(str(file), "client.properties: line 2: ssl.x.location", role)
@@ -75,14 +75,14 @@ def error_of(folder: Path, data: bytes, role: StorePurpose) -> str:
 def test_openssl_command_suggested_for_an_unsupported_truststore_converts_it_to_valid_pem(
     tmp_path: Path,
 ) -> None:
-    pem, folder = CA_FILE.encode(), tmp_path / "Application Support"
-    folder.mkdir()
+    pem, directory = CA_FILE.encode(), tmp_path / "Application Support"
+    directory.mkdir()
     for data in (
         openssl("x509", "-trustout", given=pem),
         openssl("crl2pkcs7", "-nocrl", "-certfile", "/dev/stdin", given=pem),
         openssl("crl2pkcs7", "-nocrl", "-certfile", "/dev/stdin", "-outform", "DER", given=pem),
     ):
-        message = error_of(folder, data, StorePurpose.TRUST)
+        message = error_of(directory, data, StorePurpose.TRUST)
         command = shlex.split(message[message.index("(openssl") + 1 : message.index(".pem)") + 4])
         subprocess.run(command, check=True, capture_output=True, cwd=tmp_path)
         assert read_pem_store(str(tmp_path / command[-1]), "x", StorePurpose.TRUST) == CA_FILE

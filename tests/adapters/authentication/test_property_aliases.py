@@ -56,7 +56,7 @@ def test_security_protocol_takes_precedence_over_its_producer_prefixed_variant()
     assert parse_security("producer.security.protocol=SASL_SSL\nsecurity.protocol=SSL", "x").protocol == "SSL"
 
 
-def test_a_quoted_jaas_config_is_rejected() -> None:
+def test_sasl_jaas_config_wrapped_in_quotes_is_rejected() -> None:
     text = "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config='PlainLoginModule required;'"
     with pytest.raises(ConfigError, match=r"line 3: sasl\.jaas\.config: remove the quotes around the value"):
         parse_security(text, "x")

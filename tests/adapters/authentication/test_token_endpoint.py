@@ -76,7 +76,7 @@ async def test_token_request_sends_the_configured_jwt_assertion_instead_of_a_cli
 async def test_an_id_token_is_accepted_in_place_of_an_access_token(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
     with another_endpoint() as endpoint:
-        endpoint.answer = (200, b'{"id_token": "t2"}')
+        endpoint.reply = (200, b'{"id_token": "t2"}')
         assert await token(endpoint, f'sasl.jaas.config={MODULE} clientId="me" clientSecret="s";') == "t2"
 
 

@@ -61,7 +61,7 @@ class InMemoryCluster:
     read_only: set[str] = field(default_factory=lambda: {"node.id"})
 
     def __post_init__(self) -> None:
-        answers: Mapping[ApiKey, Callable[[Any], Mapping[str, Any]]] = {
+        handlers: Mapping[ApiKey, Callable[[Any], Mapping[str, Any]]] = {
             ApiKey.DESCRIBE_CONFIGS: self._describe_configs,
             ApiKey.INCREMENTAL_ALTER_CONFIGS: self._alter_configs,
             ApiKey.CREATE_PARTITIONS: self._create_partitions,
@@ -75,8 +75,8 @@ class InMemoryCluster:
             ApiKey.DESCRIBE_LOG_DIRS: self._describe_log_dirs,
             ApiKey.METADATA: self._metadata,
         }
-        for api, answering in answers.items():
-            self.admin.link.answer(api, answering)
+        for api, handler in handlers.items():
+            self.admin.link.set_handler(api, handler)
 
     @property
     def has_effect(self) -> bool:
@@ -97,17 +97,17 @@ class InMemoryCluster:
             return self.groups
         return self.topics if kind == ConfigResourceType.TOPIC else self.brokers
 
-    def _described(self, asked: Any) -> Mapping[str, Any]:
-        is_topic = asked.resource_type == ConfigResourceType.TOPIC
-        is_group = asked.resource_type == ConfigResourceType.GROUP
+    def _described(self, resource: Any) -> Mapping[str, Any]:
+        is_topic = resource.resource_type == ConfigResourceType.TOPIC
+        is_group = resource.resource_type == ConfigResourceType.GROUP
         if is_group and self.groups is None:
-            return {"resource_name": asked.resource_name, "error_code": ErrorCode.INVALID_REQUEST}
-        own = self._overrides(asked.resource_type).get(asked.resource_name, {})
+            return {"resource_name": resource.resource_name, "error_code": ErrorCode.INVALID_REQUEST}
+        own = self._overrides(resource.resource_type).get(resource.resource_name, {})
         entries = {name: (value, 1 if is_topic else 2) for name, value in own.items()}
         if is_group:
             defaults = {"consumer.session.timeout.ms": ("45000", 5), "share.auto.offset.reset": ("latest", 5)}
             entries = defaults | {name: (value, 8) for name, value in own.items()}
-        elif not is_topic and not asked.resource_name:
+        elif not is_topic and not resource.resource_name:
             entries = {name: (value, 3) for name, value in own.items()}
         elif is_topic:
             entries = {"cleanup.policy": ("delete", 5), "retention.ms": ("604800000", 5), **entries}
@@ -127,8 +127,8 @@ class InMemoryCluster:
             for name, (value, source) in entries.items()
         ]
         return {
-            "resource_type": asked.resource_type,
-            "resource_name": asked.resource_name,
+            "resource_type": resource.resource_type,
+            "resource_name": resource.resource_name,
             "configs": configs,
         }
 
@@ -323,13 +323,13 @@ class SlowCluster(InMemoryCluster):
 
     def _reassign(self, request: Any) -> Mapping[str, Any]:
         before = {key: self.moving[key] for key in self.kept}
-        answer = super()._reassign(request)
+        result = super()._reassign(request)
         self.moving |= before
-        for topic in answer["responses"]:
+        for topic in result["responses"]:
             for part in topic["partitions"]:
                 if (topic["name"], part["partition_index"]) in self.kept:
                     part |= {"error_code": 39, "error_message": "it would need an unclean election"}
-        return answer
+        return result
 
     def _move(self, topic: str, index: int, replicas: tuple[int, ...] | None) -> None:
         if not self.has_effect:

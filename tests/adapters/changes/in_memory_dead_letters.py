@@ -57,13 +57,13 @@ class InMemoryDeadLetters:
 
     def __post_init__(self) -> None:
         self.admin.cluster_id = uuid4().hex  # Records sent back on another cluster do not count.
-        answers = {
+        handlers = {
             ApiKey.FETCH: self._fetch, ApiKey.LIST_OFFSETS: self.list_offsets, ApiKey.FIND_COORDINATOR: self._find,
             ApiKey.INIT_PRODUCER_ID: self._init, ApiKey.ADD_PARTITIONS_TO_TXN: self._add, ApiKey.PRODUCE: self._produce,
             ApiKey.END_TXN: self._end,
         }  # fmt: skip
-        for api, answering in answers.items():
-            self.admin.link.answer(api, answering)
+        for api, handler in handlers.items():
+            self.admin.link.set_handler(api, handler)
 
     def make(self, topic: str, partitions: int = 1) -> None:
         self.admin.put(topic, ((1,),) * partitions, topic_id=topic.encode().ljust(16, b".")[:16])

@@ -51,7 +51,7 @@ class InMemoryGroups:
     """ACLs that can be neither created nor deleted."""
 
     def __post_init__(self) -> None:
-        answers: Mapping[ApiKey, Callable[[Any], Mapping[str, Any]]] = {
+        handlers: Mapping[ApiKey, Callable[[Any], Mapping[str, Any]]] = {
             ApiKey.LIST_GROUPS: self._list,
             ApiKey.FIND_COORDINATOR: self._find,
             ApiKey.DESCRIBE_GROUPS: self._describe,
@@ -66,8 +66,8 @@ class InMemoryGroups:
             ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS: self._share_offsets,
             ApiKey.ALTER_SHARE_GROUP_OFFSETS: self._alter_share_offsets,
         }
-        for api, answering in answers.items():
-            self.admin.link.answer(api, answering)
+        for api, handler in handlers.items():
+            self.admin.link.set_handler(api, handler)
 
     def _code(self, api: ApiKey) -> int:
         codes = self.errors.get(api, [])
@@ -76,10 +76,10 @@ class InMemoryGroups:
             self.admin.on_change()
         return code
 
-    def _respond_or_raise(self, api: ApiKey, answer: Mapping[str, Any]) -> Mapping[str, Any]:
+    def _respond_or_raise(self, api: ApiKey, body: Mapping[str, Any]) -> Mapping[str, Any]:
         if api in self.breaks:
             raise self.breaks[api]
-        return answer
+        return body
 
     def _find(self, request: Any) -> Mapping[str, Any]:
         codes = self.errors.get(ApiKey.FIND_COORDINATOR, [])

@@ -40,9 +40,9 @@ class InMemoryLoggers:
     errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        self.admin.link.answer(ApiKey.DESCRIBE_CONFIGS, self._describe)
-        self.admin.link.answer(ApiKey.INCREMENTAL_ALTER_CONFIGS, self._alter)
-        self.admin.link.answer(
+        self.admin.link.set_handler(ApiKey.DESCRIBE_CONFIGS, self._describe)
+        self.admin.link.set_handler(ApiKey.INCREMENTAL_ALTER_CONFIGS, self._alter)
+        self.admin.link.set_handler(
             ApiKey.DESCRIBE_CLUSTER, lambda request: {"brokers": [], "cluster_id": "cluster-a"}
         )
 

@@ -26,8 +26,8 @@ class InMemoryQuotas:
     """The error code and message with which a request fails without any effect."""
 
     def __post_init__(self) -> None:
-        self.admin.link.answer(ApiKey.DESCRIBE_CLIENT_QUOTAS, self._describe)
-        self.admin.link.answer(ApiKey.ALTER_CLIENT_QUOTAS, self._alter)
+        self.admin.link.set_handler(ApiKey.DESCRIBE_CLIENT_QUOTAS, self._describe)
+        self.admin.link.set_handler(ApiKey.ALTER_CLIENT_QUOTAS, self._alter)
 
     @property
     def listed(self) -> tuple[Quota, ...]:

@@ -35,8 +35,8 @@ class InMemoryUsers:
     """A mechanism whose credentials cannot be changed."""
 
     def __post_init__(self) -> None:
-        self.admin.link.answer(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, self._describe)
-        self.admin.link.answer(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, self._alter)
+        self.admin.link.set_handler(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, self._describe)
+        self.admin.link.set_handler(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, self._alter)
 
     def _describe(self, request: Any) -> Mapping[str, Any]:
         requested = [str(one.name) for one in request.users or ()] or sorted(self.users)

@@ -30,4 +30,4 @@ def fill(
         logs.put((topic, place(key) % 6), key, b"v")
     configs = [{"name": "cleanup.policy", "value": policy}]
     result = {"resource_type": 2, "resource_name": topic, "configs": configs}
-    admin.link.answer(ApiKey.DESCRIBE_CONFIGS, lambda _: {"results": [result]})
+    admin.link.set_handler(ApiKey.DESCRIBE_CONFIGS, lambda _: {"results": [result]})

@@ -74,10 +74,10 @@ STEPS: dict[str, Callable[[FakeAdmin], None]] = {
 }
 
 
-async def change(name: str, folder: Path, before_apply: Callable[[FakeAdmin], None]) -> None:
+async def change(name: str, directory: Path, before_apply: Callable[[FakeAdmin], None]) -> None:
     admin, example = FakeAdmin(), EXAMPLES[name]
     example.prepare(admin)
-    paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
+    paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
     operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.02, 0.005))
     plan = await operator.plan(example.change)
     before_apply(admin)
@@ -92,14 +92,14 @@ def main(root: Path) -> None:
     gc.freeze()  # Otherwise a collection in a child copies all the memory that it shares with this process.
     for step in STEPS:
         for name in EXAMPLES:
-            folder = root / step / name
-            folder.mkdir(parents=True)
+            directory = root / step / name
+            directory.mkdir(parents=True)
             child = os.fork()
             if child == 0:
-                asyncio.run(change(name, folder, STEPS[step]))
+                asyncio.run(change(name, directory, STEPS[step]))
                 os._exit(0)
             _, status = os.waitpid(child, 0)
-            (folder / "ended").write_text(str(os.waitstatus_to_exitcode(status)))
+            (directory / "ended").write_text(str(os.waitstatus_to_exitcode(status)))
 
 
 if __name__ == "__main__":

@@ -27,8 +27,8 @@ Responder = Callable[[Any], Mapping[str, Any]]
 class RespondingLink:
     """Supports every version of the requests that it has a handler for, and records them as kio decodes them."""
 
-    def __init__(self, answers: Mapping[ApiKey, Responder] | None = None) -> None:
-        self.responses = dict(answers or {})
+    def __init__(self, handlers: Mapping[ApiKey, Responder] | None = None) -> None:
+        self.responses = dict(handlers or {})
         self.sent: list[tuple[ApiKey, Any]] = []
         self.breaks: set[ApiKey] = set()
         """Requests that take effect and then break the connection."""
@@ -44,8 +44,8 @@ class RespondingLink:
             and getattr(read, "producer_id", None) != NO_SUCH_PRODUCER
         ]
 
-    def answer(self, api: ApiKey, answering: Responder) -> None:
-        self.responses[api] = answering
+    def set_handler(self, api: ApiKey, handler: Responder) -> None:
+        self.responses[api] = handler
 
     async def versions(self) -> Mapping[int, VersionRange]:
         known = {api: _known_versions(api) for api in self.responses}
@@ -54,7 +54,7 @@ class RespondingLink:
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         read = Sent(api_key, version, body, is_flexible).read()
         self.sent.append((ApiKey(api_key), read))
-        answer = response(api_key, version, self.responses[ApiKey(api_key)](read))
+        encoded = response(api_key, version, self.responses[ApiKey(api_key)](read))
         if ApiKey(api_key) in self.breaks:
             raise ConnectionLostError("one:9092 closed the connection")
-        return answer
+        return encoded

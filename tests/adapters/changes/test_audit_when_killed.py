@@ -38,9 +38,9 @@ def killed(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def test_audit_log_shows_the_attempted_change_even_if_ktui_is_killed_midway(
     killed: Path, step: str, name: str
 ) -> None:
-    folder = killed / step / name
-    assert int((folder / "ended").read_text()) == -signal.SIGKILL
-    audit = folder / "audit.jsonl"
+    directory = killed / step / name
+    assert int((directory / "ended").read_text()) == -signal.SIGKILL
+    audit = directory / "audit.jsonl"
     if step in NOT_WRITTEN_YET:
         assert not audit.exists()
         return

@@ -18,7 +18,7 @@ BROKERS = (1, 2, 3, 4, 5, 6)
     ("cordoned", "silent", "expected"),
     [({6}, set(), (1, 2, 3)), ({2, 6}, set(), BROKERS), ({6}, {1}, BROKERS)],
 )
-async def test_finding_one_cordoned_or_unresponsive_broker_triggers_a_check_of_all_brokers(
+async def test_cordon_check_queries_all_brokers_only_if_a_chosen_broker_is_cordoned_or_unresponsive(
     cordoned: set[int], silent: set[int], expected: tuple[int, ...]
 ) -> None:
     queried = []

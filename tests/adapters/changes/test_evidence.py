@@ -42,13 +42,13 @@ async def test_change_is_reported_as_done_once_the_requested_value_is_read_back(
     )
 
 
-@pytest.mark.parametrize("told", [1, None])
+@pytest.mark.parametrize("read_back", [1, None])
 async def test_change_stays_unconfirmed_if_reading_it_back_fails_or_returns_another_value(
-    told: int | None,
+    read_back: int | None,
 ) -> None:
-    assert await outcome_after(None, told) == ChangeOutcome(OutcomeState.INCOMPLETE, "Not yet.")
+    assert await outcome_after(None, read_back) == ChangeOutcome(OutcomeState.INCOMPLETE, "Not yet.")
     with pytest.raises(UnknownOutcomeError, match=r"The connection was lost\. Is it\?"):
-        await outcome_after(LOST, told)
+        await outcome_after(LOST, read_back)
 
 
 @pytest.mark.parametrize("is_seen", [True, False])
@@ -60,7 +60,7 @@ def test_partly_applied_change_is_reported_as_incomplete(is_seen: bool) -> None:
     assert (outcome.state, outcome.notes) == (OutcomeState.INCOMPLETE, ("One was refused.",))
 
 
-def test_unknown_outcome_error_includes_notes_such_as_a_leftover_throttle() -> None:
+def test_error_for_an_unknown_change_outcome_mentions_a_leftover_throttle() -> None:
     with pytest.raises(UnknownOutcomeError, match=r"lost\. Is it\? The throttle stays on\.$"):
         evaluate_evidence(ChangeEvidence(LOST, False, unknown="Is it?", notes=("The throttle stays on.",)))
 

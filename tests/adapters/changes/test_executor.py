@@ -176,7 +176,7 @@ async def test_create_topic_is_refused_if_the_name_was_taken_after_planning(
 
 
 @pytest.mark.parametrize(
-    ("answer", "part"),
+    ("result", "part"),
     [
         (
             ChangeResult(17, "Topic name is bad"),
@@ -206,11 +206,11 @@ async def test_create_topic_is_refused_if_the_name_was_taken_after_planning(
     ],
 )
 async def test_create_topics_errors_are_explained_the_same_way_in_dry_runs_and_real_runs(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths, answer: ChangeResult, part: str
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths, result: ChangeResult, part: str
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 5))
-    admin.answer = answer
+    admin.answer = result
     with pytest.raises(RequestError) as dry:
         await operator.validate(CreateTopic("orders", 1, 5))
     with pytest.raises(RequestError) as caught:
@@ -218,7 +218,7 @@ async def test_create_topics_errors_are_explained_the_same_way_in_dry_runs_and_r
     assert part in str(caught.value)
     assert str(caught.value) == str(dry.value)
     assert "\n" not in str(caught.value)
-    assert isinstance(caught.value, AuthorizationError) == (answer.code in (29, 31))
+    assert isinstance(caught.value, AuthorizationError) == (result.code in (29, 31))
     assert phases(paths) == [("intent", None), ("result", "refused")]
 
 
@@ -237,8 +237,8 @@ async def test_dry_run_returns_the_partition_and_replica_counts_without_creating
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
     admin.answer = ChangeResult(partitions=6, replication_factor=3)
-    answer = await operator_of(ConnectionConfig(is_read_only=True)).validate(CreateTopic("orders"))
-    assert (answer.partitions, answer.replication_factor) == (6, 3)
+    result = await operator_of(ConnectionConfig(is_read_only=True)).validate(CreateTopic("orders"))
+    assert (result.partitions, result.replication_factor) == (6, 3)
     assert admin.sent == []
     assert audit_lines(paths) == []
 
@@ -355,7 +355,7 @@ async def test_deletion_succeeds_with_a_notice_if_the_topic_is_immediately_recre
 
 
 @pytest.mark.parametrize(
-    ("answer", "part"),
+    ("result", "part"),
     [
         (ChangeResult(3), "Topic orders does not exist"),
         (ChangeResult(29), "requires Delete and Describe"),
@@ -366,12 +366,12 @@ async def test_deletion_succeeds_with_a_notice_if_the_topic_is_immediately_recre
     ],
 )
 async def test_failed_topic_deletion_explains_the_brokers_error_code(
-    admin: FakeAdmin, operator_of: Make, paths: ChangePaths, answer: ChangeResult, part: str
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths, result: ChangeResult, part: str
 ) -> None:
     admin.put("orders", ((1, 2),))
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
-    admin.answer = answer
+    admin.answer = result
     with pytest.raises(RequestError) as caught:
         await operator.apply(plan, typed="orders")
     assert part in str(caught.value)

@@ -75,7 +75,7 @@ async def test_finalizing_an_upgrade_is_refused_if_a_node_runs_a_release_too_new
     assert "newer than this version of ktui" in plan.refusals[0].sentence
 
 
-async def test_upgrade_plan_made_during_a_broker_outage_is_refused_even_after_the_outage_ends(
+async def test_upgrade_finalization_planned_during_a_broker_outage_is_refused_even_after_the_outage(
     cluster: InMemoryFeatures, executor: ChangeExecutor
 ) -> None:
     cluster.admin.dead.add(2)

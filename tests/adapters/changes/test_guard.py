@@ -104,7 +104,7 @@ def test_protected_topic_patterns_do_not_apply_to_group_names() -> None:
     assert refusing_guards(guard, guarded_change(ChangeSubject(SubjectKind.GROUP, ("orders",)))) == []
 
 
-def test_read_only_flag_of_a_change_guard_is_immutable() -> None:
+def test_read_only_mode_cannot_be_turned_off_at_runtime() -> None:
     guard = ChangeGuard(is_read_only=True)
     with pytest.raises(dataclasses.FrozenInstanceError):
         guard.is_read_only = False  # type: ignore[misc]

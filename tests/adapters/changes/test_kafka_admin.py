@@ -121,8 +121,8 @@ async def test_topic_creation_and_deletion_are_sent_to_any_broker_in_kraft_mode(
     context: FakeResponses,
 ) -> None:
     admin = BrokerAdmin(context.pool)
-    answer = await admin.create(CreateTopic("a", 2, 3), validate_only=False, timeout_s=1)
-    assert (answer.code, answer.partitions, answer.replication_factor, answer.throttled_s) == (0, 2, 3, 1.5)
+    result = await admin.create(CreateTopic("a", 2, 3), validate_only=False, timeout_s=1)
+    assert (result.code, result.partitions, result.replication_factor, result.throttled_s) == (0, 2, 3, 1.5)
     await admin.delete(DeleteTopic("a", b"i" * 16), timeout_s=1)
     assert [where for where, _ in context.sent] == [("any", Lane.ADMIN)] * 2
     assert (
@@ -134,8 +134,8 @@ async def test_topic_creation_is_resent_to_the_controller_after_a_not_controller
     context: FakeResponses,
 ) -> None:
     context.controllers, context.codes = [2], [41, 0]
-    answer = await BrokerAdmin(context.pool).create(CreateTopic("a"), validate_only=False, timeout_s=5)
-    assert answer.code == 0
+    result = await BrokerAdmin(context.pool).create(CreateTopic("a"), validate_only=False, timeout_s=5)
+    assert result.code == 0
     assert [where for where, _ in context.sent] == [("any", Lane.ADMIN), (2, Lane.ADMIN)]
 
 
@@ -232,19 +232,21 @@ async def test_group_permissions_are_read_from_the_coordinator(
         await admin.authorized_operations(SubjectKind.GROUP, "other")
 
 
-@pytest.mark.parametrize("told", [frozenset({AclOperation.DESCRIBE}), frozenset[AclOperation]()])
+@pytest.mark.parametrize("reported", [frozenset({AclOperation.DESCRIBE}), frozenset[AclOperation]()])
 async def test_cluster_permissions_are_unknown_if_the_broker_reports_no_authorized_operations(
-    context: FakeResponses, monkeypatch: pytest.MonkeyPatch, told: frozenset[AclOperation]
+    context: FakeResponses, monkeypatch: pytest.MonkeyPatch, reported: frozenset[AclOperation]
 ) -> None:
     """Kafka returns 0 to a principal without Describe on the cluster, even if it has
     AlterConfigs.
     """
 
     async def described(link: Any, *, include_operations: bool) -> ClusterDescription:
-        return ClusterDescription("cluster-a", (), tells_fenced=True, operations=told)
+        return ClusterDescription("cluster-a", (), tells_fenced=True, operations=reported)
 
     monkeypatch.setattr(kafka_admin, "describe_cluster", described)
-    assert await BrokerAdmin(context.pool).authorized_operations(SubjectKind.CLUSTER, "") == (told or None)
+    assert await BrokerAdmin(context.pool).authorized_operations(SubjectKind.CLUSTER, "") == (
+        reported or None
+    )
 
 
 async def test_per_broker_topic_lookup_propagates_an_authorization_error(
@@ -291,7 +293,7 @@ async def test_topic_defaults_are_unknown_if_reading_the_broker_configs_is_denie
     assert await BrokerAdmin(context.pool).defaults() == TopicDefaults()
 
 
-async def test_only_topic_level_configs_count_as_overrides(
+async def test_topic_overrides_exclude_configs_inherited_from_the_broker(
     context: FakeResponses, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def configs(client: KafkaClient, name: str) -> Mapping[str, ConfigValue]:

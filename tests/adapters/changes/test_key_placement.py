@@ -78,7 +78,7 @@ async def test_produce_requires_read_permission_only_with_the_auto_partitioner(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     fill(admin, crc32)
-    admin.link.answer(ApiKey.FETCH, lambda _: {"error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED})
+    admin.link.set_handler(ApiKey.FETCH, lambda _: {"error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED})
     executor = operator_of()
     plan = await executor.plan(tombstones())
     assert "could not be read" in plan.warnings[0]

@@ -252,7 +252,7 @@ async def test_plan_warns_that_changing_broker_retention_can_permanently_delete_
     assert any(warning.startswith(f"{key}: ") and "permanently" in warning for warning in plan.warnings)
 
 
-async def test_unregister_plan_warns_that_the_broker_would_need_a_restart_to_rejoin(stage: Stage) -> None:
+async def test_plan_to_unregister_a_broker_warns_that_it_would_need_a_restart_to_rejoin(stage: Stage) -> None:
     InMemoryCluster(stage.admin)
     stage.operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("held", 4, brokers=(9,))]))
     plan = await stage.operator.plan(UnregisterBroker(9))
@@ -327,7 +327,7 @@ def test_invalid_change_parameters_are_rejected(change: Change) -> None:
         operation_for(change).check(change)
 
 
-async def test_delete_records_resolves_a_time_to_offsets(stage: Stage) -> None:
+async def test_record_deletion_plan_converts_the_cutoff_time_to_an_offset_per_partition(stage: Stage) -> None:
     with_orders(stage.admin)
     InMemoryCluster(stage.admin)
     plan = await stage.operator.plan(DeleteRecords("orders", time_ms=4))

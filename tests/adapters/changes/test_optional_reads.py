@@ -31,15 +31,15 @@ async def failing() -> None:
 
 
 @pytest.mark.parametrize(
-    ("question", "told"), [(returns_none(), None), (silent(), UNKNOWN), (failing(), UNKNOWN)]
+    ("read", "expected"), [(returns_none(), None), (silent(), UNKNOWN), (failing(), UNKNOWN)]
 )
-async def test_best_effort_read_returns_unknown_rather_than_none_on_timeout_or_failure(
-    question: Awaitable[None], told: object
+async def test_best_effort_read_returns_the_unknown_sentinel_on_timeout_or_failure(
+    read: Awaitable[None], expected: object
 ) -> None:
-    assert await best_effort(question, within_s=0.01) is told
+    assert await best_effort(read, within_s=0.01) is expected
 
 
-def test_using_an_unknown_read_result_as_a_boolean_raises_type_error() -> None:
+def test_unknown_sentinel_raises_type_error_if_used_as_a_boolean() -> None:
     with pytest.raises(TypeError, match="UNKNOWN has no truth value"):
         bool(UNKNOWN)
     assert unknown_to_none(UNKNOWN) is None

@@ -149,7 +149,7 @@ async def test_deletion_plan_finds_the_owner_of_a_changelog_topic_in_a_streams_g
     cluster.groups.types["billing"] = "streams"
     part = {"subtopology_id": "0", "state_changelog_topics": [{"name": CHANGELOG}]}
     group = {"group_id": "billing", "group_state": "Empty", "topology": {"subtopologies": [part]}}
-    cluster.admin.link.answer(ApiKey.STREAMS_GROUP_DESCRIBE, lambda _: {"groups": [group]})
+    cluster.admin.link.set_handler(ApiKey.STREAMS_GROUP_DESCRIBE, lambda _: {"groups": [group]})
     assert "changelog of Kafka Streams application billing." in await cluster.warnings(DeleteTopic(CHANGELOG))
 
 

@@ -199,7 +199,7 @@ async def test_voter_change_is_refused_on_a_static_quorum(
 
 
 @pytest.mark.parametrize("text", ["c4:9093", "C://c4", "C://:9093", "C://0.0.0.0:9093", "C://c4:99999"])
-def test_voter_listener_needs_a_name_a_host_and_a_port(text: str) -> None:
+def test_voter_listener_without_a_name_host_or_port_is_rejected(text: str) -> None:
     with pytest.raises(ValueError, match="NAME://HOST:PORT"):
         parse_listener(text, FieldTimeContext(int))
 

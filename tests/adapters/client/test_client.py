@@ -370,7 +370,7 @@ async def test_offset_commit_is_retried_until_the_new_coordinator_has_finished_l
         (ApiKey.INIT_PRODUCER_ID, Lane.ADMIN),
     ],
 )
-async def test_client_chooses_the_connection_by_request_type(
+async def test_client_sends_each_request_type_on_its_designated_connection(
     client: KafkaClient, api: ApiKey, lane: Lane
 ) -> None:
     send = Script("ok")

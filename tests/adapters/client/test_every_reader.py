@@ -299,7 +299,7 @@ def test_every_record_reader_waits_out_a_brief_throttle(name: str, monkeypatch: 
 
 
 @every_reader
-def test_only_streaming_readers_wait_out_a_one_minute_throttle(
+def test_only_streaming_record_readers_wait_out_a_one_minute_quota_throttle(
     name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     wanted = cluster_with_record()

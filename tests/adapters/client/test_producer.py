@@ -62,7 +62,7 @@ class Cluster:
     def respond(self, change: Callable[[int, Mapping[str, Any]], Mapping[str, Any]]) -> None:
         """Pass each Produce response, with its number from 1, through `change` after the batch is stored."""
         own = self.admin.link.responses[ApiKey.PRODUCE]
-        self.admin.link.answer(ApiKey.PRODUCE, lambda request: change(len(self.batches), own(request)))
+        self.admin.link.set_handler(ApiKey.PRODUCE, lambda request: change(len(self.batches), own(request)))
 
     def deny_producer_id(self) -> None:
         self.logs.errors[ApiKey.INIT_PRODUCER_ID] = (ErrorCode.CLUSTER_AUTHORIZATION_FAILED, None)

@@ -117,7 +117,7 @@ async def test_record_stream_advances_to_the_log_end_if_the_last_offsets_were_co
     assert (stream.position, stream.is_held_back) == (5, is_held_back)
 
 
-async def test_partition_keeps_its_position_if_another_partition_fills_the_fetch_response(
+async def test_fetch_offset_of_a_partition_does_not_advance_if_another_partition_fills_the_response(
     cluster: LogCluster,
 ) -> None:
     full, empty = cluster.topics["t"]

@@ -29,7 +29,7 @@ def test_mode_changes_to_kraft_only_after_zookeeper_stops_reporting_a_migration(
     assert (snapshot.mode, snapshot.migration) == (Mode.KRAFT, None)
 
 
-def test_migrating_mode_is_restored_by_replaying_the_exported_events() -> None:
+def test_zookeeper_to_kraft_migration_state_is_restored_by_replaying_exported_events() -> None:
     kinds, snapshot = ClusterModeTracker(), ClusterSnapshot()
     for event in (
         identified(SourceName.ZOOKEEPER, Mode.MIGRATING, MIGRATION), identified(SourceName.POLL, Mode.ZOOKEEPER),

@@ -32,7 +32,7 @@ from tests.adapters.cluster.clusters import partition, table
         (1, (1, 2), (1,), 3, PartitionClass.UNDER_MIN_ISR),
     ],
 )
-def test_partition_gets_the_worst_applicable_health_class(
+def test_partition_is_classified_by_its_most_severe_health_problem(
     leader: int,
     replicas: tuple[int, ...],
     isr: tuple[int, ...],
@@ -83,7 +83,7 @@ def test_partitions_not_yet_loaded_are_counted_separately_and_not_as_unhealthy()
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_fast_health_counts_match_per_partition_classification(seed: int) -> None:
+def test_topic_health_counts_match_the_result_of_classifying_each_partition(seed: int) -> None:
     chance = random.Random(seed)
     sets = [(1, 2, 3), (2, 3, 1), (3,), (2, 1)]
     rows = []

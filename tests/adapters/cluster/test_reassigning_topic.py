@@ -82,7 +82,7 @@ def test_lagging_new_replica_counts_as_under_replication_only_after_the_reassign
     assert reducer.apply([MovingChanged(stamp(), {})]).topics.health.under_replicated == 1
 
 
-def test_recording_preserves_the_list_of_replicas_being_added() -> None:
+def test_session_recording_preserves_the_replicas_that_a_reassignment_is_adding() -> None:
     state = TopicState("clicks", None, False, topic("clicks", 1).table, (0,), adding=((0, (3,)),))
     blobs: list[bytes] = []
     written = json.loads(json.dumps(encode_topics([state], blobs)))

@@ -16,7 +16,7 @@ DERIVED = {"_served"}
 """Derived from the other fields."""
 
 
-def test_timeline_is_empty_after_the_cluster_state_is_restored_from_a_checkpoint() -> None:
+def test_event_timeline_starts_empty_after_the_cluster_state_is_restored_from_a_checkpoint() -> None:
     reducer = TimelineReducer()
     for batch in history(3):
         reducer.apply(batch)
@@ -27,7 +27,7 @@ def test_timeline_is_empty_after_the_cluster_state_is_restored_from_a_checkpoint
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_reducer_restored_from_a_checkpoint_produces_the_same_snapshots_as_the_original(seed: int) -> None:
+def test_cluster_state_restored_from_a_checkpoint_processes_events_like_the_original(seed: int) -> None:
     batches = list(history(seed))
     reducer = TimelineReducer()
     for batch in batches[: 10 + seed]:
@@ -38,7 +38,7 @@ def test_reducer_restored_from_a_checkpoint_produces_the_same_snapshots_as_the_o
         assert snapshot_content(other.apply(batch)) == snapshot_content(reducer.apply(batch))
 
 
-def test_every_reducer_field_is_either_checkpointed_or_explicitly_excluded() -> None:
+def test_every_cluster_state_field_is_either_checkpointed_or_explicitly_excluded() -> None:
     """Add a new field to `TimelineReducer.checkpoint` and `TimelineReducer.from_checkpoint`,
     then to this list.
     """

@@ -35,7 +35,7 @@ def lost(reason: str | None = "no controller answers") -> SourceState:
     return SourceState(stamp(source=LOG), "metadata log", "controllers", reason, blocks=True)
 
 
-def test_metadata_log_topics_take_precedence_over_polled_topics() -> None:
+def test_topic_list_from_the_metadata_log_takes_precedence_over_the_polled_list() -> None:
     assert names(polled_then_logged("logged").snapshot) == ["logged"]
 
 
@@ -49,7 +49,7 @@ def test_topic_list_does_not_revert_to_an_outdated_poll_if_the_metadata_log_beco
     assert names(reducer.apply([lost(None), back])) == ["logged"]
 
 
-def test_polled_topics_survive_a_failed_reload_of_the_metadata_log() -> None:
+def test_polled_topic_list_is_used_again_after_a_failed_reload_of_the_metadata_log() -> None:
     """Polls report only what changed."""
     reducer = TimelineReducer()
     reducer.apply([lost(), TopicsReplaced(stamp(), [state("polled")], is_complete=True)])
@@ -99,7 +99,7 @@ def test_broker_list_combines_racks_from_the_metadata_log_with_polled_addresses_
     assert {b.rack for b in snapshot.brokers} == {"r"}
 
 
-def test_controller_from_an_older_epoch_is_ignored() -> None:
+def test_controller_update_from_an_older_epoch_is_ignored() -> None:
     reducer = TimelineReducer()
     for source, node, epoch in ((LOG, 101, 7), (SourceName.POLL, 102, 6)):
         reducer.apply([ControllerChanged(stamp(source=source), Controller(node, epoch, "quorum"))])

@@ -59,7 +59,7 @@ def test_interning_replica_sets_in_bulk_gives_the_same_ids_as_one_at_a_time() ->
 
 
 @pytest.mark.parametrize("sets", [[(1, 2, 3, 4)], [(2,), (2 + 256,)], [(70_000,)], [(-7,)]])
-def test_bulk_interning_returns_none_for_unsupported_replica_sets(
+def test_bulk_interning_returns_none_for_four_replicas_or_unusual_broker_ids(
     sets: list[tuple[int, ...]],
 ) -> None:
     rows = b"".join(struct.pack(f">{len(each)}i", *each) for each in sets)

@@ -13,7 +13,7 @@ def many(count: int, partitions: int = 3) -> TopicMap:
     return TopicMap.of(topic(f"t{i:06}", partitions) for i in range(count))
 
 
-def test_row_number_converts_to_a_topic_partition_and_back() -> None:
+def test_partition_list_row_number_maps_to_a_topic_partition_and_back() -> None:
     topics = TopicMap.of(topic(f"t{i:04}", i % 5) for i in range(1000))
     rows = [(t.name, index) for t in topics for index in range(t.partition_count)]
     assert topics.partition_count == len(rows)

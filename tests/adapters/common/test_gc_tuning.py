@@ -29,7 +29,7 @@ def test_a_small_allocation_leaves_gc_enabled() -> None:
 
 
 @pytest.mark.parametrize(("objects", "are_kept"), [(10, False), (2 * MIN_OBJECTS_TO_FREEZE, True)])
-def test_freeze_allocations_excludes_new_objects_from_gc_only_if_there_are_many(
+def test_new_objects_are_excluded_from_gc_only_if_there_are_many_of_them(
     objects: int, are_kept: bool
 ) -> None:
     before = gc.get_freeze_count()

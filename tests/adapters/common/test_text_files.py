@@ -26,7 +26,7 @@ def test_text_is_decoded_identically_regardless_of_encoding_and_line_endings() -
 
 
 @pytest.mark.parametrize(
-    ("data", "sentence"),
+    ("data", "message"),
     [
         ("a=1\nb=ü".encode("latin-1"), "f: line 2: invalid UTF-8; save it as UTF-8"),
         ("a=1".encode("utf-16-le"), "f is saved as UTF-16; save it as UTF-8"),
@@ -35,10 +35,10 @@ def test_text_is_decoded_identically_regardless_of_encoding_and_line_endings() -
         (b"PK\x03\x04 and so on\0", "f is not a text file"),
     ],
 )
-def test_an_undecodable_file_is_reported_with_the_cause(data: bytes, sentence: str) -> None:
+def test_an_undecodable_file_is_reported_with_the_cause(data: bytes, message: str) -> None:
     with pytest.raises(ConfigError) as raised:
         decode_text_file(data, "f")
-    assert str(raised.value) == sentence
+    assert str(raised.value) == message
 
 
 def test_the_fallback_encoding_is_used_for_invalid_utf_8() -> None:
@@ -61,7 +61,7 @@ def test_error_for_an_oversized_file_states_the_size_limit(tmp_path: Path) -> No
     assert len(read_text(file, largest=2049)) == 2049
 
 
-def test_a_pipe_returns_the_same_text_when_read_again() -> None:
+def test_text_read_from_a_pipe_is_cached_for_a_second_read() -> None:
     reading, writing = os.pipe()
     os.write(writing, b"client.rack=eu-1a")
     os.close(writing)

@@ -9,12 +9,12 @@ from ktui.adapters.common import ui_priority
 from ktui.adapters.common.ui_priority import MAX_PAUSE_S, MIN_RUN_S, ScreenPriority
 
 
-def test_background_work_proceeds_while_the_screen_is_idle() -> None:
+def test_background_work_proceeds_while_the_ui_is_idle() -> None:
     way = ScreenPriority()
     assert list(way.iterate(range(3))) == [0, 1, 2]
 
 
-def test_background_work_waits_while_the_screen_is_busy(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_background_work_waits_while_the_ui_is_busy(monkeypatch: pytest.MonkeyPatch) -> None:
     way, done = ScreenPriority(), list[int]()
     way.is_taken = True
     done_at_each_pause = list[int]()
@@ -29,7 +29,7 @@ def test_background_work_waits_while_the_screen_is_busy(monkeypatch: pytest.Monk
     assert done == [0]
 
 
-def test_a_permanently_busy_screen_does_not_starve_background_work(
+def test_permanently_busy_ui_does_not_starve_background_work(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     way = ScreenPriority()

@@ -71,11 +71,11 @@ async def test_legacy_record_writer_produces_over_connections_that_the_caller_op
     module: str,
 ) -> None:
     logs, opened = InMemoryDeadLetters(FakeAdmin()), list[FakeConnection]()
-    answers = logs.admin.link.responses
+    handlers = logs.admin.link.responses
     cluster = FakeCluster(
         handlers={
-            ApiKey.INIT_PRODUCER_ID: lambda _, request: answers[ApiKey.INIT_PRODUCER_ID](request),
-            ApiKey.PRODUCE: lambda _, request: answers[ApiKey.PRODUCE](request),
+            ApiKey.INIT_PRODUCER_ID: lambda _, request: handlers[ApiKey.INIT_PRODUCER_ID](request),
+            ApiKey.PRODUCE: lambda _, request: handlers[ApiKey.PRODUCE](request),
         }
     )
 

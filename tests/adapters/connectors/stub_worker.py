@@ -26,7 +26,7 @@ GONE: Final = (
     "Failed to find any class that implements Connector and which name matches org.example.Gone, "
     "available connectors are: PluginDesc{…}"
 )
-Answer = tuple[int, Any]
+HttpResponse = tuple[int, Any]
 
 
 class StubWorker:
@@ -37,7 +37,7 @@ class StubWorker:
         self.connectors: dict[str, dict[str, Any]] = {}
         self.passwords: list[str] = []
         """The configs that connectors declare as passwords."""
-        self.refuses: dict[str, Answer] = {}
+        self.refuses: dict[str, HttpResponse] = {}
         self.login: str | None = None
         self.received: list[str] = []
         self.sent: list[Any] = []
@@ -129,7 +129,7 @@ class StubWorker:
             self.sent.append(sent)
         self.goes_on.wait(10)
         refused = next(
-            (answer for what, answer in self.refuses.items() if request_line.startswith(what)), None
+            (response for what, response in self.refuses.items() if request_line.startswith(what)), None
         )
         if self.login is not None and request.headers.get("Authorization") != self.login:
             refused = (401, "User cannot access the resource.")
@@ -151,7 +151,7 @@ class StubWorker:
             request.end_headers()
             request.wfile.write(data)
 
-    def _found(self, method: str, path: str, sent: Any) -> Answer:
+    def _found(self, method: str, path: str, sent: Any) -> HttpResponse:
         if path == "/":
             return 200, {"version": "4.3.0", "kafka_cluster_id": CLUSTER}
         if path == "/connector-plugins":

@@ -102,7 +102,7 @@ def test_connectors_are_not_listed_twice_if_workers_of_one_cluster_briefly_disag
     )
 
 
-def test_connect_workers_count_as_separate_clusters_once_their_assignments_stop_overlapping() -> None:
+def test_connect_workers_count_as_separate_clusters_once_they_report_different_assignments() -> None:
     pairs = WorkerGrouping()
     merge_connector_snapshots([reported_by("a", s="w"), reported_by("b", s="w")], pairs)
     now = merge_connector_snapshots([reported_by("a", s="w"), reported_by("b", s="v", t="v")], pairs)
@@ -132,8 +132,8 @@ async def test_connectors_of_other_clusters_are_listed_if_one_connect_worker_fai
 ) -> None:
     monkeypatch.setattr(clusters, "STRAGGLER_TIMEOUT_S", 0)
     two[0].refuses["GET"] = (409, "")
-    asking = asyncio.create_task(list_all_connectors(create_workers(target(*two))))
-    assert len((await asking).connectors) == 2
+    listing = asyncio.create_task(list_all_connectors(create_workers(target(*two))))
+    assert len((await listing).connectors) == 2
     two[1].refuses["GET"] = (500, {"message": "forward"})
     with pytest.raises(RequestError, match="rebalancing"):
         await list_all_connectors(create_workers(target(*two)))

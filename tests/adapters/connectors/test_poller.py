@@ -19,19 +19,19 @@ FOUND = (Connector("a", "sink", "RUNNING", "w"),)
 class ScriptedWorker(ConnectWorker):
     """Returns the given responses in order, and then hangs."""
 
-    def __init__(self, *answers: tuple[Connector, ...] | Exception) -> None:
+    def __init__(self, *results: tuple[Connector, ...] | Exception) -> None:
         super().__init__(WebAddress("http://connect:8083"), timeout_s=1)
-        self._answers = list(answers)
+        self._results = list(results)
         self.is_over = asyncio.Event()
 
     async def connectors(self) -> tuple[Connector, ...]:
-        if not self._answers:
+        if not self._results:
             self.is_over.set()
             await asyncio.Event().wait()
-        answer = self._answers.pop(0)
-        if isinstance(answer, Exception):
-            raise answer
-        return answer
+        result = self._results.pop(0)
+        if isinstance(result, Exception):
+            raise result
+        return result
 
 
 async def views_of(worker: ScriptedWorker) -> Sequence[ConnectorsSnapshot]:

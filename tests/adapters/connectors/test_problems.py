@@ -93,7 +93,7 @@ def test_running_paused_and_stopped_connectors_are_not_problems() -> None:
     assert list(connector_problems(ConnectorsSnapshot(connectors), NOW)) == []
 
 
-def test_consumer_group_of_a_sink_connector_is_linked_to_the_problems_of_that_connector() -> None:
+def test_consumer_group_of_a_sink_connector_is_mapped_to_the_problems_of_that_connector() -> None:
     failed = Connector("files", "sink", "RUNNING", "w", (task(0, "FAILED"),), group="connect-files")
     keys = problem_keys_by_group(ConnectorsSnapshot((failed,)))
     assert keys == {"connect-files": ("connector-failed:files", "task-failed:files")}

@@ -108,7 +108,7 @@ async def test_all_connector_config_values_are_masked_while_the_plugin_definitio
 
 
 @pytest.mark.parametrize(
-    ("answer", "kind", "words"),
+    ("response", "kind", "words"),
     [
         ((409, {"message": "Cannot complete request"}), RequestError, "are rebalancing; try again"),
         (
@@ -132,9 +132,9 @@ async def test_all_connector_config_values_are_masked_while_the_plugin_definitio
     ],
 )
 async def test_connector_listing_error_explains_the_http_response_of_the_worker(
-    stub: StubWorker, answer: tuple[int, object], kind: type[AdapterError], words: str
+    stub: StubWorker, response: tuple[int, object], kind: type[AdapterError], words: str
 ) -> None:
-    stub.refuses["GET /connectors"] = answer
+    stub.refuses["GET /connectors"] = response
     with pytest.raises(kind, match=words.replace(".", r"\.")):
         await client(stub.url).connectors()
 
@@ -169,10 +169,10 @@ async def test_refused_connection_and_missing_tls_support_give_different_connect
 
 async def test_connect_request_is_retried_during_a_brief_rebalance(stub: StubWorker) -> None:
     stub.refuses["GET /connectors/"] = (409, {"message": "a rebalance is expected"})
-    asking = asyncio.create_task(client(stub.url).connector("orders-to-s3"))
+    request = asyncio.create_task(client(stub.url).connector("orders-to-s3"))
     await asyncio.to_thread(wait_until, lambda: stub.received, PATIENCE_S, "it is asked")
     stub.refuses.clear()
-    assert (await asking).name == "orders-to-s3"
+    assert (await request).name == "orders-to-s3"
 
 
 async def test_missing_connector_plugin_is_reported_as_a_connector_class_error(stub: StubWorker) -> None:
@@ -254,11 +254,11 @@ async def test_connector_with_a_slash_in_its_name_is_found_even_if_the_worker_re
         await worker.connector("team/new")
 
 
-@pytest.mark.parametrize("answer", [(404, {"message": "HTTP 404 Not Found"}), (405, "")])
+@pytest.mark.parametrize("response", [(404, {"message": "HTTP 404 Not Found"}), (405, "")])
 async def test_error_for_an_unsupported_connect_operation_names_the_required_release(
-    stub: StubWorker, answer: tuple[int, object]
+    stub: StubWorker, response: tuple[int, object]
 ) -> None:
-    stub.refuses["PUT /connectors/orders-to-s3/stop"] = answer
+    stub.refuses["PUT /connectors/orders-to-s3/stop"] = response
     with pytest.raises(
         RequestError, match=r"does not support this operation, which requires Kafka Connect 3\.5 or later"
     ):
@@ -266,12 +266,12 @@ async def test_error_for_an_unsupported_connect_operation_names_the_required_rel
 
 
 @pytest.mark.parametrize(
-    ("message", "said"),
+    ("message", "expected"),
     [("It is not stopped", "It is not stopped"), ("Ambiguous URI path separator", "rejects /")],
 )
 async def test_unrelated_http_400_is_not_blamed_on_a_slash_in_the_connector_name(
-    stub: StubWorker, message: str, said: str
+    stub: StubWorker, message: str, expected: str
 ) -> None:
     stub.refuses["DELETE /connectors/team/orders/offsets"] = (400, {"message": message})
-    with pytest.raises(RequestError, match=said):
+    with pytest.raises(RequestError, match=expected):
         await client(stub.url).send("DELETE", "team/orders", "/offsets")

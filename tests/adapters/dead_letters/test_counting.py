@@ -114,7 +114,7 @@ async def test_dead_letter_count_still_reports_a_corrupt_batch_after_a_refresh(
         assert "offset 1 is corrupt" in found.faults[0]
 
 
-async def test_dead_letter_count_warns_if_there_are_too_many_records_or_causes(
+async def test_dead_letter_count_warns_when_it_reaches_its_limit_on_records_or_causes(
     fake_cluster: InMemoryDeadLetters, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "MAX_COUNTED_LETTERS", 6)

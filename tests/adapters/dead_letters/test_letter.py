@@ -87,7 +87,7 @@ def test_source_topic_and_offset_headers_alone_do_not_make_a_record_a_dead_lette
     assert application_headers(headers) == headers
 
 
-def test_known_dead_letter_cause_always_hashes_to_the_same_id() -> None:
+def test_id_of_a_dead_letter_cause_is_a_stable_hash() -> None:
     """Scripts store the ID: a prefix of the SHA-256 of the three NUL-separated texts."""
     headers = connect_headers("orders", 1, 2, "X", "no customer c42")
     assert dead_letter(headers).cause.outer_id == "3efe96c7"

@@ -51,17 +51,17 @@ class Coordinator(Stub):
             FETCH: self._records,
         }
 
-    def _describe(self, asked: ReceivedRequest) -> bytes:
-        names = [str(name) for name in read(asked).groups]
+    def _describe(self, request: ReceivedRequest) -> bytes:
+        names = [str(name) for name in read(request).groups]
         self.described.update(names)
         groups = [{"group_id": name, "group_state": "Empty", "protocol_type": ""} for name in names]
-        return NO_TAGS + response(DESCRIBE, asked.version, {"groups": groups})
+        return NO_TAGS + response(DESCRIBE, request.version, {"groups": groups})
 
-    def _fetch(self, asked: ReceivedRequest) -> bytes:
-        names = [str(group.group_id) for group in read(asked).groups]
+    def _fetch(self, request: ReceivedRequest) -> bytes:
+        names = [str(group.group_id) for group in read(request).groups]
         self.fetched.update(names)
         return NO_TAGS + response(
-            OFFSET_FETCH, asked.version, {"groups": [self._offsets(name) for name in names]}
+            OFFSET_FETCH, request.version, {"groups": [self._offsets(name) for name in names]}
         )
 
     def _offsets(self, name: str) -> Mapping[str, Any]:
@@ -69,7 +69,7 @@ class Coordinator(Stub):
         parts = [{"partition_index": i, "committed_offset": offset} for i in range(PARTITIONS)]
         return {"group_id": name, "topics": [{"name": TOPIC, "partitions": parts}]}
 
-    def _ends(self, asked: ReceivedRequest) -> bytes:
+    def _ends(self, request: ReceivedRequest) -> bytes:
         topics = [
             {
                 "name": topic.name,
@@ -81,11 +81,11 @@ class Coordinator(Stub):
                     for p in topic.partitions
                 ],
             }
-            for topic in read(asked).topics
+            for topic in read(request).topics
         ]
-        return NO_TAGS + response(LIST_OFFSETS, asked.version, {"topics": topics})
+        return NO_TAGS + response(LIST_OFFSETS, request.version, {"topics": topics})
 
-    def _records(self, asked: ReceivedRequest) -> bytes:
+    def _records(self, request: ReceivedRequest) -> bytes:
         """Return the requested record."""
         rows = [
             {
@@ -94,10 +94,10 @@ class Coordinator(Stub):
                 "last_stable_offset": END,
                 "records": batch([SampleRecord(part.fetch_offset, WRITTEN_MS, None, b"", [])]),
             }
-            for part in read(asked).topics[0].partitions
+            for part in read(request).topics[0].partitions
         ]
         topic = {"topic": TOPIC, "partitions": rows}
-        return NO_TAGS + response(FETCH, asked.version, {"responses": [topic]})
+        return NO_TAGS + response(FETCH, request.version, {"responses": [topic]})
 
 
 def _listed(name: str) -> dict[str, str]:

@@ -64,7 +64,7 @@ class LargeGroup(KnownBrokers):
     def bootstrap_link(self, *_: object, **__: object) -> _Link:
         return _Link(self, 1)
 
-    def answer(self, api: ApiKey, node: object, asked: Any) -> Mapping[str, Any]:
+    def respond(self, api: ApiKey, node: object, request: Any) -> Mapping[str, Any]:
         match api:
             case ApiKey.LIST_GROUPS:
                 group = {"group_id": NAME, "protocol_type": "consumer", "group_state": "Stable"}
@@ -79,13 +79,13 @@ class LargeGroup(KnownBrokers):
             case ApiKey.FETCH:
                 rows = [
                     {"partition_index": part.partition, "high_watermark": END, "records": self._record}
-                    for part in asked.topics[0].partitions
+                    for part in request.topics[0].partitions
                 ]
                 return {"responses": [{"topic": TOPIC, "partitions": rows}]}
             case ApiKey.LIST_OFFSETS:
                 return {
                     "topics": [
-                        {"name": TOPIC, "partitions": [_offset(p) for p in asked.topics[0].partitions]}
+                        {"name": TOPIC, "partitions": [_offset(p) for p in request.topics[0].partitions]}
                     ]
                 }
             case _:
@@ -127,6 +127,6 @@ class _Link:
             request, _ = entity_reader(load_request_schema(api_key, version))(body, 0)
             key = api_key, self._node, _kind_of(api_key, request)
             if key not in self._cluster.response_cache:
-                answer = self._cluster.answer(ApiKey(api_key), self._node, request)
-                self._cluster.response_cache[key] = response(api_key, version, answer)
+                fields = self._cluster.respond(ApiKey(api_key), self._node, request)
+                self._cluster.response_cache[key] = response(api_key, version, fields)
             return self._cluster.response_cache[key]

@@ -33,7 +33,7 @@ def test_groups_of_all_coordinators_are_merged_and_sorted() -> None:
     assert book.view is before
 
 
-def test_groups_of_a_silent_coordinator_are_kept_and_marked_stale() -> None:
+def test_groups_of_an_unresponsive_coordinator_are_kept_and_marked_stale() -> None:
     book = GroupStore()
     book.take_list(1, (listed("a"),), [1, 2])
     book.take_list(2, (listed("b", 2),), [1, 2])

@@ -129,7 +129,7 @@ def test_commit_history_is_read_only_once_for_a_group_that_commits_every_five_mi
 
 
 @pytest.mark.parametrize("has_log", [False, True])
-def test_single_status_check_is_inconclusive_if_the_group_commits_infrequently(
+def test_one_off_status_check_is_inconclusive_if_the_group_commits_infrequently(
     monkeypatch: pytest.MonkeyPatch, *, has_log: bool
 ) -> None:
     """Nothing was committed for four minutes."""
@@ -185,7 +185,7 @@ def test_one_off_status_check_reports_lag_unless_the_group_is_catching_up_quickl
     assert ([one.kind for one in problems], is_known) == (kinds, True)
 
 
-def test_long_consumer_stall_does_not_raise_the_threshold_for_the_next_stall(
+def test_long_consumer_stall_does_not_delay_the_detection_of_the_next_stall(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The group stalls at 300 s, skips one record at 1,500 s, and stalls again."""

@@ -19,7 +19,7 @@ STANDING = samples((5, 10), (5, 11), (5, 12), (5, 13))
 
 
 @pytest.mark.parametrize(
-    ("told", "is_held", "status"),
+    ("history", "is_held", "status"),
     [
         (samples((9, 9)), False, LagStatus.OK),
         (samples((5, 9)), True, None),
@@ -39,9 +39,9 @@ STANDING = samples((5, 10), (5, 11), (5, 12), (5, 13))
     ],
 )
 def test_partition_status_is_derived_from_the_sequence_of_lag_samples(
-    told: list[Sample], is_held: bool, status: LagStatus | None
+    history: list[Sample], is_held: bool, status: LagStatus | None
 ) -> None:
-    assert evaluate_samples(told, is_held=is_held) is status
+    assert evaluate_samples(history, is_held=is_held) is status
 
 
 def test_lag_trend_is_computed_from_the_first_and_last_samples() -> None:

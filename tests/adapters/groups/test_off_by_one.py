@@ -96,7 +96,7 @@ def test_consumer_with_off_by_one_commits_is_reported_as_stuck_once_it_stops_adv
 
 
 @pytest.mark.parametrize(("committed_s", "expected"), [(1, NOTE), (-60, STUCK)])
-def test_lag_of_one_is_harmless_if_the_group_committed_after_the_last_record_was_written(
+def test_lag_of_one_is_only_a_notice_if_the_group_committed_after_the_last_record_was_written(
     group: Group, committed_s: int, expected: set[tuple[str, str]]
 ) -> None:
     written_at = group.clock.now
@@ -118,7 +118,7 @@ def test_a_group_that_is_stuck_on_its_last_record_is_critical(
 
 
 @pytest.mark.parametrize(("then", "expected"), [((5, 6), NOTE), ((4, 6), STUCK), ((5, 5), set())])
-def test_warning_about_a_lag_of_one_is_reevaluated_when_the_offsets_change(
+def test_lag_of_one_warning_is_cleared_or_reclassified_when_the_offsets_change(
     group: Group, then: tuple[int, int], expected: set[tuple[str, str]]
 ) -> None:
     assert group.stay(600, [(4, 5)]) == MAYBE_STUCK

@@ -35,16 +35,16 @@ class Loading(Coordinator):
 
     def __init__(self, *, ever: bool) -> None:
         super().__init__(["billing"])
-        groups, self.asked_for_list = self.responses[LIST], 0
+        groups, self.list_requests = self.responses[LIST], 0
 
-        def answer(request: object) -> bytes:
-            self.asked_for_list += 1
-            if ever and self.asked_for_list > 2:
+        def respond(request: object) -> bytes:
+            self.list_requests += 1
+            if ever and self.list_requests > 2:
                 reply: bytes = groups(request)
                 return reply
             return NO_TAGS + response(LIST, 5, {"error_code": ErrorCode.COORDINATOR_LOAD_IN_PROGRESS})
 
-        self.responses[LIST] = answer
+        self.responses[LIST] = respond
 
 
 async def test_group_listing_waits_for_groups_that_the_coordinator_is_loading() -> None:
@@ -53,7 +53,7 @@ async def test_group_listing_waits_for_groups_that_the_coordinator_is_loading() 
         pool = pool_of({1: coordinator.address})
         reader = GroupReader(pool, snapshot_of({1: coordinator.address}), timeout_s=PATIENCE_S)
         assert (await reader.find("billing")).name == "billing"
-        assert (coordinator.asked_for_list, reader.faults) == (3, ())
+        assert (coordinator.list_requests, reader.faults) == (3, ())
         await pool.close()
 
 

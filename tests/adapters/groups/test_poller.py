@@ -122,7 +122,7 @@ async def test_group_keeps_its_last_known_lag_after_a_not_coordinator_error() ->
         assert (watch.view.details["g"].lag, watch.view.details["g"].reason) == (LAG, None)
 
 
-async def test_a_group_stays_on_the_screen_while_its_coordinator_changes(
+async def test_group_stays_listed_while_its_coordinator_changes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     for module in (group_lists, watch_module):

@@ -41,12 +41,12 @@ def test_stuck_group_problem_states_the_total_lag_and_when_the_stall_began() -> 
     assert problem.effect == ProblemImpact(records=103, growth=4.0)
 
 
-def test_stall_is_dated_from_the_oldest_unread_record_if_no_commit_was_observed() -> None:
+def test_stall_start_is_the_time_of_the_oldest_unread_record_if_no_commit_was_observed() -> None:
     (problem,) = found(detail("reports", part(standing=Stall(600.0))))
     assert problem.since == NOW - 700
 
 
-def test_severity_of_a_group_problem_depends_on_its_kind() -> None:
+def test_stuck_or_record_losing_group_is_critical_and_a_slow_or_blocked_group_is_a_warning() -> None:
     amber, red = Severity.AMBER, Severity.RED
     assert kinds(part(status=LagStatus.OPEN_TRANSACTION)) == [(ProblemKind.OPEN_TRANSACTION, amber)]
     assert kinds(part(lost=7)) == [(ProblemKind.GROUP_LOSING_RECORDS, red), (ProblemKind.GROUP_STUCK, red)]
@@ -59,8 +59,8 @@ def test_severity_of_a_group_problem_depends_on_its_kind() -> None:
 
 def test_topic_that_a_group_no_longer_consumes_is_not_reported_as_a_problem() -> None:
     left = part(member=None, status=LagStatus.STOPPED)
-    well = part(1, LagStatus.OK, lag=0, standing=None, behind_s=0.0)
-    assert kinds(left, well) == []
+    healthy = part(1, LagStatus.OK, lag=0, standing=None, behind_s=0.0)
+    assert kinds(left, healthy) == []
     assert kinds(left, members=()) == []
     assert kinds(replace(left, behind_s=4_000.0), members=()) == [(ProblemKind.GROUP_BEHIND, Severity.NOTE)]
 
@@ -107,22 +107,24 @@ def is_known(*views: GroupsSnapshot) -> bool:
 
 
 def test_newly_listed_group_does_not_make_overall_group_health_unknown() -> None:
-    well = detail("well", part(status=LagStatus.OK, lag=0, standing=None, behind_s=0.0))
-    before = view(well)
+    healthy = detail("well", part(status=LagStatus.OK, lag=0, standing=None, behind_s=0.0))
+    before = view(healthy)
     new = replace(before, by_name={**before.by_name, "new": before.by_name["well"]})
     assert not is_known(new)
     assert is_known(before, new)
 
 
 def test_overall_group_health_is_unknown_if_any_group_is_unreadable_or_stale() -> None:
-    well = detail("well", part(status=LagStatus.OK, lag=0, standing=None, behind_s=0.0))
+    healthy = detail("well", part(status=LagStatus.OK, lag=0, standing=None, behind_s=0.0))
     hidden = replace(detail("hidden"), is_partial=True, reason="needs Describe on Topic")
-    assert is_known(view(well))
+    assert is_known(view(healthy))
     assert is_known(EMPTY_GROUPS)
     assert not is_known(GroupsSnapshot())
-    assert not is_known(view(well, hidden))
-    assert not is_known(view(well, stale_coordinators=frozenset({1})))
-    assert not is_known(view(well, replace(well, name="late", parts=(part(status=None),)), watched_s=5.0))
+    assert not is_known(view(healthy, hidden))
+    assert not is_known(view(healthy, stale_coordinators=frozenset({1})))
+    assert not is_known(
+        view(healthy, replace(healthy, name="late", parts=(part(status=None),)), watched_s=5.0)
+    )
     seen = ProblemDetector().check(cluster(), view(hidden, replace(hidden, name="too")), now=NOW)
     assert seen.not_known.count("groups") == 1
 

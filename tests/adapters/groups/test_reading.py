@@ -57,14 +57,14 @@ class Coordinator(RespondingLink):
     def _newer(self, _: Any) -> Mapping[str, Any]:
         return {"groups": [{"group_id": "g", "error_code": HIDDEN if self.held - self.visible else 0}]}
 
-    def _offsets(self, asked: Any) -> Mapping[str, Any]:
-        names = {str(topic.name) for topic in asked.groups[0].topics or ()} or self.committed & self.visible
+    def _offsets(self, request: Any) -> Mapping[str, Any]:
+        names = {str(topic.name) for topic in request.groups[0].topics or ()} or self.committed & self.visible
         return {
             "groups": [{"group_id": "g", "topics": [self._topic(name, "name") for name in sorted(names)]}]
         }
 
-    def _share_offsets(self, asked: Any) -> Mapping[str, Any]:
-        names = {str(topic.topic_name) for topic in asked.groups[0].topics or ()}
+    def _share_offsets(self, request: Any) -> Mapping[str, Any]:
+        names = {str(topic.topic_name) for topic in request.groups[0].topics or ()}
         topics = [self._topic(name, "topic_name") for name in sorted(names or self.committed & self.visible)]
         return {"groups": [{"group_id": "g", "topics": topics}]}
 

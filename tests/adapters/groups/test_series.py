@@ -135,7 +135,7 @@ def test_recreated_topic_resets_the_lag_trend() -> None:
     assert shown((0, 50, 100), (60, 0, 3)).trend is None
 
 
-def test_write_times_are_interpolated_from_observed_end_offsets() -> None:
+def test_record_write_times_are_interpolated_from_observed_end_offsets() -> None:
     times = EndTimes()
     for at, end in ((0, 100), (30, 100), (40, 200), (50, 300)):
         times.add(end, at)

@@ -149,7 +149,7 @@ def test_group_without_members_is_not_a_problem_if_it_committed_seconds_ago() ->
     assert not found(replace(empty(None), stopped_at=NOW - 9))
 
 
-def test_commit_history_queue_prioritizes_stuck_groups_over_empty_groups() -> None:
+def test_commit_history_is_read_for_stuck_groups_before_empty_groups() -> None:
     turns, order = CommitPatternQueue(), []
     for _ in range(3):
         turns.offer([empty(None), detail("stuck", part())])

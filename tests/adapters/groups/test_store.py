@@ -274,7 +274,9 @@ def test_group_store_keeps_no_state_for_removed_groups_and_coordinators() -> Non
     assert book._ranges.count <= 1_100
 
 
-def test_a_group_larger_than_the_cache_is_still_shown(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_group_with_more_partitions_than_the_cache_limit_is_still_shown(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(book_module, "MAX_CACHED_PARTITIONS", 10)
     book = GroupStore()
     for name in ("one", "two"):
@@ -316,7 +318,7 @@ def test_time_lag_includes_the_time_that_the_host_was_asleep(monkeypatch: pytest
     assert book.view.details["g"].trend is None
 
 
-def test_consumer_search_keeps_the_results_from_a_dead_coordinator_until_the_next_pass() -> None:
+def test_search_for_a_topics_consumers_keeps_the_groups_of_a_dead_coordinator_until_the_next_scan() -> None:
     readers = TopicConsumerSearch("t")
     for broker, name in ((1, "a"), (2, "b")):
         readers.begin(broker)

@@ -29,7 +29,7 @@ class Leader:
     def __init__(self, logs: dict[int, list[bytes]], errors: dict[int, ErrorCode] | None = None) -> None:
         self.logs = logs
         self.errors = errors or {}
-        self.asked: list[list[tuple[int, int]]] = []
+        self.fetch_requests: list[list[tuple[int, int]]] = []
         self.aborted: list[dict[str, int]] | None = None
         """Returned for read_committed fetches. None omits transaction data."""
 
@@ -44,7 +44,7 @@ class Leader:
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         sent = Sent(api_key, version, body, is_flexible).read()
         parts = [part for topic in sent.topics for part in topic.partitions]
-        self.asked.append([(part.partition, part.fetch_offset) for part in parts])
+        self.fetch_requests.append([(part.partition, part.fetch_offset) for part in parts])
         rows = [self._respond(part, is_first=part is parts[0]) for part in parts]
         for row in rows if self.aborted is not None else ():
             row["last_stable_offset"] = row["high_watermark"]
@@ -116,7 +116,7 @@ async def test_unread_records_of_many_topics_are_read_in_one_fetch_unless_batche
     expected = {PartitionOffset(f"t{n:02}", 0, n): 100 + n for n in range(40)}
     found = await read_first_records(leader.client, topics, expected)
     assert {position: record.written_ms for position, record in found.items()} == expected
-    assert [len(request) for request in leader.asked] == requests
+    assert [len(request) for request in leader.fetch_requests] == requests
 
 
 async def test_transaction_marker_does_not_count_as_an_unread_record() -> None:
@@ -135,12 +135,12 @@ async def test_records_of_an_aborted_transaction_do_not_count_as_unread() -> Non
     assert await times(leader, (0, 0)) == {(0, 0): 100}
 
 
-async def test_many_aborted_records_are_skipped_in_large_fetches() -> None:
+async def test_search_for_an_unread_record_skips_many_aborted_records_in_few_fetches() -> None:
     log = [batch_at(n, 100, size=1_000, attributes=TRANSACTIONAL) for n in range(300)]
     leader = Leader({0: [*log, batch_at(300, 5, attributes=CONTROL), batch_at(301, 200)]})
     leader.aborted = [{"producer_id": -1, "first_offset": 0}]
     assert await times(leader, (0, 0)) == {(0, 0): 200}
-    assert len(leader.asked) <= 4
+    assert len(leader.fetch_requests) <= 4
 
 
 async def test_search_for_an_unread_record_skips_a_huge_aborted_transaction_over_several_polls() -> None:
@@ -151,8 +151,8 @@ async def test_search_for_an_unread_record_skips_a_huge_aborted_transaction_over
     place, request_count = PartitionOffset("t", 0, 0), 0
     for _ in range(5):
         (record,) = (await read_first_records(leader.client, TOPICS, [place])).values()
-        assert len(leader.asked) - request_count <= 20
-        request_count, place = len(leader.asked), place._replace(offset=record.offset)
+        assert len(leader.fetch_requests) - request_count <= 20
+        request_count, place = len(leader.fetch_requests), place._replace(offset=record.offset)
         if record.written_ms is not None:
             break
     assert (record.offset, record.written_ms) == (41, 200)
@@ -162,14 +162,14 @@ async def test_unread_transactional_records_of_several_partitions_are_fetched_to
     leader = Leader({n: [batch_at(0, 100 + n, attributes=TRANSACTIONAL)] for n in range(3)})
     leader.aborted = []
     assert await times(leader, (0, 0), (1, 0), (2, 0)) == {(0, 0): 100, (1, 0): 101, (2, 0): 102}
-    assert [len(request) for request in leader.asked] == [3, 3]
+    assert [len(request) for request in leader.fetch_requests] == [3, 3]
 
 
 @pytest.mark.parametrize(
-    ("code", "told"),
+    ("code", "expected"),
     [(ErrorCode.TOPIC_AUTHORIZATION_FAILED, {(0, 0): None}), (ErrorCode.NOT_LEADER_OR_FOLLOWER, {})],
 )
 async def test_timestamp_of_an_unread_record_is_unknown_if_the_fetch_fails(
-    code: ErrorCode, told: dict[tuple[int, int], None]
+    code: ErrorCode, expected: dict[tuple[int, int], None]
 ) -> None:
-    assert await times(Leader({}, {0: code}), (0, 0)) == told
+    assert await times(Leader({}, {0: code}), (0, 0)) == expected

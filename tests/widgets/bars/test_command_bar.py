@@ -66,7 +66,7 @@ async def test_right_arrow_accepts_the_shown_command_bar_completion() -> None:
         assert app.heard == ["closed", "brokers"]
 
 
-async def test_command_bar_lists_completions_on_the_right() -> None:
+async def test_command_bar_lists_the_completions_that_match_the_typed_prefix() -> None:
     app = CommandApp()
     async with app.run_test(size=(60, 10)) as pilot:
         await pilot.press("t")

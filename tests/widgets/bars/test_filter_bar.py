@@ -84,7 +84,7 @@ async def test_filter_bar_strips_pasted_control_characters() -> None:
         assert app.bar.text == "a]0;xb"
 
 
-async def test_typing_in_the_filter_bar_replaces_the_previous_filter() -> None:
+async def test_typing_in_a_reopened_filter_bar_replaces_the_previous_filter() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open("shop.orders")

@@ -103,7 +103,7 @@ def test_chart_hour_ticks_stay_round_across_a_daylight_saving_change() -> None:
     assert [datetime.fromtimestamp(tick.at, BERLIN).hour for tick in days] == [0, 0, 0, 0]
 
 
-def test_time_range_is_formatted_at_three_levels_of_detail() -> None:
+def test_chart_time_range_has_a_long_a_medium_and_a_short_label() -> None:
     assert time_range_labels(NOON, NOON + 300, UTC) == (
         "2026-03-28 12:00:00 to 12:05:00 UTC",
         "12:00:00 to 12:05:00 UTC",

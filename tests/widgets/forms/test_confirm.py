@@ -153,7 +153,7 @@ async def test_notice_dialog_shows_its_text_and_can_be_closed() -> None:
         assert app.results == [None]
 
 
-async def test_confirm_dialog_can_only_be_closed_if_the_operation_is_not_allowed() -> None:
+async def test_confirm_dialog_offers_only_the_close_button_if_the_operation_is_refused() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"ord")
@@ -169,7 +169,9 @@ async def test_confirm_dialog_can_only_be_closed_if_the_operation_is_not_allowed
         assert app.confirmed == []
 
 
-async def test_confirm_dialog_ignores_a_refusal_that_arrives_after_the_user_has_confirmed() -> None:
+async def test_confirm_dialog_is_not_disabled_by_a_refusal_that_arrives_after_the_user_has_confirmed() -> (
+    None
+):
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders", keep_open=True))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "enter")
@@ -214,7 +216,7 @@ async def test_closing_a_dialog_twice_dismisses_it_only_once() -> None:
         assert (app.results, len(app.screen_stack)) == ([False], 1)
 
 
-async def test_covered_dialog_closes_only_after_the_dialog_above_it_has_closed() -> None:
+async def test_dialog_under_another_dialog_closes_only_after_the_top_one_has_closed() -> None:
     app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
     async with app.run_test(size=SIZE) as pilot:
         above = Notice("Notice", "Read this.")

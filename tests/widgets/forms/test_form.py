@@ -28,8 +28,8 @@ class FormApp(WidgetApp):
         self.outcomes = list(outcomes)
         self.sent: list[Mapping[str, str]] = []
         self.results: list[dict[str, str] | None] = []
-        self.answer = asyncio.Event()
-        self.answer.set()
+        self.may_respond = asyncio.Event()
+        self.may_respond.set()
         self.form = FormScreen(
             "New topic",
             fields,
@@ -46,7 +46,7 @@ class FormApp(WidgetApp):
 
     async def submit(self, values: Mapping[str, str]) -> FormOutcome:
         self.sent.append(values)
-        await self.answer.wait()
+        await self.may_respond.wait()
         outcome = self.outcomes.pop(0) if self.outcomes else FormOutcome(ok=True)
         if isinstance(outcome, Exception):
             raise outcome
@@ -196,7 +196,7 @@ async def test_form_stays_open_and_shows_the_error_if_submitting_raises_an_excep
 async def test_form_ignores_further_submits_while_waiting_for_a_response() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
-        app.answer.clear()
+        app.may_respond.clear()
         await pilot.press(*"orders", "ctrl+s", "ctrl+s", "enter")
         await pilot.pause()
         assert len(app.sent) == 1
@@ -337,7 +337,7 @@ async def test_form_displays_a_control_character_as_a_question_mark_without_alte
         assert shown_lines(app.form.query(FieldRow).first().field)[0] == "a?[2Jb"
 
 
-async def test_conditional_field_is_ignored_while_its_condition_is_not_met() -> None:
+async def test_conditional_form_field_is_submitted_empty_if_its_condition_is_not_met() -> None:
     which = FieldSpec("who", "User", value="all", kind=FieldKind.CHOICE, choices=("all", "one"))
     name = FieldSpec("name", "Name", required=True, when=("who", frozenset({"one"})))
     app = FormApp(fields=(which, name, FieldSpec("rate", "Rate")))

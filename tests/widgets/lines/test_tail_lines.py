@@ -32,14 +32,14 @@ class Numbered:
 
 class CountingLines(TailLines):
     rendered: list[int]
-    asked: list[Region]
+    refreshed: list[Region]
 
     def render_line(self, y: int) -> Strip:
         self.__dict__.setdefault("rendered", []).append(y)
         return super().render_line(y)
 
     def refresh(self, *regions: Region, **how: Any) -> Any:
-        self.__dict__.setdefault("asked", []).extend(regions)
+        self.__dict__.setdefault("refreshed", []).extend(regions)
         return super().refresh(*regions, **how)
 
 
@@ -95,17 +95,17 @@ async def test_tail_list_redraws_only_the_lines_that_changed() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 3))
         await pilot.pause()
-        app.lines.rendered, app.lines.asked, draws = [], [], app.lines.draws
+        app.lines.rendered, app.lines.refreshed, draws = [], [], app.lines.draws
         app.lines.show(Numbered(0, 3))
         await pilot.pause()
-        assert (app.lines.rendered, app.lines.asked, app.lines.draws) == ([], [], draws)
+        assert (app.lines.rendered, app.lines.refreshed, app.lines.draws) == ([], [], draws)
         app.lines.show(Numbered(0, 4))
         await pilot.pause()
-        assert app.lines.asked == [Region(0, 3, 30, 1)]
+        assert app.lines.refreshed == [Region(0, 3, 30, 1)]
         assert set(app.lines.rendered) == {3}
 
 
-async def test_a_scrolled_tail_stays_in_place_while_lines_are_added_and_dropped() -> None:
+async def test_tail_list_stays_in_place_after_scrolling_up_while_lines_are_added_and_dropped() -> None:
     async with tail() as (app, pilot):
         app.lines.show(Numbered(0, 100))
         await pilot.press("up")

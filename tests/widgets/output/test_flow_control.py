@@ -16,14 +16,14 @@ FRAME_BYTES = 4_000
 """More than the size of one frame of the test program."""
 
 
-def counting(notes: Path, *, answers: bool = True) -> Terminal:
+def counting(notes: Path, *, acknowledges: bool = True) -> Terminal:
     command = [sys.executable, "-m", "tests.widgets.counting_app", str(notes)]
     return Terminal(
-        command, columns=80, rows=24, env={"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}"}, answers=answers
+        command, columns=80, rows=24, env={"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}"}, answers=acknowledges
     )
 
 
-def test_outdated_frames_are_skipped_when_a_stalled_terminal_recovers(tmp_path: Path) -> None:
+def test_outdated_screen_updates_are_skipped_when_a_stalled_terminal_recovers(tmp_path: Path) -> None:
     notes = tmp_path / "notes"
     with counting(notes) as terminal:
         terminal.wait_for("0", 30)
@@ -42,7 +42,7 @@ def test_outdated_frames_are_skipped_when_a_stalled_terminal_recovers(tmp_path: 
 
 @pytest.mark.thorough
 def test_terminal_that_sends_no_acknowledgements_still_receives_screen_updates(tmp_path: Path) -> None:
-    with counting(tmp_path / "notes", answers=False) as terminal:
+    with counting(tmp_path / "notes", acknowledges=False) as terminal:
         terminal.wait_for("0", 30)
         terminal.press("c")
         terminal.wait_for(f"{LAST} {LAST}", 60)
@@ -62,9 +62,9 @@ def test_exiting_on_a_slow_terminal_leaves_no_stray_escape_sequences_in_the_shel
 def test_screen_updates_are_limited_in_size_while_the_connection_is_slow() -> None:
     now = 0.0
     tracker = FrameTracker(lambda: now)
-    answers = ((100, 0.05), (4_000, 0.25), (4_000, 0.25), (4_000, 0.051))
+    acknowledgements = ((100, 0.05), (4_000, 0.25), (4_000, 0.25), (4_000, 0.051))
     frame_limits = []
-    for size, seconds in answers:
+    for size, seconds in acknowledgements:
         column = int(tracker.register_frame(size).partition(";")[2].partition("H")[0]) - 1
         now += seconds
         tracker.acknowledge(column, now)

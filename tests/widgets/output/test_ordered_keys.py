@@ -32,7 +32,7 @@ class OpeningApp(OrderedKeysApp[None]):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("o", "open"),
         Binding("a,b", "note"),
-        Binding("d", "ask"),
+        Binding("d", "open_dialog"),
     ]
 
     def __init__(self) -> None:
@@ -41,7 +41,7 @@ class OpeningApp(OrderedKeysApp[None]):
         self.noted = 0
         self.kept: list[str] = []
         self.is_held = False
-        self.answers: list[bool | None] = []
+        self.dialog_results: list[bool | None] = []
 
     def compose(self) -> ComposeResult:
         yield PushButton("Focused")
@@ -53,8 +53,8 @@ class OpeningApp(OrderedKeysApp[None]):
     def action_open(self) -> None:
         self.bar.open()
 
-    def action_ask(self) -> None:
-        self.push_screen(SlowDialog("Change it", (), expected="yes"), self.answers.append)
+    def action_open_dialog(self) -> None:
+        self.push_screen(SlowDialog("Change it", (), expected="yes"), self.dialog_results.append)
 
     def action_note(self) -> None:
         self.noted += 1
@@ -74,7 +74,7 @@ async def until(pilot: Pilot[None], condition: Callable[[], bool]) -> None:
             await pilot.pause()
 
 
-async def test_rapid_keystrokes_reach_the_input_that_an_earlier_keystroke_opened() -> None:
+async def test_rapid_keystrokes_reach_the_text_field_that_an_earlier_keystroke_opened() -> None:
     app = OpeningApp()
     async with app.run_test() as pilot:
         app.put("a", "o", "a", "b", "o", "enter", "b")
@@ -82,7 +82,7 @@ async def test_rapid_keystrokes_reach_the_input_that_an_earlier_keystroke_opened
         assert app.kept == ["abo"]
 
 
-async def test_ctrl_j_typed_before_startup_acts_as_enter() -> None:
+async def test_ctrl_j_in_typed_ahead_input_acts_as_enter() -> None:
     app = OpeningApp()
     async with app.run_test() as pilot:
         app.put("o", "a", "ctrl+j")
@@ -105,13 +105,13 @@ async def test_keys_typed_while_a_dialog_opens_reach_it_in_order() -> None:
     async with app.run_test() as pilot:
         app.put("d", "y", "e", "s", "enter", "b")
         await until(pilot, lambda: app.noted == 1)
-        assert app.answers == [True]
+        assert app.dialog_results == [True]
 
 
 @pytest.mark.thorough
 async def test_dialog_opened_programmatically_receives_keystrokes_typed_before_it_appears() -> None:
     app = OpeningApp()
     async with app.run_test() as pilot:
-        app.action_ask()
+        app.action_open_dialog()
         app.put("y", "e", "s", "enter")
-        await until(pilot, lambda: app.answers == [True])
+        await until(pilot, lambda: app.dialog_results == [True])

@@ -301,7 +301,7 @@ async def test_mouse_click_selects_a_table_row_and_the_wheel_scrolls() -> None:
         assert table.visible_rows.start > 0
 
 
-async def test_table_draws_marks_and_status_symbols_in_the_left_margin() -> None:
+async def test_table_draws_row_selection_marks_and_status_symbols_in_the_left_margin() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         rows = [
@@ -314,7 +314,7 @@ async def test_table_draws_marks_and_status_symbols_in_the_left_margin() -> None
         assert [text[:4] for text in shown_lines(app.table)[1:4]] == ["▌✕ a", " * b", "   c"]
 
 
-async def test_table_row_with_a_single_style_renders_as_one_segment() -> None:
+async def test_table_row_with_a_single_style_renders_as_one_rich_segment() -> None:
     app = TableApp()
     async with app.run_test(size=SIZE) as pilot:
         table = await show(pilot, Names(LETTERS))

@@ -8,7 +8,7 @@ import pytest
 from ktui.widgets.text.tones import SERIES_COLOURS
 
 Three = tuple[float, float, float]
-SIGHTS: dict[str, tuple[Three, Three, Three]] = {
+VISION_TYPES: dict[str, tuple[Three, Three, Three]] = {
     "all colours": ((1, 0, 0), (0, 1, 0), (0, 0, 1)),
     "no red": ((0.152, 1.053, -0.205), (0.115, 0.786, 0.099), (-0.004, -0.048, 1.052)),
     "no green": ((0.367, 0.861, -0.228), (0.280, 0.673, 0.047), (-0.012, 0.043, 0.969)),
@@ -26,19 +26,19 @@ def times(matrix: tuple[Three, Three, Three], of: Three) -> Three:
     return first, second, third
 
 
-def perceived_colour(colour: str, sight: str) -> Three:
+def perceived_colour(colour: str, vision: str) -> Three:
     red, green, blue = (int(colour[at : at + 2], 16) / 255 for at in (1, 3, 5))
-    light = times(SIGHTS[sight], (red**2.2, green**2.2, blue**2.2))
+    light = times(VISION_TYPES[vision], (red**2.2, green**2.2, blue**2.2))
     first, second, third = (copysign(abs(cone) ** (1 / 3), cone) for cone in times(TO_CONES, light))
     return times(TO_OKLAB, (first, second, third))
 
 
 @pytest.mark.parametrize("theme", ["", ":light"])
-@pytest.mark.parametrize("sight", SIGHTS)
-def test_chart_series_colours_are_distinguishable_with_colour_blindness(theme: str, sight: str) -> None:
+@pytest.mark.parametrize("vision", VISION_TYPES)
+def test_chart_series_colours_are_distinguishable_with_colour_blindness(theme: str, vision: str) -> None:
     pairs = combinations(SERIES_COLOURS[theme], 2)
     assert not [
         pair
         for pair in pairs
-        if dist(perceived_colour(pair[0], sight), perceived_colour(pair[1], sight)) < MIN_DISTANCE
+        if dist(perceived_colour(pair[0], vision), perceived_colour(pair[1], vision)) < MIN_DISTANCE
     ]

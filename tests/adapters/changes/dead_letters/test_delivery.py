@@ -24,7 +24,7 @@ both_modes = pytest.mark.parametrize("plain", [False, True], ids=["transactions"
 
 def configure(stage: Stage, configs: dict[str, str]) -> None:
     InMemoryCluster(stage.fake_cluster.admin, topics={"orders": configs})
-    stage.fake_cluster.admin.link.answer(ApiKey.LIST_OFFSETS, stage.fake_cluster.list_offsets)
+    stage.fake_cluster.admin.link.set_handler(ApiKey.LIST_OFFSETS, stage.fake_cluster.list_offsets)
 
 
 def reject(stage: Stage, value: bytes, code: int) -> None:
@@ -86,7 +86,7 @@ def test_dlq_send_back_reports_an_unknown_outcome_only_for_records_whose_write_t
     assert stage.seen == ALL
 
 
-def test_dlq_send_back_pauses_after_the_first_record_that_the_broker_accepts(
+def test_dlq_send_back_waits_for_a_repeat_failure_after_the_first_accepted_record(
     stage: Stage,
 ) -> None:
     reject(stage, b"v0", ErrorCode.INVALID_RECORD)

@@ -163,7 +163,7 @@ def test_dlq_send_back_does_not_mistake_a_similarly_named_topic_for_a_retry_topi
         stage.plan()
 
 
-def test_masked_dead_letter_is_refused_unless_the_unmasked_target_holds_the_original_record(
+def test_masked_dead_letter_is_sent_to_an_unmasked_topic_only_if_the_original_record_is_there(
     stage: Stage,
 ) -> None:
     stage.target = ConnectionConfig(mask_rules=(MaskRule(DLQ, ".card"),))
@@ -247,7 +247,7 @@ def test_dlq_send_back_refuses_to_copy_an_original_record_that_is_newer_than_its
         stage.plan()
 
 
-def test_source_topic_of_copied_payloads_appears_in_the_plan_and_the_audit_log(stage: Stage) -> None:
+def test_plan_and_audit_log_name_the_topic_that_dead_letter_payloads_are_copied_from(stage: Stage) -> None:
     stage.fake_cluster.put(("payments", 0), b"k", b"confidential")
     stage.fake_cluster.put((DLQ, 0), None, None, pointer("payments"))
     assert "1 dead letter will be copied from payments" in plan_text(stage, to="orders")
@@ -390,7 +390,7 @@ def test_resend_option_is_required_for_dead_letters_already_sent_to_another_topi
         stage.plan(resends=True)
 
 
-def test_selected_dead_letter_can_be_resent_to_the_same_topic(stage: Stage) -> None:
+def test_resend_option_sends_a_selected_dead_letter_to_the_same_topic_again(stage: Stage) -> None:
     fail(stage, 2)
     stage.send()
     assert "1 dead letter was already sent to orders and will be resent" in plan_text(

@@ -77,7 +77,7 @@ def test_dlq_send_back_to_a_compacted_topic_warns_about_overwriting_newer_record
     stage: Stage,
 ) -> None:
     InMemoryCluster(stage.fake_cluster.admin, topics={"orders": {"cleanup.policy": "compact"}})
-    stage.fake_cluster.admin.link.answer(ApiKey.LIST_OFFSETS, stage.fake_cluster.list_offsets)
+    stage.fake_cluster.admin.link.set_handler(ApiKey.LIST_OFFSETS, stage.fake_cluster.list_offsets)
     operator = stage.operator
     operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("orders-retry-0")]))
     plan = run_virtual(operator.plan(SendBack(DLQ)), stage.patch)
@@ -90,7 +90,7 @@ def test_dlq_send_back_to_a_compacted_topic_warns_about_overwriting_newer_record
 
 def test_dlq_send_back_plan_warns_about_a_dead_letter_that_exceeds_max_message_bytes(stage: Stage) -> None:
     InMemoryCluster(stage.fake_cluster.admin, topics={"orders": {"max.message.bytes": "200"}})
-    stage.fake_cluster.admin.link.answer(ApiKey.LIST_OFFSETS, stage.fake_cluster.list_offsets)
+    stage.fake_cluster.admin.link.set_handler(ApiKey.LIST_OFFSETS, stage.fake_cluster.list_offsets)
     stage.fake_cluster.fail(6, besides=[("long", os.urandom(200))])
     assert "cannot be sent: the record exceeds 200 bytes even when compressed" in " ".join(
         stage.plan().warnings
@@ -426,15 +426,15 @@ def test_dlq_send_back_is_refused_while_another_process_sends_from_the_same_dlq(
 
 
 @pytest.mark.parametrize(
-    ("given", "said"),
+    ("given", "message"),
     [({"causes": ("00000000",)}, "no dead letters with cause 00000000"),
      ({"only": (0, 6)}, "no matching dead letter at 0:6"),
      ({"to": "nowhere"}, "Topic nowhere does not exist"), ({"topic": "nowhere"}, "Topic nowhere does not exist")],
 )  # fmt: skip
 def test_dlq_send_back_fails_if_the_requested_topic_or_dead_letter_does_not_exist(
-    stage: Stage, given: dict[str, Any], said: str
+    stage: Stage, given: dict[str, Any], message: str
 ) -> None:
-    with pytest.raises(RequestError, match=said) as caught:
+    with pytest.raises(RequestError, match=message) as caught:
         stage.plan(**given)
     assert not isinstance(caught.value, NothingToDoError)
 
@@ -455,7 +455,7 @@ def test_planning_a_dlq_send_back_does_not_bump_the_producer_epoch(stage: Stage)
     assert stage.fake_cluster.epoch == 0
 
 
-def test_dlq_send_back_uses_plain_writes_on_a_server_without_transactions(stage: Stage) -> None:
+def test_dlq_send_back_succeeds_on_a_server_without_transaction_support(stage: Stage) -> None:
     del stage.fake_cluster.admin.link.responses[ApiKey.END_TXN]
     stage.send()
     assert stage.seen == ALL

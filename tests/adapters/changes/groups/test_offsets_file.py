@@ -38,7 +38,7 @@ def test_offsets_import_prints_a_notice_when_it_skips_rows_of_unselected_groups(
 
 
 @pytest.mark.parametrize(
-    ("text", "groups", "sentence"),
+    ("text", "groups", "message"),
     [
         ("orders,0,5\norders,x,5\n", "a", "line 2: invalid partition 'x': expected a whole number"),
         ("orders,0,5\n\norders,1,1.2E+09\n", "a", "line 3: invalid offset '1.2E+09'"),
@@ -55,11 +55,11 @@ def test_offsets_import_prints_a_notice_when_it_skips_rows_of_unselected_groups(
     ],
 )
 def test_invalid_offsets_file_error_names_the_line(
-    tmp_path: Path, text: str, groups: str, sentence: str
+    tmp_path: Path, text: str, groups: str, message: str
 ) -> None:
     file = tmp_path / "offsets.csv"
     file.write_text(text)
     with pytest.raises(ConfigError) as caught:
         read_offsets(file, groups)
     assert str(file) in str(caught.value)
-    assert sentence in str(caught.value)
+    assert message in str(caught.value)

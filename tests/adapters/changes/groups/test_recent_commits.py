@@ -23,6 +23,6 @@ CASES = {
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_empty_group_counts_as_in_use_only_if_a_non_member_committed_recently(case: str) -> None:
+def test_empty_group_counts_as_in_use_only_after_a_recent_commit_by_a_standalone_consumer(case: str) -> None:
     fields, expected = CASES[case]
     assert commit_age(GroupLog("job", read_at=NOW, **fields), ["orders"]) == expected

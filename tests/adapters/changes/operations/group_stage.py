@@ -24,10 +24,10 @@ MEMBER = {
 
 
 class Stage:
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, directory: Path) -> None:
         self.admin = FakeAdmin()
         self.groups: InMemoryGroups = with_groups(self.admin)
-        self.paths = ChangePaths(folder / "audit.jsonl", folder / "deleted")
+        self.paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
         self.operator = ChangeExecutor(
             self.admin, ConnectionConfig(), paths=self.paths, patience=WaitPolicy(0.02, 0.005)
         )

@@ -81,7 +81,7 @@ async def test_retention_change_on_a_compact_only_topic_has_no_warning(
     assert len((await operator_of().plan(both)).warnings) == 2
 
 
-async def test_plan_for_a_cluster_wide_config_change_ignores_per_broker_overrides(
+async def test_cluster_wide_config_plan_does_not_mistake_a_broker_override_for_the_current_value(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     """Broker 1 overrides two configs, only one of which has a cluster-wide default."""

@@ -132,7 +132,7 @@ async def test_no_topic_is_changed_if_one_was_recreated_after_planning(
     assert retentions(cluster) == ["1000", "1000", None]
 
 
-def test_build_config_change_returns_a_non_bulk_change_for_a_single_topic() -> None:
+def test_config_change_for_a_single_topic_is_not_built_as_a_bulk_change() -> None:
     assert build_config_change(OWNERS[:1], DAY) == AlterConfig(OWNERS[0], DAY)
 
 
@@ -140,11 +140,11 @@ async def test_bulk_config_change_requires_identical_values_and_between_2_and_50
     operator_of: Make, cluster: InMemoryCluster
 ) -> None:
     orders, payments, _ = (AlterConfig(owner, DAY) for owner in OWNERS)
-    for wrong in (
+    for invalid in (
         (orders,),
         (orders, AlterConfig(ConfigOwner.broker(1), DAY)),
         (orders, AlterConfig(payments.owner, {"retention.ms": "5"})),
         tuple(AlterConfig(ConfigOwner.topic(str(number)), DAY) for number in range(51)),
     ):
         with pytest.raises(ConfigError):
-            await operator_of().plan(AlterConfigs(wrong))
+            await operator_of().plan(AlterConfigs(invalid))

@@ -108,7 +108,7 @@ async def test_rebalance_plan_checks_the_permissions_on_2000_topics_in_one_reque
         topics = [{"name": one.name, "topic_authorized_operations": describe} for one in request.topics]
         return {"brokers": [{"node_id": 1, "host": "h", "port": 1}], "topics": topics}
 
-    admin.link.answer(ApiKey.METADATA, metadata)
+    admin.link.set_handler(ApiKey.METADATA, metadata)
     plan = await operator_of().plan(BalanceDisks(placement=MANY))
     assert len(admin.link.sent) == 1
     (refusal,) = plan.refusals

@@ -66,7 +66,7 @@ async def test_clear_throttle_names_the_required_permissions_if_describe_configs
     def refuse(request: object) -> Mapping[str, object]:
         raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")
 
-    admin.link.answer(ApiKey.DESCRIBE_CONFIGS, refuse)
+    admin.link.set_handler(ApiKey.DESCRIBE_CONFIGS, refuse)
     with pytest.raises(
         AuthorizationError, match="To remove a throttle, you need AlterConfigs on Cluster and"
     ):

@@ -256,7 +256,7 @@ async def test_group_change_outcome_is_unknown_if_the_coordinator_moves_and_cann
 
 
 @EACH
-async def test_group_is_reported_as_unchanged_if_a_coordinator_rejects_the_change_after_loading(
+async def test_group_is_reported_as_unchanged_if_the_retry_after_coordinator_loading_is_rejected(
     stage: Stage, change: Change
 ) -> None:
     stage.groups.errors[API[type(change)]] = [14, 25]

@@ -59,7 +59,7 @@ async def test_exit_code_is_zero_if_the_requested_change_is_already_in_effect(
     [DeleteAcls((READ,)), DeleteGroupOffsets("billing", ("others",)), AddPartitions("orders", 1)],
     ids=lambda change: type(change).__name__,
 )
-async def test_impossible_change_maps_to_the_exit_code_for_a_refusal(
+async def test_impossible_change_gets_the_refused_exit_code(
     admin: FakeAdmin, operator_of: Make, change: Change
 ) -> None:
     with_groups(admin).rules = []

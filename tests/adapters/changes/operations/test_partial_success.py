@@ -68,20 +68,20 @@ async def test_bulk_topic_deletion_is_incomplete_if_one_of_the_topics_cannot_be_
 
 
 @pytest.mark.parametrize(
-    ("change", "sentence", "left"),
+    ("change", "message", "left"),
     [
         (CreateAcls((WRITE, ALTER)), "Created 1 of 2 ACLs.", [READ, WRITE]),
         (DeleteAcls((READ, ALTER)), "Deleted 1 of 2 ACLs.", [ALTER]),
     ],
 )
 async def test_acl_change_is_incomplete_if_one_acl_is_refused(
-    admin: FakeAdmin, operator_of: Make, change: CreateAcls | DeleteAcls, sentence: str, left: list[object]
+    admin: FakeAdmin, operator_of: Make, change: CreateAcls | DeleteAcls, message: str, left: list[object]
 ) -> None:
     groups = with_groups(admin)
     groups.refused = (ALTER,)
     groups.rules = [READ, ALTER] if isinstance(change, DeleteAcls) else [READ]
     outcome = await run(operator_of, change)
-    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, sentence)
+    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, message)
     assert ALTER.text in outcome.notes[0]
     assert groups.rules == left
 
@@ -115,7 +115,7 @@ async def test_record_deletion_has_an_unknown_outcome_only_for_the_partition_wit
 ) -> None:
     with_orders(admin)
     InMemoryCluster(admin)
-    answers, admin.takes_effect = admin.link.responses[ApiKey.DELETE_RECORDS], False
+    handler, admin.takes_effect = admin.link.responses[ApiKey.DELETE_RECORDS], False
     requested: list[int] = []
 
     def respond(request: object) -> object:
@@ -123,9 +123,9 @@ async def test_record_deletion_has_an_unknown_outcome_only_for_the_partition_wit
         requested.append(part.partition_index)
         if part.partition_index == 1:
             raise ConnectionLostError("it broke")
-        return answers(request)
+        return handler(request)
 
-    admin.link.answer(ApiKey.DELETE_RECORDS, respond)  # type: ignore[arg-type]
+    admin.link.set_handler(ApiKey.DELETE_RECORDS, respond)  # type: ignore[arg-type]
     with pytest.raises(
         UnknownOutcomeError,
         match=r"It is unknown whether records were deleted in partition 1\. Deleted records in 1 of 2 partitions",

@@ -28,12 +28,14 @@ from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
 
 
 class Producing:
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, directory: Path) -> None:
         self.admin = FakeAdmin()
         with_orders(self.admin)
         self.writer = self.admin.writer_made
-        self.audit = folder / "audit.jsonl"
-        self.operator = ChangeExecutor(self.admin, ConnectionConfig(), paths=ChangePaths(self.audit, folder))
+        self.audit = directory / "audit.jsonl"
+        self.operator = ChangeExecutor(
+            self.admin, ConnectionConfig(), paths=ChangePaths(self.audit, directory)
+        )
 
     async def write(self, records: Records) -> tuple[Produce, ChangeOutcome]:
         change = Produce("orders", records)
@@ -53,7 +55,7 @@ def numbered(count: int) -> list[NewRecord]:
     return [NewRecord(b"v", number=number) for number in range(1, count + 1)]
 
 
-async def test_produce_writes_one_audit_result_regardless_of_record_count(state: Producing) -> None:
+async def test_producing_many_records_writes_a_single_result_entry_to_the_audit_log(state: Producing) -> None:
     change, outcome = await state.write(Given(*numbered(1_200)))
     assert outcome.sentence == "Wrote 1,200 records to orders."
     assert change.tally.landed == {0: ProduceResult(1_200, 0, 1_199)}

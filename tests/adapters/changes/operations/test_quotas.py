@@ -82,7 +82,7 @@ async def test_setting_quotas_applies_the_new_rates_and_audits_the_old_and_new_v
 
 
 @pytest.mark.parametrize(
-    ("entity", "told"),
+    ("entity", "expected"),
     [
         ({"user": None}, "applies separately to each user, unless a more specific quota"),
         (
@@ -97,10 +97,10 @@ async def test_setting_quotas_applies_the_new_rates_and_audits_the_old_and_new_v
     ],
 )
 async def test_quota_plan_explains_which_clients_are_affected(
-    operator: ChangeExecutor, entity: dict[str, str | None], told: str
+    operator: ChangeExecutor, entity: dict[str, str | None], expected: str
 ) -> None:
     plan = await operator.plan(SetQuota(entity, {PRODUCER: 1e6}))
-    assert told in " ".join((*plan.facts, *plan.warnings))
+    assert expected in " ".join((*plan.facts, *plan.warnings))
     assert change_from_command(plan) == SetQuota(entity, {PRODUCER: 1e6})
 
 
@@ -160,7 +160,7 @@ async def test_deleting_an_unset_quota_is_refused(operator: ChangeExecutor) -> N
 
 
 @pytest.mark.parametrize(
-    ("change", "sentence"),
+    ("change", "message"),
     [
         (SetQuota({}, {PRODUCER: 1.0}), "Specify a user, a client ID"),
         (SetQuota(OF_ALICE), "at least one quota"),
@@ -174,9 +174,9 @@ async def test_deleting_an_unset_quota_is_refused(operator: ChangeExecutor) -> N
     ],
 )
 async def test_invalid_quota_changes_are_rejected(
-    operator: ChangeExecutor, change: Change, sentence: str
+    operator: ChangeExecutor, change: Change, message: str
 ) -> None:
-    with pytest.raises(ConfigError, match=sentence):
+    with pytest.raises(ConfigError, match=message):
         await operator.plan(change)
 
 
@@ -218,7 +218,7 @@ async def test_quota_change_is_refused_if_the_quotas_changed_after_planning(
 async def test_quota_change_has_an_unknown_outcome_if_the_response_has_no_entries(
     operator: ChangeExecutor, admin: FakeAdmin, quotas: InMemoryQuotas
 ) -> None:
-    admin.link.answer(ApiKey.ALTER_CLIENT_QUOTAS, lambda request: {"entries": []})
+    admin.link.set_handler(ApiKey.ALTER_CLIENT_QUOTAS, lambda request: {"entries": []})
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
     with pytest.raises(UnknownOutcomeError, match="unknown whether the quotas for user alice were changed"):
         await operator.apply(plan, typed="yes")
@@ -245,7 +245,7 @@ async def test_quota_change_reports_that_kafka_2_6_is_required_if_the_broker_is_
 
 
 @pytest.mark.parametrize(
-    ("option", "typed", "sentence"),
+    ("option", "typed", "message"),
     [
         ("--producer-rate", "fast", "expected bytes per second, such as 20M"),
         ("--request-percentage", "0", "must be a number greater than 0"),
@@ -253,8 +253,8 @@ async def test_quota_change_reports_that_kafka_2_6_is_required_if_the_broker_is_
         ("--user", "", "must not be empty"),
     ],
 )
-def test_invalid_quota_option_values_are_usage_errors(option: str, typed: str, sentence: str) -> None:
+def test_invalid_quota_option_values_are_usage_errors(option: str, typed: str, message: str) -> None:
     operation: Any = operation_for(SetQuota({}))
     command = ChangeCommand("x", "set-quota", "")
-    with pytest.raises(click.UsageError, match=f"{option}: {sentence}"):
+    with pytest.raises(click.UsageError, match=f"{option}: {message}"):
         parse_field_values(operation, command.make_context("x", [option, typed]).params)

@@ -104,7 +104,7 @@ async def test_throttle_stays_set_when_one_reassignment_finishes_while_another_i
 async def test_reassignment_keeps_waiting_for_completion_during_a_brief_controller_outage(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    answers = admin.link.responses[ApiKey.LIST_PARTITION_REASSIGNMENTS]
+    handler = admin.link.responses[ApiKey.LIST_PARTITION_REASSIGNMENTS]
     request_seen = asyncio.Event()
 
     def silent(_request: Any) -> Any:
@@ -112,17 +112,17 @@ async def test_reassignment_keeps_waiting_for_completion_during_a_brief_controll
         raise NoResponseError("broker 1: no answer")
 
     (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
-    admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
+    admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     await request_seen.wait()
     await asyncio.sleep(0.4)  # longer than the executor's wait policy
     assert not task.done()
-    admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, answers)
+    admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, handler)
     cluster.arrive(*ORDERS)
     assert (await task).is_done
 
     monkeypatch.setattr(completion, "_OUTAGE_WAIT_FACTOR", 0)
     (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (1, 2)}, throttle=RATE))
-    admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
+    admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     with pytest.raises(
         UnknownOutcomeError, match=r"stopped reporting its reassignments.*throttle stays in place"
     ):
@@ -138,7 +138,7 @@ async def test_controller_outage_error_omits_throttle_advice_if_the_reassignment
 
     monkeypatch.setattr(completion, "_OUTAGE_WAIT_FACTOR", 0)
     (task,) = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}))
-    admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
+    admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     with pytest.raises(UnknownOutcomeError, match=r"The reassignments continue on the cluster\.$"):
         await task
 
@@ -173,7 +173,7 @@ def silent(_request: Any) -> Any:
 async def test_reassignment_plan_warns_if_running_reassignments_cannot_be_listed(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
-    admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
+    admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}))).warnings
     assert warnings[-1].startswith("It is unknown whether these partitions are already being reassigned")
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
@@ -189,7 +189,7 @@ async def test_throttle_stays_set_after_a_reassignment_if_running_reassignments_
 
     async def final_read(names: Any) -> Any:
         """The reassignment has finished, and only the throttle remains."""
-        admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
+        admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
         return await topics_named(names)
 
     admin.describe_topics = final_read  # type: ignore[method-assign]
@@ -200,18 +200,18 @@ async def test_throttle_stays_set_after_a_reassignment_if_running_reassignments_
     assert throttled(cluster) == {"1", "2", "3"}
 
 
-@pytest.mark.parametrize(("throttle", "is_told"), [(20, True), (20_000_000, False)])
+@pytest.mark.parametrize(("throttle", "warns"), [(20, True), (20_000_000, False)])
 async def test_reassignment_plan_suggests_a_unit_suffix_if_the_throttle_is_implausibly_low(
-    operator: ChangeExecutor, cluster: SlowCluster, throttle: int, is_told: bool
+    operator: ChangeExecutor, cluster: SlowCluster, throttle: int, warns: bool
 ) -> None:
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=throttle))).warnings
     text = "At 20 bytes per second, copying 1 GB takes 13,889 hours. For 20 MB per second, use 20M."
-    assert (text in warnings) is is_told
-    assert any("copying 1 GB takes" in warning for warning in warnings) is is_told
+    assert (text in warnings) is warns
+    assert any("copying 1 GB takes" in warning for warning in warnings) is warns
 
 
 @pytest.mark.parametrize(
-    ("refused", "sentence"),
+    ("refused", "message"),
     [({OTHERS}, "Cancelled the reassignment of 2 partitions."), ({ORDERS, OTHERS}, "1 part")],
 )
 async def test_cancelling_reassignments_is_incomplete_if_the_controller_refuses_some_partitions(
@@ -219,23 +219,23 @@ async def test_cancelling_reassignments_is_incomplete_if_the_controller_refuses_
     cluster: SlowCluster,
     paths: ChangePaths,
     refused: set[tuple[str, int]],
-    sentence: str,
+    message: str,
 ) -> None:
     cluster.moving = {ORDERS: ((3,), (1,)), ("orders", 1): ((1,), (2,)), OTHERS: ((3,), (1,))}
     cluster.kept = refused
     outcome = await run(operator, CancelReassignment({"orders": (0, 1), "others": (0,)}))
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert sentence in outcome.sentence
+    assert message in outcome.sentence
     assert len(outcome.notes) == len(refused)
     assert audit_lines(paths)[-1]["outcome"] == "incomplete"
 
 
 @pytest.mark.parametrize(
-    ("arrives", "sentence"),
+    ("arrives", "message"),
     [(True, "Nothing was cancelled."), (False, "Cancelled the reassignment of 1 partition.")],
 )
 async def test_cancellation_reports_an_already_completed_reassignment_even_after_a_lost_response(
-    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, arrives: bool, sentence: str
+    operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, arrives: bool, message: str
 ) -> None:
     """The response to the cancellation is lost, and afterwards no reassignment is running."""
     moving = await start_reassignments(operator, cluster, Reassign({ORDERS: (2, 3)}))
@@ -244,7 +244,7 @@ async def test_cancellation_reports_an_already_completed_reassignment_even_after
     if arrives:
         cluster.arrive(*ORDERS)
     outcome = await operator.apply(plan, typed="yes")
-    assert outcome.sentence == sentence
+    assert outcome.sentence == message
     assert "connection was lost" in outcome.notes[0]
     assert [("already completed" in note) for note in outcome.notes[1:]] == [True] * arrives
     await asyncio.gather(*moving)
@@ -351,7 +351,7 @@ async def test_reassignment_plan_warns_that_the_new_throttle_also_applies_to_run
     assert "share the new rate" not in " ".join((await operator.plan(second)).warnings)
 
 
-async def test_previous_throttle_rate_is_reported_if_ktui_leaves_the_reassignment_running(
+async def test_previous_throttle_rate_is_reported_if_ktui_does_not_wait_for_the_reassignment_to_end(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
     cluster.brokers = {"2": {LEADER_RATE: "777"}}

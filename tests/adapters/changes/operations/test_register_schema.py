@@ -20,7 +20,7 @@ from tests.adapters.records.decoding.stub_registry import StubRegistry
 
 OLD = {"type": "record", "name": "Order", "fields": []}
 NEW = {**OLD, "fields": [{"name": "shop", "type": "string"}]}
-LOOK_UP = "/subjects/orders-value"
+LOOKUP_PATH = "/subjects/orders-value"
 REGISTER = "/subjects/orders-value/versions"
 
 
@@ -47,7 +47,7 @@ async def test_registering_a_schema_under_an_existing_subject_reports_the_new_ve
 ) -> None:
     plan = await operator.plan(change(stub))
     assert plan.facts == ("orders-value   follows version 1 (BACKWARD)",)
-    stub.responses[LOOK_UP] = {"version": 2}
+    stub.responses[LOOKUP_PATH] = {"version": 2}
     outcome = await operator.apply(plan)
     assert outcome == ChangeOutcome(OutcomeState.DONE, "Registered order.avsc as version 2 of orders-value.")
     with pytest.raises(RequestError, match="it is already version 2 of orders-value"):

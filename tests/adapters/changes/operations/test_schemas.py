@@ -145,10 +145,10 @@ async def test_permanent_subject_deletion_continues_after_a_lost_soft_delete_res
     operator: ChangeExecutor,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    answered = registry.delete
+    original_delete = registry.delete
 
     def delete(name: str, number: int | None = None, *, for_good: bool = False) -> tuple[int, ...]:
-        gone = answered(name, number, for_good=for_good)
+        gone = original_delete(name, number, for_good=for_good)
         if not for_good:
             raise ConnectionLostError("the registry did not answer")
         return gone

@@ -73,7 +73,7 @@ async def test_temporary_log_level_is_reverted_on_exit_even_if_the_cluster_is_lo
 
 
 @pytest.mark.parametrize("environment", ["production", None])
-async def test_plan_says_that_locking_a_production_cluster_does_not_prevent_the_log_level_revert(
+async def test_plan_says_that_a_temporary_log_level_is_reverted_even_if_the_cluster_is_locked_again(
     fake: Cluster, paths: ChangePaths, environment: str | None
 ) -> None:
     executor = ChangeExecutor(fake.admin, ConnectionConfig(environment=environment), paths=paths)

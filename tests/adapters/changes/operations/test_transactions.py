@@ -139,7 +139,7 @@ async def test_producer_fencing_is_refused_if_the_transaction_writes_to_a_protec
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED]
 
 
-async def test_transaction_plans_warn_about_leaderless_partitions_and_committed_transactions(
+async def test_fence_and_abort_plans_warn_about_a_leaderless_partition_or_a_committed_transaction(
     fake: InMemoryTransactions, operator_of: Make
 ) -> None:
     fake.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
@@ -209,8 +209,8 @@ RESTARTED = CoordinatorState(8, "Ongoing", (("payments", 0),), epoch=4, started_
 
 def fail_first_fence(fake: InMemoryTransactions, code: ErrorCode, *states: CoordinatorState) -> None:
     """Fail the first InitProducerId with `code`, and then report the next of `states` for each description."""
-    answers, pending = fake.admin.link.responses, list(states)
-    init, describe = answers[ApiKey.INIT_PRODUCER_ID], answers[ApiKey.DESCRIBE_TRANSACTIONS]
+    handlers, pending = fake.admin.link.responses, list(states)
+    init, describe = handlers[ApiKey.INIT_PRODUCER_ID], handlers[ApiKey.DESCRIBE_TRANSACTIONS]
 
     def describe_next(request: object) -> Mapping[str, object]:
         if pending:
@@ -218,10 +218,10 @@ def fail_first_fence(fake: InMemoryTransactions, code: ErrorCode, *states: Coord
         return describe(request)
 
     def fail(_: object) -> Mapping[str, object]:
-        answers.update({ApiKey.INIT_PRODUCER_ID: init, ApiKey.DESCRIBE_TRANSACTIONS: describe_next})
+        handlers.update({ApiKey.INIT_PRODUCER_ID: init, ApiKey.DESCRIBE_TRANSACTIONS: describe_next})
         return {"error_code": code}
 
-    answers[ApiKey.INIT_PRODUCER_ID] = fail
+    handlers[ApiKey.INIT_PRODUCER_ID] = fail
 
 
 @pytest.mark.parametrize(

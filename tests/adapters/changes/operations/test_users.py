@@ -205,10 +205,10 @@ async def test_password_change_reports_the_failure_of_each_scram_mechanism(
     users.refused, own = "SCRAM-SHA-512", users.admin.link.request
 
     async def request(api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
-        answer = await own(api_key, version, body, is_flexible=is_flexible)
+        reply = await own(api_key, version, body, is_flexible=is_flexible)
         if api_key == ALTER and len(users.admin.link.changes) == 1:
             raise ConnectionLostError("one:9092 closed the connection")
-        return answer
+        return reply
 
     monkeypatch.setattr(users.admin.link, "request", request)
     with pytest.raises(

@@ -114,7 +114,7 @@ class Faults:
     def actual_state(self) -> str:
         """Return all mutable state as text."""
         owners = {
-            id(owner): owner for answer in self.admin.link.responses.values() if (owner := _owner(answer))
+            id(owner): owner for handler in self.admin.link.responses.values() if (owner := _owner(handler))
         }
         fake_states = [
             {name: _filled(getattr(owner, name, None)) for name in _STATE} for owner in owners.values()
@@ -187,8 +187,8 @@ class Faults:
                     owner.errors.pop(api, None)
 
             around = self._around(own, is_change=api not in READ_APIS, refuse=refuse)
-            answer: bytes = await around(api_key, version, body, is_flexible=is_flexible)
-            return answer
+            reply: bytes = await around(api_key, version, body, is_flexible=is_flexible)
+            return reply
 
         return request
 
@@ -221,9 +221,9 @@ class Faults:
         return step
 
 
-def _owner(answering: Callable[..., Any]) -> Any:
+def _owner(handler: Callable[..., Any]) -> Any:
     """Return the test double that a bound method belongs to."""
-    return getattr(answering, "__self__", None)
+    return getattr(handler, "__self__", None)
 
 
 def _filled(state: Any) -> str:

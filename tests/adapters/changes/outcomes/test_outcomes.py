@@ -61,8 +61,8 @@ CASES = {
 class Run:
     """How one change ended."""
 
-    told: str
-    sentence: str
+    reported: str
+    message: str
     is_done: bool
     is_touched: bool
     is_judged: bool
@@ -70,12 +70,12 @@ class Run:
     faults: Faults
 
 
-def build_executor(name: str, folder: Path) -> tuple[ChangeExecutor, Change, FakeAdmin]:
+def build_executor(name: str, directory: Path) -> tuple[ChangeExecutor, Change, FakeAdmin]:
     """Return an executor, the operation's example change, and a cluster prepared for it."""
     example, admin = CASES[name], FakeAdmin()
     example.prepare(admin)
-    folder /= uuid4().hex  # An unfinished balance of an earlier trial would block this one.
-    paths = ChangePaths(folder / "audit", folder / "deleted")
+    directory /= uuid4().hex  # An unfinished balance of an earlier trial would block this one.
+    paths = ChangePaths(directory / "audit", directory / "deleted")
     change = example.change
     if isinstance(change, Produce):
         change = replace(change, tally=ProduceProgress())
@@ -91,9 +91,9 @@ def saved_run(plan: ChangePlan) -> str:
     return "" if saved is None else " abandoned" if saved.is_abandoned else " unfinished"
 
 
-async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> Run:
+async def run(name: str, directory: Path, at: Mapping[int, Fault], after: str) -> Run:
     """Apply the change with these faults. `after` is the cluster state after a successful run."""
-    operator, change, admin = build_executor(name, folder)
+    operator, change, admin = build_executor(name, directory)
     plan = await operator.plan(change)
     faults = Faults(admin, at)
     before = faults.actual_state() + saved_run(plan)
@@ -127,16 +127,16 @@ async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> R
 
 def misreports(one: Run) -> Iterator[str]:
     """Yield each way in which the reported outcome contradicts the actual state."""
-    if one.told == OutcomeState.DONE and not one.is_done:
+    if one.reported == OutcomeState.DONE and not one.is_done:
         yield "told as done"
-    if one.told not in ("refused", "not sent", "interrupted") and not one.is_judged:
-        yield f"told as {one.told} by the operation itself"
+    if one.reported not in ("refused", "not sent", "interrupted") and not one.is_judged:
+        yield f"told as {one.reported} by the operation itself"
     is_disclosed = (
-        CLEAR_THROTTLE_COMMAND in one.sentence
+        CLEAR_THROTTLE_COMMAND in one.message
     )  # The message says how to remove a leftover throttle.
-    if one.told in ("refused", "not sent") and one.is_touched and not is_disclosed:
-        yield f"told as {one.told}, but changed"
-    if one.told in (OutcomeState.INCOMPLETE, OutcomeState.QUEUED) and not one.is_touched:
+    if one.reported in ("refused", "not sent") and one.is_touched and not is_disclosed:
+        yield f"told as {one.reported}, but changed"
+    if one.reported in (OutcomeState.INCOMPLETE, OutcomeState.QUEUED) and not one.is_touched:
         yield "told as begun, but nothing was changed"
 
 
@@ -148,10 +148,10 @@ def avoidable_unknowns(name: str, one: Run) -> Iterator[str]:
         kind not in (Fault.DEAD, Fault.ONE_DEAD)
         and name != "produce"
         and one.is_done
-        and one.told != OutcomeState.DONE
+        and one.reported != OutcomeState.DONE
     ):
-        yield f"done, and told as {one.told}"
-    if one.told == "unknown" and at < min(one.faults.changed_at, default=at + 1):
+        yield f"done, and told as {one.reported}"
+    if one.reported == "unknown" and at < min(one.faults.changed_at, default=at + 1):
         yield "told as not known before anything was sent"
 
 
@@ -160,17 +160,17 @@ class Trials:
     """Repeated runs of one change with different faults."""
 
     name: str
-    folder: Path
+    directory: Path
     patch: pytest.MonkeyPatch
     after: str = ""
 
     def one(self, at: Mapping[int, Fault]) -> Run:
-        return run_virtual(run(self.name, self.folder, at, self.after), self.patch)
+        return run_virtual(run(self.name, self.directory, at, self.after), self.patch)
 
     def run_without_faults(self) -> int:
         """Run without faults and return the number of steps."""
         ended = self.one({})
-        assert ended.told == OutcomeState.DONE, ended.sentence
+        assert ended.reported == OutcomeState.DONE, ended.message
         self.after = ended.faults.actual_state()
         return ended.faults.steps
 
@@ -186,25 +186,25 @@ EVERY = pytest.mark.parametrize("name", CASES)
 @pytest.mark.thorough_cases("reassign?with*", "set-user?by*", *PAUSING)
 @EVERY
 def test_reported_outcome_matches_the_cluster_state_whichever_step_of_a_change_fails(trials: Trials) -> None:
-    wrong = []
+    failures = []
     for at, kind in product(range(1, trials.run_without_faults() + 1), Fault):
         ended = trials.one({at: kind})
         found = (*misreports(ended), *avoidable_unknowns(trials.name, ended))
-        wrong += [f"{kind.name} at {at}: {what}: {ended.sentence}" for what in found]
-    assert not wrong, "\n".join(wrong)
+        failures += [f"{kind.name} at {at}: {what}: {ended.message}" for what in found]
+    assert not failures, "\n".join(failures)
 
 
 @pytest.mark.thorough_except("create-topic", "delete-topic", "produce")
 @EVERY
 def test_reported_outcome_matches_the_cluster_state_if_random_steps_of_a_change_fail(trials: Trials) -> None:
     steps, chance = trials.run_without_faults(), random.Random(trials.name)
-    wrong = []
+    failures = []
     for _ in range(30):
         at = {step: chance.choice(list(Fault)) for step in range(1, steps + 5) if chance.random() < 0.3}
         ended = trials.one(at)
         injected = ", ".join(f"{kind.name} at {step}" for step, kind in at.items())
-        wrong += [f"{injected}: {what}: {ended.sentence}" for what in misreports(ended)]
-    assert not wrong, "\n".join(wrong)
+        failures += [f"{injected}: {what}: {ended.message}" for what in misreports(ended)]
+    assert not failures, "\n".join(failures)
 
 
 DISCLOSES_A_GAP = re.compile(
@@ -212,9 +212,9 @@ DISCLOSES_A_GAP = re.compile(
 )
 
 
-async def planned(name: str, folder: Path, at: Mapping[int, Fault]) -> tuple[ChangePlan | None, int]:
+async def planned(name: str, directory: Path, at: Mapping[int, Fault]) -> tuple[ChangePlan | None, int]:
     """Plan with these faults. Return the plan (None if planning fails) and the number of steps."""
-    operator, change, admin = build_executor(name, folder)
+    operator, change, admin = build_executor(name, directory)
     faults = Faults(admin, at)
     faults.begin()
     try:
@@ -231,7 +231,7 @@ def test_plan_says_that_information_is_missing_if_a_read_fails_during_planning(
 ) -> None:
     whole, steps = run_virtual(planned(name, tmp_path, {}), monkeypatch)
     assert whole is not None
-    wrong = []
+    failures = []
     for at, kind in product(range(1, steps + 1), (Fault.SLOW, Fault.LOST, Fault.REFUSED)):
         plan, _ = run_virtual(planned(name, tmp_path, {at: kind}), monkeypatch)
         if plan is None or _plan_texts(plan) == _plan_texts(whole):
@@ -239,8 +239,8 @@ def test_plan_says_that_information_is_missing_if_a_read_fails_during_planning(
         new = [text for text in _plan_texts(plan) if text not in _plan_texts(whole)]
         if not DISCLOSES_A_GAP.search(" ".join(new)):
             lacking = [text for text in _plan_texts(whole) if text not in _plan_texts(plan)]
-            wrong.append(f"{kind.name} at {at}: says {new} in place of {lacking}")
-    assert not wrong, "\n".join(wrong)
+            failures.append(f"{kind.name} at {at}: says {new} in place of {lacking}")
+    assert not failures, "\n".join(failures)
 
 
 def _plan_texts(plan: ChangePlan) -> list[str]:

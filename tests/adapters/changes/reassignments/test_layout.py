@@ -69,7 +69,7 @@ async def test_broker_disk_usage_counts_both_copies_of_a_replica_moving_between_
         }
 
     results = [directory("/a", partition_size=50), directory("/b", partition_size=20, is_future_key=True)]
-    cluster.admin.link.answer(ApiKey.DESCRIBE_LOG_DIRS, lambda request: {"results": results})
+    cluster.admin.link.set_handler(ApiKey.DESCRIBE_LOG_DIRS, lambda request: {"results": results})
     layout = await read_layout(cluster.admin, ORDERS, 5)
     first = layout.brokers[0]
     assert (first.stored_bytes, first.arriving_bytes, first.leaving_bytes) == (70, 30, 50)
@@ -89,7 +89,9 @@ async def test_broker_drain_is_planned_without_partition_sizes_if_describe_on_cl
     cluster: InMemoryCluster,
 ) -> None:
     for api in (ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_PARTITION_REASSIGNMENTS):
-        cluster.admin.link.answer(api, lambda request: {"error_code": ErrorCode.CLUSTER_AUTHORIZATION_FAILED})
+        cluster.admin.link.set_handler(
+            api, lambda request: {"error_code": ErrorCode.CLUSTER_AUTHORIZATION_FAILED}
+        )
     plan = await ReassignmentRequest(from_broker=2).plan(cluster.admin, ORDERS, 5)
     # Broker 1 led both partitions, so the new replica takes over one.
     assert [move.after for move in plan.moves] == [(3, 1), (1, 3)]
@@ -110,7 +112,7 @@ async def test_reassignment_planning_error_names_the_request_that_timed_out(clus
     def time_out(_: Any) -> Mapping[str, Any]:
         raise NoResponseError("no response within 5 s")
 
-    cluster.admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, time_out)
+    cluster.admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, time_out)
     with pytest.raises(
         NoResponseError, match=r"^Cannot plan the moves\. ListPartitionReassignments failed: no resp"
     ):
@@ -131,7 +133,7 @@ async def test_reassignment_sets_the_planned_log_directories_before_it_starts(
     cluster: InMemoryCluster, operator_of: Make
 ) -> None:
     link, operator = cluster.admin.link, operator_of()
-    link.answer(ApiKey.ALTER_REPLICA_LOG_DIRS, lambda request: {"results": []})
+    link.set_handler(ApiKey.ALTER_REPLICA_LOG_DIRS, lambda request: {"results": []})
     placement = PlacementPlan((Move(("orders", 0), (1, 2), (1, 3), 5, {3: "/b"}),), (), notes=("A note.",))
     plan = await operator.plan(Reassign({("orders", 0): (1, 3)}, placement=placement))
     assert "A note." in plan.warnings

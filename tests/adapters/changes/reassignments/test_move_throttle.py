@@ -148,7 +148,7 @@ async def test_failed_throttle_removal_suggests_the_clear_throttle_option(
         cluster.errors = {ApiKey.INCREMENTAL_ALTER_CONFIGS: (42, "Not now")} if is_2 else {}
         return alter(request)
 
-    admin.link.answer(ApiKey.INCREMENTAL_ALTER_CONFIGS, refuses_broker_2)
+    admin.link.set_handler(ApiKey.INCREMENTAL_ALTER_CONFIGS, refuses_broker_2)
     ended = await throttle.remove()
     assert ended.is_left
     (note,) = ended.notes

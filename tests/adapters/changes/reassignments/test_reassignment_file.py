@@ -54,7 +54,7 @@ def test_raw_output_of_kafka_reassign_partitions_generate_is_rejected_with_advic
 
 
 @pytest.mark.parametrize(
-    ("wrong", "why"),
+    ("invalid", "why"),
     [
         ({"log_dirs": ["any"]}, "log_dirs must be a list of the same length as replicas"),
         ({"replicas": "12"}, "replicas must be a list"),
@@ -65,9 +65,9 @@ def test_raw_output_of_kafka_reassign_partitions_generate_is_rejected_with_advic
         ({"partition": 1}, "lists orders-1 twice"),
     ],
 )
-def test_invalid_reassignment_entries_are_rejected(tmp_path: Path, wrong: dict[str, Any], why: str) -> None:
+def test_invalid_reassignment_entries_are_rejected(tmp_path: Path, invalid: dict[str, Any], why: str) -> None:
     with pytest.raises(ConfigError, match=why):
-        read_reassignment_file(written(tmp_path, {"partitions": [row(partition=1), row(**wrong)]}))
+        read_reassignment_file(written(tmp_path, {"partitions": [row(partition=1), row(**invalid)]}))
 
 
 @pytest.mark.parametrize(

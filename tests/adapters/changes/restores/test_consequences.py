@@ -17,7 +17,7 @@ from tests.support.backups import stored, write_backup
     ("start", "end", "target_end", "changes"),
     [(0, 1, 0, False), (30, 31, 0, True), (0, 2, 0, True), (0, 1, 50, True), (30, 31, 30, False)],
 )
-async def test_restore_warns_about_offsets_only_if_they_will_differ_from_the_backup(
+async def test_restore_warns_about_record_offsets_only_if_they_will_differ_from_those_in_the_backup(
     tmp_path: Path, start: int, end: int, target_end: int, changes: bool
 ) -> None:
     partitions = [{"start": start, "end": end, "high_watermark": end}]

@@ -56,21 +56,21 @@ async def test_plan_warns_if_a_high_risk_config_is_set_to_a_dangerous_value_or_d
 
 
 @pytest.mark.parametrize("topics", [["orders"], ["others", "orders"]])
-@pytest.mark.parametrize(("is_terminal", "answer"), [(True, "n"), (True, None), (True, "Y"), (False, None)])
+@pytest.mark.parametrize(("is_terminal", "typed"), [(True, "n"), (True, None), (True, "Y"), (False, None)])
 async def test_disabling_tiered_storage_requires_confirmation_in_an_interactive_session(
     admin: FakeAdmin,
     operator_of: Make,
     monkeypatch: pytest.MonkeyPatch,
     topics: list[str],
     is_terminal: bool,
-    answer: str | None,
+    typed: str | None,
 ) -> None:
     with_orders(admin)
     cluster = InMemoryCluster(admin, topics={"orders": {TIERED: "true"}, "others": {TIERED: "false"}})
     monkeypatch.setattr(run_change, "is_interactive", lambda: is_terminal)
-    monkeypatch.setattr(run_change, "prompt_line", AsyncMock(return_value=answer))
+    monkeypatch.setattr(run_change, "prompt_line", AsyncMock(return_value=typed))
     change = build_config_change([*map(ConfigOwner.topic, topics)], {TIERED: "false"})
-    if is_terminal and answer != "Y":
+    if is_terminal and typed != "Y":
         with pytest.raises(GuardError):
             await run_change.execute_change(operator_of(), change)
         assert cluster.topics["orders"] == {TIERED: "true"}

@@ -39,5 +39,5 @@ async def test_changing_the_remote_log_metadata_topic_requires_the_ignore_tiered
     assert (await operator.apply(plan, typed=plan.confirmation.expected)).is_done
 
 
-def test_console_hides_the_remote_log_metadata_topic_like_an_internal_topic() -> None:
+def test_tui_hides_the_remote_log_metadata_topic_like_an_internal_topic() -> None:
     assert [is_listed(Topic(name, None, False, b"")) for name in (INDEX, "__other")] == [False, True]

@@ -59,11 +59,11 @@ class Cluster:
     async def want(self, lane: Lane = Lane.READ) -> list[bool]:
         """Try to connect to every broker without waiting, and return which ones are connected."""
         links = [self.pool.link(node.address, lane, timeout_s=5, is_urgent=True) for node in self.nodes]
-        answers = await asyncio.gather(*(link.versions() for link in links), return_exceptions=True)
+        results = await asyncio.gather(*(link.versions() for link in links), return_exceptions=True)
         assert all(
-            isinstance(each, AuthenticationError) for each in answers if isinstance(each, BaseException)
+            isinstance(each, AuthenticationError) for each in results if isinstance(each, BaseException)
         )
-        return [not isinstance(each, BaseException) for each in answers]
+        return [not isinstance(each, BaseException) for each in results]
 
     async def wait(self, seconds: float, step_s: float = 5) -> None:
         """Advance the clock while repeatedly trying to connect to every broker."""

@@ -47,7 +47,7 @@ def stub(authenticate: Responder | bytes, handshake: bytes | None = None) -> Stu
 
 
 class TokenEndpoint(BaseHTTPRequestHandler):
-    answer: tuple[int, bytes] = (200, b'{"access_token": "t1", "expires_in": 3600}')
+    reply: tuple[int, bytes] = (200, b'{"access_token": "t1", "expires_in": 3600}')
     received: list[tuple[str | None, bytes]]
     url: str
     moved_to = ""
@@ -55,12 +55,12 @@ class TokenEndpoint(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers["Content-Length"] or 0))
         self.received.append((self.headers["Authorization"], body))
-        status, answer = self.answer
+        status, payload = self.reply
         self.send_response(status)
         if self.moved_to:
             self.send_header("Location", self.moved_to)
         self.end_headers()
-        self.wfile.write(answer)
+        self.wfile.write(payload)
 
     do_GET = do_POST
 

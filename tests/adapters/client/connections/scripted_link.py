@@ -34,9 +34,9 @@ class Sent(NamedTuple):
 class ScriptedLink:
     """A stand-in for a connection."""
 
-    def __init__(self, ranges: Mapping[int, VersionRange], answers: Sequence[bytes]) -> None:
+    def __init__(self, ranges: Mapping[int, VersionRange], responses: Sequence[bytes]) -> None:
         self.ranges = ranges
-        self.responses = list(answers)
+        self.responses = list(responses)
         self.sent: list[Sent] = []
 
     async def versions(self) -> Mapping[int, VersionRange]:
@@ -47,9 +47,9 @@ class ScriptedLink:
         return self.responses.pop(0)
 
 
-def scripted(api_key: int, version: int, *answers: Mapping[str, Any]) -> ScriptedLink:
+def scripted(api_key: int, version: int, *responses: Mapping[str, Any]) -> ScriptedLink:
     """Return a link to a node that supports only this version of this request."""
-    encoded = [response(api_key, version, one) for one in answers]
+    encoded = [response(api_key, version, one) for one in responses]
     return ScriptedLink({api_key: VersionRange(version, version)}, encoded)
 
 

@@ -114,12 +114,12 @@ class Stub:
                 self.received.append(request)
                 if api_key == self.closes_at:
                     return
-                answer = self._respond(request)
-                moved = len(frame) + 4 + (0 if answer is None else len(answer) + 8)
+                reply = self._respond(request)
+                moved = len(frame) + 4 + (0 if reply is None else len(reply) + 8)
                 self.bytes_moved += moved
                 self.bytes_of_logins += moved if api_key == API_VERSIONS else 0
-                if answer is not None:
-                    response = struct.pack(">ii", len(answer) + 4, correlation_id) + answer
+                if reply is not None:
+                    response = struct.pack(">ii", len(reply) + 4, correlation_id) + reply
                     writer.write(response if api_key == API_VERSIONS else response[: self.sends_bytes])
                     await writer.drain()
         except (OSError, EOFError):
@@ -128,13 +128,13 @@ class Stub:
             self._writers.discard(writer)
             writer.transport.abort()
 
-    def _respond(self, asked: ReceivedRequest) -> bytes | None:
+    def _respond(self, request: ReceivedRequest) -> bytes | None:
         if self.is_hung:
             return None
-        answer = self.responses.get(asked.api_key)
-        if answer is None and asked.api_key == API_VERSIONS:
+        reply = self.responses.get(request.api_key)
+        if reply is None and request.api_key == API_VERSIONS:
             return versions_body({API_VERSIONS: (0, 4), **self.versions})
-        return answer(asked) if callable(answer) else answer
+        return reply(request) if callable(reply) else reply
 
 
 def versions_body(versions: Mapping[int, tuple[int, int]], error: int = 0) -> bytes:

@@ -40,7 +40,7 @@ async def test_wrong_password_is_tried_only_three_times() -> None:
         assert cluster.pool.login_wait_s == float("inf")
 
 
-async def test_manual_retry_tries_rejected_credentials_once() -> None:
+async def test_manual_retry_makes_a_single_login_attempt_with_previously_rejected_credentials() -> None:
     cluster = Cluster("new", brokers=6)
     async with cluster.reached_by(login("old")):
         await cluster.wait(30 * MINUTE, step_s=MINUTE)
@@ -170,7 +170,7 @@ async def test_brokers_stay_reachable_if_the_controllers_reject_the_credentials(
 async def test_repeated_timeouts_do_not_prevent_a_later_login_to_the_controller() -> None:
     cluster = Cluster("old", brokers=2)
     broker, controller = cluster.nodes
-    answer = controller.responses[AUTHENTICATE]
+    handler = controller.responses[AUTHENTICATE]
     controller.responses[AUTHENTICATE] = lambda _: None
     async with cluster.reached_by(login("old")):
         cluster.pool.set_bootstrap([broker.address])
@@ -179,7 +179,7 @@ async def test_repeated_timeouts_do_not_prevent_a_later_login_to_the_controller(
         for _ in range(4):
             with pytest.raises(AdapterError):
                 await link.versions()
-        controller.responses[AUTHENTICATE] = answer
+        controller.responses[AUTHENTICATE] = handler
         assert all(await cluster.want())
 
 
@@ -209,8 +209,8 @@ async def test_only_three_logins_are_attempted_across_all_brokers_if_none_respon
         node.responses[AUTHENTICATE] = lambda each: requests.append(each)
     async with cluster.reached_by(login("old")):
         links = [cluster.pool.link(node.address, Lane.READ, timeout_s=0.3) for node in cluster.nodes]
-        answers = await asyncio.gather(*(link.versions() for link in links), return_exceptions=True)
-        assert all(isinstance(each, AdapterError) for each in answers)
+        results = await asyncio.gather(*(link.versions() for link in links), return_exceptions=True)
+        assert all(isinstance(each, AdapterError) for each in results)
     assert len(requests) == 3
 
 

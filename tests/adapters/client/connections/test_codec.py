@@ -41,7 +41,7 @@ async def test_version_negotiation_error_shows_the_brokers_and_ktuis_version_ran
         await negotiate_version(link(0, 1), ApiKey.DESCRIBE_CLUSTER, lowest=2)
 
 
-async def test_support_check_returns_false_if_the_broker_lacks_the_api_or_version() -> None:
+async def test_api_support_check_returns_false_if_the_broker_lacks_the_api_or_version() -> None:
     with pytest.raises(NotSupportedError, match="does not support DescribeQuorum"):
         await negotiate_version(link(0, 1), ApiKey.DESCRIBE_QUORUM)
     assert not await supports(link(0, 1), ApiKey.DESCRIBE_QUORUM)
@@ -51,10 +51,10 @@ async def test_support_check_returns_false_if_the_broker_lacks_the_api_or_versio
 
 async def test_request_encoder_omits_fields_that_the_api_version_lacks() -> None:
     peer = scripted(60, 0, {"cluster_id": "c"})
-    answer = await exchange(
+    decoded = await exchange(
         peer, ApiKey.DESCRIBE_CLUSTER, {"include_fenced_brokers": True, **_WITHOUT_PERMISSIONS}
     )
-    assert answer.cluster_id == "c"
+    assert decoded.cluster_id == "c"
     assert peer.sent[0].is_flexible
     assert not hasattr(peer.sent[0].read(), "include_fenced_brokers")
 
@@ -138,9 +138,9 @@ def test_huge_array_count_is_a_protocol_error_rather_than_a_crash() -> None:
 @pytest.mark.parametrize("code", [999, 10_005, -7])
 def test_unknown_error_code_is_decoded_as_a_number(code: int) -> None:
     topic = b"\0\x01a" + code.to_bytes(2, "big", signed=True)
-    answer = get_codec(ApiKey.DELETE_TOPICS, 1).decode(bytes(4) + (1).to_bytes(4, "big") + topic)
-    assert (answer.responses[0].name, int(answer.responses[0].error_code)) == ("a", code)
-    assert error_code_name(answer.responses[0].error_code) == f"ERROR_{code}"
+    decoded = get_codec(ApiKey.DELETE_TOPICS, 1).decode(bytes(4) + (1).to_bytes(4, "big") + topic)
+    assert (decoded.responses[0].name, int(decoded.responses[0].error_code)) == ("a", code)
+    assert error_code_name(decoded.responses[0].error_code) == f"ERROR_{code}"
 
 
 def test_length_check_rejects_a_response_that_is_one_byte_shorter_than_its_schema_requires() -> None:

@@ -115,13 +115,13 @@ async def test_hung_dns_lookup_does_not_block_connections_to_other_hosts(
 async def test_next_resolved_address_is_tried_if_the_first_does_not_respond(
     trouble: Stub, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    well = Stub()
-    async with running(trouble, well):
-        found = [(socket.AF_INET, (each.address.host, each.address.port)) for each in (trouble, well)]
+    healthy = Stub()
+    async with running(trouble, healthy):
+        found = [(socket.AF_INET, (each.address.host, each.address.port)) for each in (trouble, healthy)]
         monkeypatch.setattr(Resolver, "resolve", lambda self, address: asyncio.sleep(0, found))
         monkeypatch.setattr(connection, "_STAGGER_S", 0.01)
         ready = await ConnectionOpener(PLAINTEXT).open(Address("brokers", 9092), timeout_s=5)
-        assert (trouble.connections, well.connections, ready.is_open) == (1, 1, True)
+        assert (trouble.connections, healthy.connections, ready.is_open) == (1, 1, True)
         ready.abort()
 
 
@@ -224,7 +224,7 @@ async def test_tcp_connect_timeout_is_reported_as_no_response_within_the_timeout
         (b"", ConnectStep.PROTOCOL, None),
     ],
 )
-async def test_non_kafka_server_is_identified_from_its_response(
+async def test_connection_error_explains_an_unexpected_response_from_a_non_kafka_server(
     data: bytes, step: ConnectStep, reason: str | None
 ) -> None:
     async with tcp_server(respond_with(data)) as address:
@@ -275,11 +275,11 @@ async def test_new_connection_fetches_the_api_versions_and_can_send_a_request() 
 
 
 async def test_large_response_is_received_intact() -> None:
-    answer = bytes(range(256)) * 40_000
-    stub = Stub(responses={METADATA: b"\0" + answer})
+    payload = bytes(range(256)) * 40_000
+    stub = Stub(responses={METADATA: b"\0" + payload})
     async with running(stub):
         connection = await opened(stub)
-        assert await connection.exchange(REQUEST) == answer
+        assert await connection.exchange(REQUEST) == payload
         connection.abort()
 
 

@@ -199,7 +199,7 @@ async def test_oauth_token_is_fetched_once_and_sent_with_extensions(
     endpoint: type[TokenEndpoint], lifetime: bytes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
-    endpoint.answer = (200, b'{"access_token": "t1", "expires_in": %s}' % lifetime)
+    endpoint.reply = (200, b'{"access_token": "t1", "expires_in": %s}' % lifetime)
     node = stub(verdict())
     async with running(node):
         connector = ConnectionOpener(parse_security(oauth(endpoint.url), "x"))
@@ -213,8 +213,8 @@ async def test_oauth_token_that_arrives_after_a_connect_timeout_is_used_for_the_
     endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
-    is_due, answer = threading.Event(), endpoint.do_POST
-    monkeypatch.setattr(endpoint, "do_POST", lambda self: (is_due.wait(), answer(self)))
+    is_due, handle_post = threading.Event(), endpoint.do_POST
+    monkeypatch.setattr(endpoint, "do_POST", lambda self: (is_due.wait(), handle_post(self)))
     node = stub(verdict())
     async with running(node):
         connector = ConnectionOpener(parse_security(oauth(endpoint.url), "x"))
@@ -250,7 +250,7 @@ async def test_rejected_oauth_token_is_reported_with_the_broker_status(
 
 
 @pytest.mark.parametrize(
-    ("answer", "reason"),
+    ("reply", "reason"),
     [
         ((401, b"{}"), "HTTP 401 Unauthorized"),
         ((200, b"<html>"), "the response is not JSON"),
@@ -259,10 +259,10 @@ async def test_rejected_oauth_token_is_reported_with_the_broker_status(
     ],
 )
 async def test_error_says_why_the_token_endpoints_response_contains_no_usable_token(
-    endpoint: type[TokenEndpoint], answer: tuple[int, bytes], reason: str, monkeypatch: pytest.MonkeyPatch
+    endpoint: type[TokenEndpoint], reply: tuple[int, bytes], reason: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
-    endpoint.answer = answer
+    endpoint.reply = reply
     url: str = endpoint.url
     assert await refusal(stub(verdict()), oauth(url)) == f"cannot get a token from {url}: {reason}"
 
@@ -288,7 +288,7 @@ async def test_client_secret_is_not_sent_to_a_redirect_target(
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
     with another_endpoint() as other:
-        endpoint.answer, endpoint.moved_to = (302, b""), other.url
+        endpoint.reply, endpoint.moved_to = (302, b""), other.url
         reason = await refusal(stub(verdict()), oauth(endpoint.url))
         assert (
             "HTTP 302 Found; ktui does not follow redirects, which could expose the client secret" in reason
@@ -301,7 +301,7 @@ async def test_rejected_client_secret_is_tried_only_three_times_in_half_an_hour(
 ) -> None:
     monkeypatch.setenv("no_proxy", "127.0.0.1")
     monkeypatch.setattr(token_source, "FAILURE_CACHE_S", 0.0)
-    endpoint.answer = (401, b"{}")
+    endpoint.reply = (401, b"{}")
     now = [0.0]
     nodes = [stub(verdict()) for _ in range(3)]
     async with running(*nodes):

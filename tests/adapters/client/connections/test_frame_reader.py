@@ -25,9 +25,9 @@ class Reception:
     def receive(self, data: bytes, piece: int) -> None:
         """Deliver the data as a transport does, in pieces of at most `piece` bytes."""
         while data:
-            room = self.intake.get_buffer(-1)
-            count = min(piece, len(room), len(data))
-            room[:count], data = data[:count], data[count:]
+            buffer = self.intake.get_buffer(-1)
+            count = min(piece, len(buffer), len(data))
+            buffer[:count], data = data[:count], data[count:]
             self.intake.buffer_updated(count)
 
 

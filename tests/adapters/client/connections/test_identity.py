@@ -35,8 +35,8 @@ CLUSTER_AUTHORIZATION_FAILED = 31
 
 
 def metadata_of(cluster_id: str | None) -> Responder:
-    return lambda asked: (
-        NO_TAGS * (asked.version >= 9) + metadata_response(asked.version, [], cluster_id=cluster_id)
+    return lambda request: (
+        NO_TAGS * (request.version >= 9) + metadata_response(request.version, [], cluster_id=cluster_id)
     )
 
 
@@ -103,8 +103,8 @@ async def test_cluster_id_is_requested_without_waiting_for_the_api_versions_resp
 async def test_cluster_id_is_checked_on_a_second_connection_if_the_broker_lacks_metadata_v4(
     versions: tuple[int, int], negotiated: int
 ) -> None:
-    def reject_version_4(asked: ReceivedRequest) -> bytes | None:
-        return None if asked.version == 4 else metadata_of("B")(asked)
+    def reject_version_4(request: ReceivedRequest) -> bytes | None:
+        return None if request.version == 4 else metadata_of("B")(request)
 
     other = Stub({METADATA: reject_version_4}, versions={METADATA: versions})
     async with pool_of(broker("A"), advertised=other) as pool:
@@ -173,7 +173,7 @@ async def test_requests_are_sent_to_a_broker_that_reports_no_cluster_id(
         assert await send(pool.link(1, Lane.ADMIN, timeout_s=PATIENCE_S)) == b"created"
 
 
-async def test_change_is_not_sent_if_the_broker_disconnects_during_the_cluster_id_check() -> None:
+async def test_admin_request_is_not_sent_if_the_broker_disconnects_during_the_cluster_id_check() -> None:
     closing = broker("A")
     closing.closes_at = METADATA
     async with pool_of(broker("A"), advertised=closing) as pool:
@@ -232,10 +232,10 @@ async def test_changes_can_be_sent_to_a_controller_once_a_broker_reports_the_sam
         assert await send(pool.link(early.address, Lane.ADMIN, timeout_s=PATIENCE_S)) == b"created"
 
 
-def test_every_pool_checks_the_cluster_id_except_in_security_detection_and_diagnostics() -> None:
+def test_only_security_detection_and_diagnostics_create_a_pool_without_a_cluster_id_check() -> None:
     root = Path(__file__).parents[4]
     sources = {
-        path: path.read_text() for folder in ("adapters", "tui") for path in (root / folder).rglob("*.py")
+        path: path.read_text() for package in ("adapters", "tui") for path in (root / package).rglob("*.py")
     }
     unverified = [
         path.name

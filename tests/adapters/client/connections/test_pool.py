@@ -271,7 +271,7 @@ async def test_request_during_backoff_fails_at_once_with_the_last_error(
         assert await send_raw_request(pool.link(stub.address, Lane.READ, timeout_s=5)) == b"yes"
 
 
-async def test_re_registered_broker_is_tried_without_backoff() -> None:
+async def test_connection_backoff_is_reset_when_a_broker_registers_again() -> None:
     stub = responding_stub()
     async with pool_of(stub) as pool:
         pool.learn({1: stub.address})

@@ -62,7 +62,7 @@ async def test_pool_sticks_to_the_first_bootstrap_broker_that_responds() -> None
         assert sum(stub.connections for stub in stubs) == 1
 
 
-async def test_broker_marked_to_be_avoided_is_used_only_if_no_other_is_reachable() -> None:
+async def test_deprioritized_broker_is_used_only_if_no_other_broker_is_reachable() -> None:
     stubs = brokers(2)
     async with running(*stubs), pool_of(stubs[0].address) as pool:
         link = pool.bootstrap_link(Lane.READ, timeout_s=5)

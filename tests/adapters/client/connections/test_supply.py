@@ -12,7 +12,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 
 
-async def test_caller_whose_deadline_has_passed_gets_the_error_of_the_last_connection_attempt() -> None:
+async def test_acquiring_a_connection_after_the_deadline_raises_the_error_of_the_last_attempt() -> None:
     address, back_off = Address("127.0.0.1", 9092), Backoff(lambda: 0.0)
     silence = ConnectError(str(address), ConnectStep.TLS, "no response within 10 s", FailureKind.TIMEOUT)
 

@@ -59,7 +59,7 @@ def test_authorization_error_names_the_missing_permission() -> None:
     assert str(error_for_code(29)) == "not authorized for this operation on the topic"
 
 
-def test_raise_for_code_raises_only_for_a_nonzero_code() -> None:
+def test_only_a_nonzero_error_code_raises_a_request_error() -> None:
     raise_for_code(0)
     with pytest.raises(RequestError, match="not the controller"):
         raise_for_code(41)

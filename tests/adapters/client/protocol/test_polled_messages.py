@@ -99,10 +99,10 @@ def test_polling_request_encoders_produce_the_same_bytes_as_the_kio_library(key:
 
 
 @pytest.mark.parametrize(("key", "version"), RESPONSES)
-def test_responses_are_decoded_as_kio_decodes_them(key: int, version: int) -> None:
+def test_polling_response_decoders_return_the_same_values_as_the_kio_library(key: int, version: int) -> None:
     response, rng = load_response_schema(key, version), random.Random(version)
     for _ in range(20):
         data = written(random_entity(response, rng))
-        answer = MESSAGES_BY_API_KEY[key].decode(version, data)
-        assert plain(answer) == plain(entity_reader(response)(data, 0)[0])
-        assert answer.__version__ == version
+        decoded = MESSAGES_BY_API_KEY[key].decode(version, data)
+        assert plain(decoded) == plain(entity_reader(response)(data, 0)[0])
+        assert decoded.__version__ == version

@@ -113,12 +113,12 @@ def quorum_response(version: int, **partition: Any) -> dict[str, Any]:
         "current_voters": [leader, follower, lost],
         "observers": [{**follower, "replica_id": 1, "log_end_offset": 50}],
     }
-    answer: dict[str, Any] = {
+    body: dict[str, Any] = {
         "topics": [{"topic_name": "__cluster_metadata", "partitions": [fields | partition]}]
     }
     if version >= 2:
-        answer["nodes"] = [{"node_id": 101, "listeners": [{"name": "C", "host": "::1", "port": 9093}]}]
-    return answer
+        body["nodes"] = [{"node_id": 101, "listeners": [{"name": "C", "host": "::1", "port": 9093}]}]
+    return body
 
 
 @pytest.mark.parametrize("version", [0, 1, 2])
@@ -170,11 +170,11 @@ async def test_describe_quorum_raises_a_distinct_error_for_each_kind_of_failure(
 
 
 async def test_describe_quorum_returns_each_replicas_directory_id_and_time_since_its_last_fetch() -> None:
-    answer = quorum_response(2)
-    (observer,) = answer["topics"][0]["partitions"][0]["observers"]
+    body = quorum_response(2)
+    (observer,) = body["topics"][0]["partitions"][0]["observers"]
     observer["replica_directory_id"] = UUID(int=255)
 
-    quorum = (await describe_quorum(scripted(55, 2, answer))).quorum
+    quorum = (await describe_quorum(scripted(55, 2, body))).quorum
 
     assert [(each.directory_id, each.fetch_age_s) for each in (*quorum.voters, *quorum.observers)] == [
         (None, 0),

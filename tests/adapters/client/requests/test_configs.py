@@ -26,11 +26,11 @@ def topic_result(name: str, *configs: dict[str, Any], error: int = 0) -> dict[st
 
 
 async def test_topic_configs_are_described_in_batches_with_per_topic_errors() -> None:
-    answers = [
+    responses = [
         {"results": [topic_result("a", MIN_ISR), topic_result("b", error=29)]},
         {"results": [topic_result("c", error=3)]},
     ]
-    link = scripted(32, 4, *answers)
+    link = scripted(32, 4, *responses)
     results = await describe_topic_configs(link, ["a", "b", "c"], ["min.insync.replicas"], batch=2)
     value = results["a"]["min.insync.replicas"]  # type: ignore[index]
     assert (value.value, value.source, value.type) == ("2", ConfigSource.TOPIC, ConfigType.INT)

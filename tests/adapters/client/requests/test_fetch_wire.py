@@ -27,12 +27,12 @@ ID = uuid.UUID(int=7)
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_fetch_request_is_readable_by_kio(version: int) -> None:
-    asks = [PartitionFetch(3, 1 << 40, 1 << 20, 9, 8), PartitionFetch(11, 0, 5)]
+    fetches = [PartitionFetch(3, 1 << 40, 1 << 20, 9, 8), PartitionFetch(11, 0, 5)]
     body = encode(
         version,
         "orders",
         ID.bytes,
-        asks,
+        fetches,
         FetchOptions(500, 1 << 22, reads_committed=True, rack="r1", min_bytes=2),
     )
     read: Any = Sent(1, version, body, is_flexible(version)).read()

@@ -32,14 +32,14 @@ def decoded(data: bytes, version: int) -> LogDirs:
 
 @pytest.mark.parametrize("version", VERSIONS)
 async def test_describe_log_dirs_returns_replica_sizes_by_topic_and_partition(version: int) -> None:
-    answer = {
+    body = {
         "results": [
             directory("/a", {"t": [replica(0, 10), replica(2, 2**40)], "u": [replica(0, 7)]}),
             directory("/b", {"t": [replica(1, 5), replica(0, 3, is_future_key=True)]}, error_code=0),
             directory("/bad", {}, error_code=56),
         ]
     }
-    link = scripted(35, version, answer)
+    link = scripted(35, version, body)
     reply = await describe_log_dirs(link)
     assert reply.replica_bytes == {"t": {0: 10, 1: 5, 2: 2**40}, "u": {0: 7}}
     assert [(d.path, d.error) for d in reply.directories] == [
@@ -65,13 +65,13 @@ async def test_describe_log_dirs_returns_total_and_usable_bytes_from_v4_on() -> 
 
 
 @pytest.mark.parametrize(
-    ("version", "answer"), [(2, {"results": []}), (3, {"error_code": 31}), (5, {"error_code": 31})]
+    ("version", "body"), [(2, {"results": []}), (3, {"error_code": 31}), (5, {"error_code": 31})]
 )
 async def test_describe_log_dirs_error_names_the_required_permission_if_the_request_is_denied(
-    version: int, answer: dict[str, Any]
+    version: int, body: dict[str, Any]
 ) -> None:
     with pytest.raises(AuthorizationError, match="needs Describe on Cluster"):
-        await describe_log_dirs(scripted(35, version, answer))
+        await describe_log_dirs(scripted(35, version, body))
 
 
 def test_log_dirs_decoder_skips_unknown_tagged_fields_in_a_replica_entry() -> None:

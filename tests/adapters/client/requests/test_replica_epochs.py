@@ -16,14 +16,16 @@ HIGHEST = 500
 async def search(logs: Sequence[dict[int, int]], *, error: int = 0, log_start: int = 0) -> dict[int, int]:
     """Search logs that are given as the number of records in each epoch."""
 
-    def respond(ask: PartitionFetch) -> FetchedPartition:
-        log = logs[ask.partition]
-        code = error or (ErrorCode.OFFSET_OUT_OF_RANGE if ask.last_epoch > max(log) else 0)
-        end = sum(count for epoch, count in log.items() if epoch <= ask.last_epoch)
-        return FetchedPartition(ask.partition, code, 0, 0, log_start, (), -1, 0, 0, -1 if code else end)
+    def respond(request: PartitionFetch) -> FetchedPartition:
+        log = logs[request.partition]
+        code = error or (ErrorCode.OFFSET_OUT_OF_RANGE if request.last_epoch > max(log) else 0)
+        end = sum(count for epoch, count in log.items() if epoch <= request.last_epoch)
+        return FetchedPartition(request.partition, code, 0, 0, log_start, (), -1, 0, 0, -1 if code else end)
 
-    async def fetch(link: object, topic: object, asks: Sequence[PartitionFetch], _: object) -> FetchResponse:
-        return FetchResponse(b"", 0, 0, tuple(map(respond, asks)))
+    async def fetch(
+        link: object, topic: object, requests: Sequence[PartitionFetch], _: object
+    ) -> FetchResponse:
+        return FetchResponse(b"", 0, 0, tuple(map(respond, requests)))
 
     ends = {index: sum(log.values()) for index, log in enumerate(logs)}
     with patch.object(replica_epochs, "fetch", fetch):

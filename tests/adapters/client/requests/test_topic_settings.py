@@ -61,10 +61,10 @@ async def test_topic_settings_are_decoded_as_kio_decodes_them(version: int) -> N
     request = link.sent[0].read()
     assert [one.resource_name for one in request.resources] == [topic["resource_name"] for topic in topics]
     assert {(one.resource_type, one.configuration_keys) for one in request.resources} == {(2, TOPIC_NAMES)}
-    answer, _ = entity_reader(load_response_schema(32, version))(
+    decoded, _ = entity_reader(load_response_schema(32, version))(
         response(32, version, {"results": topics}), 0
     )
-    for one in answer.results:
+    for one in decoded.results:
         if one.error_code:
             assert results.refusals[one.resource_name].code == one.error_code
             assert one.resource_name not in results.settings

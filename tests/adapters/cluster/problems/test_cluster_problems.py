@@ -151,7 +151,7 @@ def test_failed_log_directory_is_reported_as_the_cause_of_its_unhealthy_partitio
     assert causes == {"audit": view.worst.key, "orders": view.worst.key, "late": None}
 
 
-def test_cluster_without_brokers_is_unreachable():
+def test_cluster_without_registered_brokers_is_reported_as_unreachable():
     """ZooKeeper reports this state when no broker was ever registered."""
     view = detect(ClusterSnapshot(is_loaded=True, brokers_loaded=True))
     assert [(problem.key, problem.severity) for problem in view.counted_problems] == [
@@ -184,7 +184,7 @@ def test_health_of_an_unresponsive_broker_is_unknown_even_if_metadata_lists_the_
     assert {"broker 1", "broker 2"} & {*detect(silent(2, 3)).not_known} == {"broker 2"}
 
 
-def test_disk_of_an_unregistered_broker_is_ignored():
+def test_nearly_full_disk_of_an_unregistered_broker_is_not_reported():
     sizes = DiskSizes(1, {}, {9: (LogDirUsage("/a", None, 100, 3),)})
     assert detect(replace(snapshot(topic("well")), sizes=sizes)).problems == ()
 

@@ -26,10 +26,10 @@ from tests.adapters.cluster.clusters import broker
 
 
 def controller_probe(
-    controller: int, since: float | None = None, *, answers: bool | None = False
+    controller: int, since: float | None = None, *, responds: bool | None = False
 ) -> ControllerProbe:
-    reason = None if answers else "connection refused"
-    return ControllerProbe(controller, f"c:{controller}", answers, since, reason)
+    reason = None if responds else "connection refused"
+    return ControllerProbe(controller, f"c:{controller}", responds, since, reason)
 
 
 def snapshot(*probes: ControllerProbe, **fields: object) -> ClusterSnapshot:
@@ -53,25 +53,25 @@ def detect(of: ClusterSnapshot) -> ProblemsSnapshot:
     return ProblemDetector().check(of, now=1_000.0)
 
 
-@pytest.mark.parametrize("answers", [True, False])
+@pytest.mark.parametrize("responds", [True, False])
 def test_unreachable_cluster_is_not_reported_as_leaderless_unless_a_controller_responds(
-    answers: bool,
+    responds: bool,
 ) -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", since=42.0, blocks=True)
     seen = ClusterSnapshot(
         mode=Mode.KRAFT,
         has_no_controller=True,
-        controllers=(controller_probe(101, answers=answers),),
+        controllers=(controller_probe(101, responds=responds),),
         faults=(silence,),
     )
-    wrong = [problem.key for problem in ProblemDetector().check(seen, now=100.0).counted_problems]
-    assert wrong == ["cluster-unreachable", *(["no-controller"] if answers else [])]
+    keys = [problem.key for problem in ProblemDetector().check(seen, now=100.0).counted_problems]
+    assert keys == ["cluster-unreachable", *(["no-controller"] if responds else [])]
 
 
 def test_losing_two_of_three_voters_is_reported_as_one_critical_problem():
     view = detect(
         leaderless(
-            controller_probe(101, 524.0), controller_probe(102, 500.0), controller_probe(103, answers=True)
+            controller_probe(101, 524.0), controller_probe(102, 500.0), controller_probe(103, responds=True)
         )
     )
     (worst,) = view.counted_problems
@@ -86,7 +86,7 @@ def test_losing_two_of_three_voters_is_reported_as_one_critical_problem():
 
 def test_advice_is_to_wait_if_the_quorum_has_no_leader_but_all_voters_respond():
     (problem,) = detect(
-        leaderless(*(controller_probe(each, answers=True) for each in (101, 102, 103)))
+        leaderless(*(controller_probe(each, responds=True) for each in (101, 102, 103)))
     ).problems
     assert (problem.about.controllers, problem.next, problem.effect.may_fail) == (
         (),
@@ -97,7 +97,7 @@ def test_advice_is_to_wait_if_the_quorum_has_no_leader_but_all_voters_respond():
 
 def test_controllers_unreachable_from_this_host_are_not_counted_as_down():
     (problem,) = detect(
-        leaderless(*(controller_probe(each, answers=None) for each in (101, 102, 103)))
+        leaderless(*(controller_probe(each, responds=None) for each in (101, 102, 103)))
     ).problems
     assert (problem.next, problem.effect.may_fail) == (SuggestedAction.LOOK, None)
 
@@ -118,7 +118,7 @@ def test_controller_state_is_not_reported_as_unknown_if_the_quorum_has_no_leader
 
 @pytest.mark.parametrize(("voters", "may_fail"), [((101, 102, 103), 0), ((101, 102, 103, 104, 105), 1)])
 def test_warning_about_a_down_voter_says_how_many_more_voters_may_fail(voters: Sequence[int], may_fail: int):
-    probes = (controller_probe(101, answers=True), controller_probe(102, 910.0))
+    probes = (controller_probe(101, responds=True), controller_probe(102, 910.0))
     seen = snapshot(*probes, controller=Controller(101, 7, "quorum"), quorum=led(102, voters=voters))
     (problem,) = detect(seen).problems
     assert (problem.key, problem.severity) == ("controller-missing:102", Severity.AMBER)
@@ -131,18 +131,18 @@ def test_warning_about_a_down_voter_says_how_many_more_voters_may_fail(voters: S
 
 
 @pytest.mark.parametrize(("responds", "may_fail"), [(False, -1), (True, 0)])
-def test_a_lost_majority_is_reported_before_the_leader_resigns(responds: bool, may_fail: int):
+def test_lost_quorum_majority_is_reported_before_the_quorum_leader_resigns(responds: bool, may_fail: int):
     probes = (
-        controller_probe(101, answers=True),
+        controller_probe(101, responds=True),
         controller_probe(102, 910.0),
-        controller_probe(103, 990.0, answers=responds),
+        controller_probe(103, 990.0, responds=responds),
     )
     seen = snapshot(*probes, controller=Controller(101, 7, "quorum"), quorum=led(102, 103))
     assert [problem.effect.may_fail for problem in detect(seen).problems] == [may_fail, may_fail]
 
 
 def test_advice_is_to_investigate_if_a_voter_responds_but_lags():
-    probes = (controller_probe(101, answers=True), controller_probe(102, answers=True))
+    probes = (controller_probe(101, responds=True), controller_probe(102, responds=True))
     seen = snapshot(*probes, controller=Controller(101, 7, "quorum"), quorum=led(102))
     (problem,) = detect(seen).problems
     assert (problem.key, problem.next) == ("controller-missing:102", SuggestedAction.LOOK)
@@ -160,7 +160,7 @@ def test_outage_of_a_combined_broker_and_controller_is_reported_as_one_problem()
         replace(broker(each), state=BrokerState.MISSING if each == 2 else BrokerState.UP)
         for each in (1, 2, 3)
     )
-    probes = (controller_probe(1, answers=True), controller_probe(2, 910.0))
+    probes = (controller_probe(1, responds=True), controller_probe(2, 910.0))
     controller = Controller(1, 7, "quorum")
     view = detect(snapshot(*probes, brokers=brokers, controller=controller, quorum=led(2, voters=(1, 2, 3))))
     assert [problem.key for problem in view.counted_problems] == ["broker-missing:2"]
@@ -183,7 +183,7 @@ def test_unreachable_zookeeper_is_reported_as_the_critical_cause_of_a_missing_co
     assert view.by_key["no-controller"].explained_by == worst.key
 
 
-def test_outage_start_is_unknown_if_zookeeper_never_responded():
+def test_zookeeper_outage_duration_is_only_a_lower_bound_if_zookeeper_never_responded():
     silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", since=42.0, blocks=True)
     worst = detect(ClusterSnapshot(faults=(silence,))).worst
     assert worst is not None

@@ -195,7 +195,7 @@ def test_voter_with_a_replaced_disk_does_not_count_towards_the_quorum_majority()
 
 
 @pytest.mark.parametrize(("log_end", "step"), [(None, "start controller 103"), (5_000, "wait")])
-def test_advice_is_to_start_the_down_voter_if_the_log_ends_of_the_other_voters_are_unknown(
+def test_advice_for_a_leaderless_quorum_is_to_start_the_down_voter_if_log_end_offsets_are_unknown(
     log_end: int | None, step: str
 ) -> None:
     probes = tuple(ControllerProbe(node, "c:1", node != 103, log_end=log_end) for node in (101, 102, 103))

@@ -41,7 +41,7 @@ def test_under_replicated_partitions_are_recounted_only_where_topics_changed(cou
     assert sum((Counter(counted) - before).values()) == 1
 
 
-def test_replica_checks_are_not_rerun_if_only_the_quorum_changes(
+def test_down_broker_check_is_not_rerun_if_only_the_quorum_state_changes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     judged: list[ClusterSnapshot] = []

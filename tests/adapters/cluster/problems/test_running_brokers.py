@@ -76,7 +76,7 @@ def test_advice_is_to_check_quorum_access_if_a_fenced_broker_cannot_reach_the_qu
     assert (problem.key, problem.next) == ("broker-fenced:3", SuggestedAction.CHECK_QUORUM_ACCESS)
 
 
-def test_combined_node_that_is_cut_off_from_the_quorum_is_one_problem() -> None:
+def test_combined_broker_and_controller_cut_off_from_the_quorum_is_reported_as_one_problem() -> None:
     snapshot = cluster(with_isr("orders"), faults=CUT_OFF)
     assert snapshot.quorum is not None
     quorum = replace(

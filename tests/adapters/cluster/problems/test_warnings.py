@@ -39,7 +39,7 @@ def test_certificate_problem_keeps_the_same_identifier_during_a_rolling_renewal(
     assert len(keys) == 1
 
 
-def test_leftover_throttles_on_all_brokers_are_one_problem() -> None:
+def test_leftover_throttles_on_several_brokers_are_reported_as_one_problem() -> None:
     (left,) = problems(*(ReadFailure(THROTTLE, f"broker {number}", "slow", NOW) for number in (1, 2)))
     assert (left.key, left.severity) == ("throttle-left", Severity.AMBER)
     assert problem_title(left) == "leftover throttle on 2 brokers"

@@ -16,14 +16,14 @@ def test_first_commit_of_a_group_counts_as_progress() -> None:
     assert part.moves == [OffsetMove(11.0, 3), OffsetMove(14.0, 5)]
 
 
-def test_group_commit_before_the_first_poll_does_not_count_as_progress() -> None:
+def test_committed_offset_seen_at_the_first_poll_does_not_count_as_progress() -> None:
     part = GroupPartitionHistory(0.0)
     part.take_committed(10.0, 3)
     part.take_committed(11.0, 4)
     assert part.moves == [OffsetMove(11.0, 4)]
 
 
-def test_polled_commits_are_appended_to_the_commits_from_the_offsets_log() -> None:
+def test_commit_history_combines_the_offsets_log_with_polled_commits_and_omits_repeats() -> None:
     part = GroupPartitionHistory(0.0)
     part.take_past([OffsetMove(1.0, 3), OffsetMove(2.0, 3), OffsetMove(3.0, 4)])
     part.take_committed(10.0, 4)

@@ -37,15 +37,15 @@ def clock(monkeypatch: pytest.MonkeyPatch) -> list[float]:
     return now
 
 
-def stub_retention(monkeypatch: pytest.MonkeyPatch, *result: RetentionLimits | Exception) -> list[Any]:
+def stub_retention(monkeypatch: pytest.MonkeyPatch, *results: RetentionLimits | Exception) -> list[Any]:
     """Stub the successive retention responses of the broker."""
-    left = list(result)
+    left = list(results)
 
     async def kept_by(_: object, topics: Sequence[str]) -> Mapping[str, RetentionLimits | RequestError]:
-        answer = left.pop(0)
-        if isinstance(answer, Exception):
-            raise answer
-        return dict.fromkeys(topics, answer)
+        result = left.pop(0)
+        if isinstance(result, Exception):
+            raise result
+        return dict.fromkeys(topics, result)
 
     async def read_next(*_: object, **__: object) -> NextRecordResult:
         return NextRecordResult(UnreadRecord(10, 0.0, None))

@@ -12,7 +12,7 @@ SEGMENT = {"segment.bytes": "100"}
 
 
 @pytest.mark.parametrize(
-    ("settings", "told"),
+    ("settings", "expected"),
     [
         (
             {"cleanup.policy": "delete", "retention.ms": "60000", "retention.bytes": "-1"},
@@ -27,6 +27,6 @@ SEGMENT = {"segment.bytes": "100"}
     ],
 )
 def test_retention_limits_by_age_and_size_are_parsed(
-    settings: Mapping[str, str], told: RetentionLimits
+    settings: Mapping[str, str], expected: RetentionLimits
 ) -> None:
-    assert parse_retention_limits({**SEGMENT, **settings}) == told
+    assert parse_retention_limits({**SEGMENT, **settings}) == expected

@@ -291,7 +291,7 @@ def test_backlog_on_partitions_without_commits_is_attributed_to_too_few_consumer
     assert is_inconclusive(not_yet)
 
 
-def test_lag_on_one_partition_does_not_mean_too_few_consumers() -> None:
+def test_lag_on_only_one_partition_is_not_diagnosed_as_too_few_consumers() -> None:
     late = part(0, ends=end_offset_samples(2), moves=commits(1, 1.2), owner=member("a"))
     read = part(1, ends=end_offset_samples(2), moves=commits(1, 2.13), owner=late.owner)
     assert LagCause.TOO_FEW_MEMBERS not in {one.cause for one in diagnose_lag(group(late, read))}
@@ -419,7 +419,7 @@ def test_group_is_diagnosed_as_stuck_only_after_being_watched_for_over_a_commit_
     assert [[str(one.cause) for one in found] for found in diagnoses] == [[], [], ["stuck-record"]]
 
 
-def test_group_diagnosis_reports_a_transaction_only_after_seeing_it_stay_open() -> None:
+def test_lag_is_blamed_on_a_transaction_only_after_it_is_seen_to_stay_open() -> None:
     open_one = OpenTransaction(7, 50, NOW - 60, "billing-tx", 90.0)
     waits = part(end=90, committed=50, transaction=open_one, held_s=1.0)
     assert (diagnose_lag(group(waits)), is_inconclusive(group(waits))) == ((), True)

@@ -17,9 +17,9 @@ from tests.adapters.groups.causes.fact_builders import (
 )
 
 
-@pytest.mark.parametrize(("watched_s", "told"), [(600, {LagCause.STUCK_RECORD}), (1, set())])
+@pytest.mark.parametrize(("watched_s", "expected"), [(600, {LagCause.STUCK_RECORD}), (1, set())])
 def test_consumer_that_was_slow_and_then_stopped_is_no_longer_diagnosed_as_slow(
-    watched_s: int, told: set[LagCause]
+    watched_s: int, expected: set[LagCause]
 ) -> None:
     owner, parts = member("reader", 0, 1, 2), []
     for index in range(3):
@@ -30,4 +30,4 @@ def test_consumer_that_was_slow_and_then_stopped_is_no_longer_diagnosed_as_slow(
                 index, ends=end_offset_samples(10), moves=moves, unread=left, owner=owner, watched_s=watched_s
             )
         )
-    assert {finding.cause for finding in diagnose_lag(group(*parts))} == told
+    assert {finding.cause for finding in diagnose_lag(group(*parts))} == expected

@@ -28,7 +28,7 @@ def test_offset_and_timestamp_are_decoded_from_every_version_of_the_commit_recor
         read_commit(KEY, value[:12])
 
 
-def test_a_transactional_commit_takes_effect_at_its_marker() -> None:
+def test_transactional_offset_commit_is_ordered_by_the_position_of_its_commit_marker() -> None:
     columns = CommitColumns()
     columns.add(9, 90, 4, written=6)
     for log_offset, at_ms, offset in ((5, 50, 7), (3, 30, 2), (1, 10, 1)):

@@ -32,7 +32,7 @@ def test_group_history_shows_a_switch_to_the_consumer_protocol_as_one_event() ->
     assert (removed.is_deleted, made.new_type) == (True, None)
 
 
-def test_building_generations_yields_each_time_a_step_runs_out_of_time(
+def test_building_the_rebalance_history_yields_control_after_each_time_slice(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     clock = count(step=0.6 * steps.STEP_S)  # a step lasts for two records

@@ -47,8 +47,8 @@ class Ends:
     def last(self, key: TopicPartition) -> int:
         return 0
 
-    async def fetch(self, moments: Iterable[int], keys: Collection[TopicPartition] | None = None) -> None:
-        for at_ms in moments:
+    async def fetch(self, timestamps: Iterable[int], keys: Collection[TopicPartition] | None = None) -> None:
+        for at_ms in timestamps:
             if at_ms not in self.found:
                 requested = self.keys if keys is None else self.keys & set(keys)
                 self.asked += len(requested)
@@ -90,8 +90,8 @@ async def test_lag_history_of_a_large_group_needs_a_bounded_number_of_offset_loo
 
 async def test_group_history_finds_the_start_of_lag_with_few_lookups(monkeypatch: pytest.MonkeyPatch) -> None:
     """The problem list shows the same time as the history."""
-    well, _ = await history(monkeypatch, 100)
-    assert await behind_since(None, TopicMap(), well.past) is None  # type: ignore[arg-type]
+    healthy, _ = await history(monkeypatch, 100)
+    assert await behind_since(None, TopicMap(), healthy.past) is None  # type: ignore[arg-type]
     monkeypatch.setattr(sys.modules[__name__], "LATE_TO_MS", NOW_MS + HOUR_MS)
     result, _ = await history(monkeypatch, 100)
     made: list[Ends] = []
@@ -111,10 +111,10 @@ async def test_start_of_lag_is_unknown_if_the_group_already_lagged_at_its_oldest
     monkeypatch.setattr(module, "PastEnds", Ends)
     monkeypatch.setattr(module, "NextRecords", Following)
     first = NOW_MS - 100_000
-    well, late = (array("q", range(start, NOW_MS, 5_000)) for start in (first, first + 3_000))
+    healthy, late = (array("q", range(start, NOW_MS, 5_000)) for start in (first, first + 3_000))
     commits = {
         (TOPIC, index): Commits(times, array("q", bytes(8 * len(times))))
-        for index, times in ((11, well), (0, late))
+        for index, times in ((11, healthy), (0, late))
     }
     past = GroupLog("g", commits, (), first, NOW_MS)
     assert await behind_since(None, TopicMap(), past) is None  # type: ignore[arg-type]

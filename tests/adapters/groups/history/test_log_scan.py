@@ -101,6 +101,6 @@ def test_a_tombstone_is_read_as_a_deleted_offset() -> None:
 
 
 @pytest.mark.parametrize(("group", "partition"), [("reports", 49), ("billing", 9), ("lag-g1", 41), ("", 0)])
-def test_a_group_maps_to_its_offsets_partition_as_in_kafka(group: str, partition: int) -> None:
+def test_group_id_hashes_to_the_same_offsets_topic_partition_as_in_kafka(group: str, partition: int) -> None:
     """Two of the names have a negative hash, of which Kafka takes the absolute value."""
     assert partition_of(group, 50) == partition

@@ -34,14 +34,14 @@ def row(name: str, **changes: Any) -> dict[str, Any]:
 
 @pytest.mark.parametrize("version", range(5))
 async def test_find_coordinator_returns_the_broker_id_unless_the_request_is_denied(version: int) -> None:
-    def answering(code: int) -> Link:
+    def link_returning(code: int) -> Link:
         coordinator = {"node_id": 7, "host": "h", "port": 1, "error_code": code, "error_message": None}
-        answer = {"coordinators": [{"key": "g", **coordinator}]} if version >= 4 else coordinator
-        return scripted(FIND, version, answer)
+        body = {"coordinators": [{"key": "g", **coordinator}]} if version >= 4 else coordinator
+        return scripted(FIND, version, body)
 
-    assert await find_coordinator(answering(0), "g") == 7
+    assert await find_coordinator(link_returning(0), "g") == 7
     with pytest.raises(AuthorizationError, match="Describe on group g"):
-        await find_coordinator(answering(30), "g")
+        await find_coordinator(link_returning(30), "g")
 
 
 @pytest.mark.parametrize("version", range(6))
@@ -65,7 +65,7 @@ ALLOWED = 1 << 3 | 1 << 6
 
 
 @pytest.mark.parametrize(
-    ("kind", "api", "version", "told"),
+    ("kind", "api", "version", "expected"),
     [
         (GroupType.CLASSIC, DESCRIBE, 2, None),
         (GroupType.CLASSIC, DESCRIBE, 3, {AclOperation.READ, AclOperation.DELETE}),
@@ -75,10 +75,10 @@ ALLOWED = 1 << 3 | 1 << 6
     ],
 )
 async def test_authorized_operations_are_read_for_each_group_type(
-    kind: GroupType, api: int, version: int, told: set[AclOperation] | None
+    kind: GroupType, api: int, version: int, expected: set[AclOperation] | None
 ) -> None:
     link = scripted(api, version, {"groups": [{"group_id": "a", "authorized_operations": ALLOWED}]})
-    assert await group_operations(link, kind, "a") == told
+    assert await group_operations(link, kind, "a") == expected
     assert getattr(link.sent[0].read(), "include_authorized_operations", True)
     refused = scripted(api, version, {"groups": [{"group_id": "a", "error_code": 30}]})
     assert await group_operations(refused, kind, "a") is None
@@ -133,7 +133,7 @@ async def test_classic_group_members_are_described_in_every_version(version: int
         "client_host": "/10.0.0.1",
         "member_assignment": assignment(("orders", (0, 2))),
     }
-    answer = {
+    body = {
         "groups": [
             {"group_id": "g", "group_state": "Stable", "protocol_type": "consumer", "protocol_data": "range",
              "members": [member]},
@@ -141,7 +141,7 @@ async def test_classic_group_members_are_described_in_every_version(version: int
             {"group_id": "no", "error_code": 30},
         ]
     }  # fmt: skip
-    link = scripted(DESCRIBE, version, answer)
+    link = scripted(DESCRIBE, version, body)
     results = await describe_groups(link, GroupType.CLASSIC, ["g", "c", "no"])
     instance = "i-1" if version >= 4 else None
     expected = Member("m-1", instance, "app", "10.0.0.1", {"orders": (0, 2)})
@@ -164,13 +164,13 @@ async def test_descriptions_of_consumer_and_share_groups_include_member_assignme
     parts = {"topic_partitions": [{"topic_name": "orders", "partitions": [1, 3]}]}
     member = {"member_id": "m", "client_id": "app", "client_host": "/h", "assignment": parts,
               "target_assignment": {"topic_partitions": []}}  # fmt: skip
-    answer = {
+    body = {
         "groups": [
             {"group_id": "g", "group_state": "Stable", "assignor_name": "uniform", "members": [member]},
             {"group_id": "gone", "error_code": 69, "error_message": "Group gone not found."},
         ]
     }
-    results = await describe_groups(scripted(api, version, answer), kind, ["g", "gone"])
+    results = await describe_groups(scripted(api, version, body), kind, ["g", "gone"])
     seen = results["g"]
     assert isinstance(seen, GroupDescription)
     assert (seen.assignor, seen.members[0].assigned) == ("uniform", {"orders": (1, 3)})
@@ -179,7 +179,7 @@ async def test_descriptions_of_consumer_and_share_groups_include_member_assignme
     assert str(results["gone"]) == "Group gone not found."
 
 
-async def test_streams_tasks_map_to_partitions_of_their_subtopology() -> None:
+async def test_streams_member_is_assigned_the_source_topic_partitions_of_its_tasks() -> None:
     tasks = [{"subtopology_id": "0", "partitions": [1, 0]}, {"subtopology_id": "1", "partitions": [2]}]
     active = {"active_tasks": tasks, "standby_tasks": [], "warmup_tasks": []}
     member = {"member_id": "m", "client_id": "app", "assignment": active, "target_assignment": active}
@@ -205,8 +205,8 @@ def offsets(name: str, *offsets: int) -> dict[str, Any]:
 
 
 async def test_offsets_of_many_groups_are_fetched_in_one_request() -> None:
-    answer = {"groups": [{"group_id": "a", **offsets("t", 5, -1)}, {"group_id": "b", "error_code": 30}]}
-    link = scripted(OFFSETS, 9, answer)
+    body = {"groups": [{"group_id": "a", **offsets("t", 5, -1)}, {"group_id": "b", "error_code": 30}]}
+    link = scripted(OFFSETS, 9, body)
     results = await fetch_offsets(link, ["a", "b"])
     assert results["a"] == {("t", 0): Committed(5)}
     assert isinstance(results["b"], AuthorizationError)
@@ -261,16 +261,16 @@ async def test_offset_fetch_before_v8_sends_one_request_per_group(version: int) 
     assert [sent.read().group_id for sent in link.sent] == ["a", "b"]
 
 
-@pytest.mark.parametrize(("version", "lag", "told_lag"), [(0, 7, None), (1, 7, 7), (1, -1, None)])
+@pytest.mark.parametrize(("version", "lag", "expected_lag"), [(0, 7, None), (1, 7, 7), (1, -1, None)])
 async def test_share_group_start_offsets_and_lag_are_fetched(
-    version: int, lag: int, told_lag: int | None
+    version: int, lag: int, expected_lag: int | None
 ) -> None:
     part = {"partition_index": 1, "start_offset": 12, "lag": lag}
     absent = {"partition_index": 2, "start_offset": -1}
     groups = [{"group_id": "s", "topics": [{"topic_name": "t", "partitions": [part, absent]}]},
               {"group_id": "no", "error_code": 30}]  # fmt: skip
     results = await fetch_share_offsets(scripted(SHARE_OFFSETS, version, {"groups": groups}), ["s", "no"])
-    assert results["s"] == {("t", 1): Committed(12, told_lag)}
+    assert results["s"] == {("t", 1): Committed(12, expected_lag)}
     assert isinstance(results["no"], AuthorizationError)
 
 

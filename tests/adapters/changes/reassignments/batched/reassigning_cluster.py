@@ -135,7 +135,7 @@ class ReassigningCluster(FakeAdmin):
     def link_to(self, broker: int) -> Link:
         if broker in self.dead:
             raise ConnectError(f"broker {broker}", ConnectStep.CONNECT, "connection refused")
-        answers: dict[ApiKey, Callable[[Any], Mapping[str, Any]]] = {
+        handlers: dict[ApiKey, Callable[[Any], Mapping[str, Any]]] = {
             ApiKey.METADATA: self._metadata,
             ApiKey.LIST_PARTITION_REASSIGNMENTS: self._list,
             ApiKey.ALTER_PARTITION_REASSIGNMENTS: self._reassign,
@@ -145,13 +145,13 @@ class ReassigningCluster(FakeAdmin):
             ApiKey.DESCRIBE_LOG_DIRS: partial(self._describe_log_dirs, broker),
             ApiKey.ALTER_REPLICA_LOG_DIRS: partial(self._alter_log_dirs, broker),
         }
-        return RespondingLink({api: partial(self._serve, api, answer) for api, answer in answers.items()})
+        return RespondingLink({api: partial(self._serve, api, handler) for api, handler in handlers.items()})
 
     def _serve(
-        self, api: ApiKey, answer: Callable[[Any], Mapping[str, Any]], request: Any
+        self, api: ApiKey, handler: Callable[[Any], Mapping[str, Any]], request: Any
     ) -> Mapping[str, Any]:
         self.before_request(api)
-        response = answer(request)
+        response = handler(request)
         if api not in READ_APIS:
             self.after_change(api)
         return response

@@ -193,7 +193,7 @@ async def test_stop_request_for_an_earlier_batched_reassignment_does_not_stop_a_
     assert evidence.done == "Reassigned 3 partitions."
 
 
-async def test_cancelled_move_does_not_count_as_completed_if_the_new_replica_is_out_of_sync(
+async def test_cancelled_partition_move_does_not_count_as_completed_if_the_new_replica_is_out_of_sync(
     cluster: ReassigningCluster,
 ) -> None:
     def kill(_: object) -> None:

@@ -311,7 +311,7 @@ async def test_next_move_waits_for_the_previous_copy_to_finish_even_if_a_broker_
     assert copied == [True]
 
 
-async def test_throttle_is_reapplied_if_the_new_replica_of_a_blocked_move_leaves_the_isr(
+async def test_move_waiting_for_a_dead_broker_is_throttled_again_if_its_new_replica_leaves_the_isr(
     cluster: ReassigningCluster,
 ) -> None:
     moves = plan_with_broker_2_dead(cluster, KEEPING_TWO)

@@ -49,7 +49,7 @@ exec(sys.argv[2])
         pytest.param("terminal.exit_now(130)", id="interrupted-while-loading"),
     ],
 )
-async def test_console_waits_for_a_pending_zookeeper_backed_request_before_it_exits(
+async def test_tui_waits_for_a_pending_zookeeper_backed_request_before_it_exits(
     leave: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
@@ -73,7 +73,7 @@ async def test_console_waits_for_a_pending_zookeeper_backed_request_before_it_ex
     assert unanswered_brokers(CLUSTER_ID) == []
 
 
-def test_slot_lock_is_refused_and_stays_free_while_the_process_exits(
+def test_lock_on_a_brokers_state_file_cannot_be_acquired_while_the_process_is_exiting(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     lock, exiting = slots.FileLock(tmp_path / "1.json"), threading.Event()

@@ -363,7 +363,7 @@ async def test_zookeeper_backed_request_is_not_sent_unless_the_broker_is_registe
         assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 0
 
 
-async def test_blocked_requests_resume_if_the_broker_stays_registered_past_the_zookeeper_timeout(
+async def test_blocked_requests_resume_if_the_broker_stays_registered_for_a_zookeeper_session_timeout(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async with stub_cluster() as cluster, pool_for(cluster) as pool:

@@ -121,7 +121,7 @@ def test_applying_successive_metadata_diffs_gives_the_same_state_as_a_full_decod
         assert known == {state.name: rows(state) for state in fresh.changed}
 
 
-def test_leader_is_decoded_as_unknown_rather_than_absent_on_a_listener_not_found_error() -> None:
+def test_listener_not_found_error_is_decoded_as_an_unknown_leader_rather_than_no_leader() -> None:
     parts = (P(0), P(1, leader=-1, error=5), P(2, leader=-1, error=72), P(3, leader=2, error=9))
     result = decode_all(MetadataDecoder(), metadata_response(LATEST, [T("t", parts)]))
     assert [row.leader for row in rows(result.changed[0])] == [1, NO_LEADER, NOT_LOADED, 2]

@@ -108,7 +108,7 @@ def test_list_offsets_decoder_skips_tagged_fields() -> None:
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_list_offsets_decoder_reuses_its_partition_list_if_only_the_offsets_change(version: int) -> None:
-    rng, answers = random.Random(version), RepeatedResponses(version)
+    rng, decoder = random.Random(version), RepeatedResponses(version)
     topics = random_topics(rng, 12)
     rows = []
     for number in range(5):
@@ -117,7 +117,7 @@ def test_list_offsets_decoder_reuses_its_partition_list_if_only_the_offsets_chan
             for n, partitions in topics
         ]
         data = offsets_response(version, moved, throttle_ms=number)
-        result = run_steps_sync(answers.decode(data))
+        result = run_steps_sync(decoder.decode(data))
         assert as_rows(result) == rows_from_kio(version, read_by_kio(version, data))
         assert result.throttle_ms == (number if version >= 2 else 0)
         rows.append(result.rows)
@@ -137,14 +137,14 @@ CHANGES: list[tuple[str, Topics]] = [
 def test_list_offsets_response_is_decoded_from_scratch_if_more_than_the_offsets_changed(
     what: str, other: Topics
 ) -> None:
-    answers = RepeatedResponses(9)
+    decoder = RepeatedResponses(9)
     usual = offsets_response(9, [("a", [Row(0, 1), Row(1, 1)]), ("b", [Row(0, 1)])])
     for _ in range(3):
-        first = run_steps_sync(answers.decode(usual))
-    result = run_steps_sync(answers.decode(offsets_response(9, other)))
+        first = run_steps_sync(decoder.decode(usual))
+    result = run_steps_sync(decoder.decode(offsets_response(9, other)))
     assert result.rows is not first.rows
     assert as_rows(result) == rows_from_kio(9, read_by_kio(9, offsets_response(9, other)))
-    assert as_rows(run_steps_sync(answers.decode(usual))) == as_rows(first)
+    assert as_rows(run_steps_sync(decoder.decode(usual))) == as_rows(first)
 
 
 def test_list_offsets_uses_the_highest_common_version() -> None:
