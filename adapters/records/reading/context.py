@@ -203,7 +203,7 @@ class TailContext:
         self._notes = []
         self._clear_losses()
         for cursor in self.cursors.values():
-            cursor.start = cursor.position = cursor.stop = cursor.confirm_end_at = None
+            cursor.start = cursor.position = cursor.stop = cursor.end_withheld_at = None
             cursor.last_epoch, cursor.is_added, cursor.is_out_of_range = -1, False, False
             cursor.pending_from = cursor.missing_start = cursor.why_start_unknown = None
             cursor.seen = 0

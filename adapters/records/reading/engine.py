@@ -339,7 +339,7 @@ class TailEngine:
         selected = [cursor for cursor in context.cursors.values() if cursor.is_read]
         remaining = [cursor for cursor in selected if not cursor.is_done or cursor.pending_from is not None]
         if not remaining and not context.is_delivering:
-            if unconfirmed := [cursor for cursor in selected if cursor.confirm_end_at is not None]:
+            if unconfirmed := [cursor for cursor in selected if cursor.end_withheld_at is not None]:
                 context.fail(UnreadablePartitionsError(unconfirmed))
             else:
                 context.finish(StopReason.END, "Reached the end.")

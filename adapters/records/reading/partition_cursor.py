@@ -99,8 +99,8 @@ class PartitionCursor:
     """The number of records scanned since `start`."""
     _probed: RecordSet | None = None
     """The records that a probe for gaps has just fetched from the start, so that the reader need not fetch them."""
-    confirm_end_at: float | None = None
-    """The loop time at which to list the end again, if it is only a lower bound. `first_end` is None meanwhile."""
+    end_withheld_at: tuple[int, int | None] | None = None
+    """The leader epoch and high watermark at which the leader last withheld the end. `first_end` is None meanwhile."""
 
     def node(self, now: float) -> int:
         """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""
@@ -116,7 +116,7 @@ class PartitionCursor:
     @property
     def unread_reason(self) -> str | None:
         """Return what keeps the partition from being read to its real end, if anything."""
-        is_short = self.is_done and self.confirm_end_at is not None
+        is_short = self.is_done and self.end_withheld_at is not None
         return self.trouble or (_END_UNCONFIRMED if is_short else None)
 
     @property

@@ -27,6 +27,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.records.reading._late_start import WHY_UNKNOWN, TailBeginning, earlier_end
 from ktui.adapters.records.reading._unconfirmed_end import (
+    accepts_unconfirmed_ends,
     fetch_unconfirmed_ends,
     is_withheld,
     mark_unconfirmed,
@@ -58,8 +59,7 @@ async def assign_start_offsets(
 ) -> None:
     """Look up and set the start offset of each partition that has a leader but no position.
 
-    Partitions that fail are retried later. A bounded tail fails with an unconfirmed end, so it accepts one only
-    on its last attempt.
+    Partitions that fail are retried later. `is_last_attempt` means that a bounded tail is about to give up on them.
     """
     now = asyncio.get_running_loop().time()
     run.beginning = run.beginning or TailBeginning()
@@ -80,10 +80,10 @@ async def assign_start_offsets(
         _list_end_offsets(lookup, leaders, lane, reads_committed=committed),
         _look_up_start_time(run, lookup, leaders, lane),
     )
-    accepts_unconfirmed = run.spec.follows or is_last_attempt
-    fetched = (
-        await fetch_unconfirmed_ends(run, lookup, earliest, watermarks, latest) if accepts_unconfirmed else {}
-    )
+    withheld: dict[int, int] = {}
+    if accepts_unconfirmed_ends(run.spec, is_last_attempt=is_last_attempt):
+        withheld = _offsets_to_probe(start, earliest, (watermarks, latest), at_time)
+    fetched = await fetch_unconfirmed_ends(run, lookup, withheld)
     watermarks = {**watermarks, **{key: one.header.high_watermark for key, one in fetched.items()}}
     latest = {**latest, **{key: one.readable_end for key, one in fetched.items()}}
     listed_at = {**listed_at, **dict.fromkeys(fetched, asyncio.get_running_loop().time())}
@@ -99,6 +99,18 @@ async def assign_start_offsets(
         _mark_unknown_start(cursor, at_time.get(cursor.partition), is_late=cursor.partition in earlier_ends)
     mark_unconfirmed(run, [one for one in cursors if one.partition in fetched and one.position is not None])
     run.is_dirty = True
+
+
+def _offsets_to_probe(
+    start: Start, earliest: PartitionEnds, ends: Sequence[PartitionEnds], at_time: Mapping[int, TimeResult]
+) -> dict[int, int]:
+    """Return the lowest offset at which each partition can start, for those that lack only a withheld end."""
+    return {
+        partition: max(first, _requested_offset(start, partition, first, latest=first, since=None))
+        for partition, first in earliest.items()
+        if isinstance(first, int) and any(is_withheld(end.get(partition)) for end in ends)
+        if not isinstance(at_time.get(partition), AdapterError)
+    }
 
 
 def _mark_unknown_start(cursor: PartitionCursor, at_time: TimeResult | None, *, is_late: bool) -> None:

@@ -6,11 +6,12 @@ import asyncio
 
 import pytest
 
+from ktui.adapters.records._account import GapKind
 from ktui.adapters.records.reading.start import start_tail
 from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import Isolation, TailSpec
-from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Latest, Offset, Start
-from tests.support.clusters.log_cluster import FakePartition, LogCluster
+from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Latest, Offset, Since, Start
+from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster
 from tests.support.virtual_time import run_virtual
 
 STARTS = [(EARLIEST, 0), (Offset(1), 1), (LastRecords(2), 3)]
@@ -120,5 +121,38 @@ def test_following_tail_that_started_without_a_leader_reads_the_last_n_records_f
         await asyncio.sleep(5)
         assert [record.offset for record in tail.view.window] == [3, 4]
         assert [gap.kind for gap in tail.view.account.gaps] == ["start-unknown", "unread"]
+
+    run_virtual(run(), monkeypatch)
+
+
+@pytest.mark.parametrize(
+    ("spec", "offsets"),
+    [(TailSpec("t", Offset(6)), [6]), (TailSpec("t", LastRecords(2), max_records=2), [5, 6])],
+    ids=["offset above the high watermark", "last records with a limit"],
+)
+def test_following_tail_waits_for_the_real_end_offset_if_a_lower_bound_would_select_the_wrong_records(
+    spec: TailSpec, offsets: list[int], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def run() -> None:
+        cluster, log = after_election()
+        tail = await start_tail(cluster, spec)
+        await asyncio.sleep(30)
+        assert not tail.view.window
+        recover(log)
+        await asyncio.sleep(10)
+        assert [record.offset for record in tail.view.window] == offsets
+        assert not tail.view.account.of_kind(GapKind.START_PAST_END)
+
+    run_virtual(run(), monkeypatch)
+
+
+def test_tail_from_a_time_after_the_readable_records_sends_no_fetch_while_the_end_offset_is_withheld(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async def run() -> None:
+        cluster, _ = after_election()
+        tail = await start_tail(cluster, TailSpec("t", Since(NOW_MS + 100)))
+        await asyncio.sleep(30)
+        assert ([gap.kind for gap in tail.view.account.gaps], cluster.fetches) == (["unavailable"], [])
 
     run_virtual(run(), monkeypatch)
