@@ -59,7 +59,7 @@ from ktui.frozen import frozen
 
 _DELETED_TOPICS_DIRECTORY: Final = "deleted-topics"
 _NO_CONTROLLER_WARNING: Final = (
-    "The cluster has no active controller. This change may time out, and still take effect after an election."
+    "The cluster has no active controller. This change may fail, or take effect only after an election."
 )
 _DECIDED_BY_PLAN: Final = frozenset(
     {
