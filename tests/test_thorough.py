@@ -9,11 +9,11 @@ import pytest
 
 @pytest.mark.thorough_cases("1", "2*")
 @pytest.mark.parametrize("size", [1, 20, 3])
-def test_some(size): pass
+def test_listed_cases(size): pass
 
 @pytest.mark.thorough_except("1", "9")
 @pytest.mark.parametrize("size", [1, 20, 3])
-def test_others(size): pass
+def test_unlisted_cases(size): pass
 """
 
 
@@ -27,9 +27,9 @@ def test_individual_test_cases_can_be_marked_as_thorough_by_id(pytester):
     collected, _ = pytester.inline_genitems("-p", "tests.support.thorough", "-p", "no:asyncio")
     items = [item for item in collected if item.get_closest_marker("thorough")]
     assert [item.name for item in items] == [
-        "test_some[1]",
-        "test_some[20]",
-        "test_others[20]",
-        "test_others[3]",
+        "test_listed_cases[1]",
+        "test_listed_cases[20]",
+        "test_unlisted_cases[20]",
+        "test_unlisted_cases[3]",
     ]
-    assert items[0].config.stash[UNMATCHED] == ["test_cases.py::test_others[9]"]
+    assert items[0].config.stash[UNMATCHED] == ["test_cases.py::test_unlisted_cases[9]"]

@@ -79,7 +79,7 @@ def is_blocked(role: str, entries: Any, target: str) -> bool:
 
 
 @pytest.mark.parametrize("target", ["4.0", "4.1", "4.4"])
-def test_upgrade_check_blocks_exactly_the_configs_that_kafka_rejects(
+def test_upgrade_check_blocks_the_configs_that_kafka_rejects_except_for_known_misses(
     accepted: dict[Case, Any], target: str
 ) -> None:
     results = zip(accepted, probe(target, "validate", files([*accepted])), strict=True)

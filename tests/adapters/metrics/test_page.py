@@ -121,7 +121,7 @@ def test_total_lag_metrics_are_omitted_if_the_lag_of_one_partition_is_unknown() 
     assert not [series for series in found if "sum_lag" in series or "lag_seconds" in series]
 
 
-def test_partition_without_a_commit_is_exported_as_minus_one_and_left_out_of_summed_lag() -> None:
+def test_partition_without_a_commit_exports_offset_and_lag_as_minus_one_and_adds_no_total_lag() -> None:
     new = detail("billing", part(0, 60, 100), part(1, None, 50))
     found = read(page(new))
     assert [series for series, value in found.items() if value == -1 and "billing" in series] == [

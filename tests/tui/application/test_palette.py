@@ -88,7 +88,7 @@ async def test_enter_in_the_palette_waits_for_search_results(monkeypatch: pytest
 
 
 @pytest.mark.thorough
-async def test_selected_palette_entry_is_underlined_when_no_color_is_set(
+async def test_selected_palette_entry_is_underlined_if_the_no_color_variable_is_set(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setenv("NO_COLOR", "1")

@@ -99,3 +99,4 @@ async def test_copied_table_row_includes_its_rate_but_no_sparkline() -> None:
         await ui.press("y")
         assert ui.app.clipboard.isascii()
         assert ui.app.clipboard.count("\t") > 4
+        assert int(ui.app.clipboard.split("\t")[5]) > 0  # messages per second
