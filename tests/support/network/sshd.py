@@ -176,6 +176,7 @@ class Sshd:
         if self._process is None:
             return
         for process in (self._process, *self._process.children(recursive=True)):
-            process.kill()
+            with contextlib.suppress(psutil.NoSuchProcess):  # A session can end by itself.
+                process.kill()
         self._process.wait()
         self._process = None
