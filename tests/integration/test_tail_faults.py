@@ -186,24 +186,22 @@ def test_tail_starts_at_the_log_start_offset_if_the_requested_offset_was_deleted
 def test_tail_of_a_compacted_topic_reads_the_latest_record_of_every_key_and_stops_at_the_end(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
-    name = new_topic(
-        1, 1, cleanup_policy="compact", segment_bytes="1048576", min_cleanable_dirty_ratio="0.01",
-        segment_ms="500", max_compaction_lag_ms="1000",
-    )  # fmt: skip
+    name = new_topic(1, 1, cleanup_policy="compact", min_cleanable_dirty_ratio="0", segment_ms="60000")
     pen = TrackingProducer(cluster.bootstrap_servers, name)
+    ten_minutes_ago = round(time.time() * 1000) - 600_000
     for number in range(600):
-        pen.write(b"key-%d" % (number % 5), b"%d" % number)
-        if number % 200 == 199:
-            pen.flush()
-            time.sleep(0.7)
+        pen.write(b"key-%d" % (number % 300), b"%d" % number, timestamp=ten_minutes_ago)
+        pen.write(b"hot", b"%d" % number, timestamp=ten_minutes_ago)
     pen.flush()
+    pen.write(b"rolls the segment", b"")
+    pen.flush()
+    latest = sorted({sent.key: sent for sent in pen.sent}.values())
+    wait_until(lambda: read(cluster, whole(name)).counts.seen < len(pen.sent), 90, "compaction")
     view = read(cluster, whole(name))
-    last = {one.key: one for one in pen.sent}
-    records = list(map(as_sent, view.window))
-    assert set(last.values()) <= set(records) <= set(pen.sent)
+    assert_same(view, latest)
     assert (view.stopped, view.counts.behind) == (StopReason.END, 0)
     back = read(cluster, whole(name, start=LastRecords(1)))
-    assert [record.offset for record in back.window] == [599]
+    assert [record.offset for record in back.window] == [1200]
 
 
 def test_tail_starts_at_a_timestamp_and_filters_by_time_range(

@@ -119,6 +119,9 @@ def test_tail_reads_a_partition_whose_new_leader_withholds_the_end_offset(
         assert json.loads((tmp_path / "out").read_text())["offset"] == expected[0].offset
         summary = json.loads((tmp_path / "err").read_text().splitlines()[-1])
         assert [(gap["kind"], gap["partitions"]) for gap in summary["gaps"]] == [("unavailable", [0])]
+        with json_tail(healed, tmp_path, name, "--key", "c42", "--max", "1") as process:
+            assert process.wait(2 * SERVER_PATIENCE_S) == 0
+        assert json.loads((tmp_path / "out").read_text())["offset"] == expected[0].offset
 
         healed.up()
         view = watched.wait(lambda view: view.counts.matched == 2 and view.is_complete)

@@ -58,11 +58,11 @@ def test_an_ascii_area_chart_contains_only_ascii() -> None:
 
 def test_an_area_chart_scrolls_only_by_whole_cells() -> None:
     data = steps(100, 50, 100, each=100)
-    seen = set()
-    for second in range(10):
-        later = replace(data, points=[(at + second, value) for at, value in data.points], end=END + second)
-        seen.add(drawn(later)[-1])
-    assert len(seen) <= 3
+    top_row = drawn(data)[0][4:]
+    assert top_row.startswith("⣿" * 20 + " ")
+    # Each of the 60 cells covers five seconds.
+    for second, cells in enumerate([0, 1, 1, 1, 1, 1, 2, 2, 2, 2, 2]):
+        assert drawn(replace(data, end=END + second))[0][4:].startswith(top_row[cells:])
 
 
 def test_an_area_chart_with_too_little_space_is_empty() -> None:
