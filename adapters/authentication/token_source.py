@@ -43,6 +43,16 @@ def _endpoint_tls_settings(security: Security) -> TlsSettings:
     return TlsSettings(trusted=tls.trusted, source=tls.source)
 
 
+def _usable_lifetime_s(stated_s: float, expiry: datetime | None) -> float:
+    """Return the stated lifetime of a new token, or the time until its `exp` claim if that is shorter.
+
+    Brokers check the claim, and a gateway that caches tokens repeats their original `expires_in`. A claim that has
+    already passed is ignored: if the local clock is wrong, every login would fetch another token.
+    """
+    remaining_s = 0.0 if expiry is None else expiry.timestamp() - time.time()
+    return remaining_s if 0 < remaining_s < stated_s else stated_s
+
+
 @method_aliases(forget="invalidate", wish="retry_now")
 class TokenSource:
     """A cache for one token, refreshed before it expires. Concurrent callers share one fetch on a daemon thread."""
@@ -105,7 +115,7 @@ class TokenSource:
         else:
             self._token, lifetime_s = outcome
             self._expiry = token_expiry(self._token)
-            cached_s = lifetime_s * _CACHED_FRACTION
+            cached_s = _usable_lifetime_s(lifetime_s, self._expiry) * _CACHED_FRACTION
             self._valid_until = (time.monotonic() + cached_s, time.time() + cached_s)
 
     @property
