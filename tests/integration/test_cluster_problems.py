@@ -19,7 +19,7 @@ from ktui.adapters.problems.model import ProblemKind, SuggestedAction
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.watching import Watcher, watching, watching_brokers
-from tests.support.clients.independent import wait_until
+from tests.support.clients.independent import PlainZooKeeper, wait_until
 from tests.support.figures import Report
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
@@ -183,19 +183,31 @@ def test_command_suggested_by_status_adds_a_replica_to_a_single_replica_topic(wa
         watcher.real.client.delete("single")
 
 
+def zookeeper_controller(cluster: Sandbox) -> int | None:
+    """Return the ID of the broker that is the controller, or None in KRaft mode."""
+    if cluster.zookeeper is None:
+        return None
+    with PlainZooKeeper(cluster.zookeeper) as zookeeper:
+        controller = zookeeper.controller()
+    return controller and controller[0]
+
+
 def test_command_suggested_by_status_restores_the_preferred_leaders_after_a_broker_restart(
     watcher: Watcher,
 ) -> None:
-    watcher.real.client.create("led", assignment=[[1, 2], [1, 3]])
+    # After a failover, a ZooKeeper-mode controller elects the preferred leaders itself within five seconds.
+    broker = 2 if zookeeper_controller(watcher.real.cluster) == 1 else 1
+    watcher.real.client.create("led", assignment=[[broker, other] for other in (1, 2, 3) if other != broker])
     try:
-        watcher.real.cluster.inject_fault(FaultAction.RESTART, "broker-1")
+        watcher.real.cluster.inject_fault(FaultAction.RESTART, f"broker-{broker}")
         view = watcher.wait_for(
             "leaders are away",
             lambda view: not view.counted_problems and str(ProblemKind.LEADERS_AWAY) in view.by_key,
         )
         assert (view.by_key["leaders-away"].effect.count or 0) >= 2
-        problem = watcher.listed()["leaders-away"]
-        watcher.real.done(*shlex.split(problem["next"])[1:])
+        listed = watcher.listed()
+        assert "leaders-away" in listed, watcher.real.client.topic("led")
+        watcher.real.done(*shlex.split(listed["leaders-away"]["next"])[1:])
         watcher.wait_for(
             "they are back", lambda view: not view.counted_problems and "leaders-away" not in view.by_key
         )
