@@ -49,8 +49,13 @@ def drawn_cells(pilot: Pilot[None]) -> dict[str, list[str]]:
     return {name: cells for name, cells in drawn.items() if name in ASSIGNMENTS}
 
 
-async def agreed_map(pilot: Pilot[None], client: Librdkafka, up: set[int]) -> dict[str, list[str]]:
-    """Wait until exactly these brokers are up and lead, and the screen matches the metadata. Return the map."""
+async def agreed_map(
+    pilot: Pilot[None], client: Librdkafka, up: set[int], order: list[str]
+) -> dict[str, list[str]]:
+    """Wait until exactly these brokers are up, and the map matches the metadata with its rows in this order.
+
+    The order depends on partition states, which can still change after the cells match.
+    """
     deadline = asyncio.get_running_loop().time() + SERVER_PATIENCE_S
     while True:
         seen = await asyncio.to_thread(client.metadata)
@@ -58,7 +63,7 @@ async def agreed_map(pilot: Pilot[None], client: Librdkafka, up: set[int]) -> di
         is_settled = set(seen.brokers) == up and all(
             each.isr == up for each in seen.of_topic("replicated").values()
         )
-        if is_settled and drawn == expected:
+        if is_settled and drawn == expected and list(drawn) == order:
             return drawn
         assert asyncio.get_running_loop().time() < deadline, (drawn, expected, seen)
         await pilot.pause(0.2)
@@ -77,11 +82,11 @@ async def test_replica_placement_map_matches_the_metadata_after_a_broker_is_kill
         try:
             app = KtuiApp(feed, ConsoleSettings("sandbox", first_screen="brokers"))
             async with app.run_test(size=(160, 45)) as pilot:
-                await agreed_map(pilot, client, set(BROKERS))
+                await agreed_map(pilot, client, set(BROKERS), ["elsewhere", "replicated", "single"])
                 await asyncio.to_thread(sandbox.inject_fault, FaultAction.KILL, f"broker-{VICTIM}")
-                drawn = await agreed_map(pilot, client, set(BROKERS) - {VICTIM})
+                worst_first = ["single", "replicated", "elsewhere"]
+                drawn = await agreed_map(pilot, client, set(BROKERS) - {VICTIM}, worst_first)
         finally:
             feed.stop()
-    assert list(drawn) == ["single", "replicated", "elsewhere"]
     assert drawn["replicated"][VICTIM - 1] == "✕✕✕✕"
     assert "".join(drawn["replicated"]).count("■") == 2

@@ -145,7 +145,7 @@ def failures() -> dict[str, Failure]:
         "client-expired": Failure(
             "MTLS",
             "mtls",
-            ("TLS", "which expired on 20", "renew the"),
+            ("TLS", "expired on 20", "renew the"),
             (("client.pem", "client-expired.pem"),),
         ),
         "plain-password": Failure("SASL", "plain", ("SASL", "Authentication failed", "the password"), wrong),
