@@ -53,7 +53,8 @@ async def fetch_unconfirmed_ends(
 def mark_unconfirmed(run: TailContext, cursors: Sequence[PartitionCursor]) -> None:
     """Record that more records may follow the ends of these partitions, so that no result counts as complete."""
     for cursor in cursors:
-        cursor.first_end, cursor.end_withheld_at = None, _leader_state(cursor)
+        # The high watermark was fetched after the refusal and may be final, so the end must be listed once more.
+        cursor.first_end, cursor.end_withheld_at = None, (cursor.leader_epoch, None)
     selected = [cursor.partition for cursor in cursors if run.filter.includes_partition(cursor.partition)]
     if selected and run.spec.follows:
         partitions = format_partitions(selected)

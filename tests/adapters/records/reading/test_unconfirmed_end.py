@@ -82,6 +82,28 @@ def test_following_tail_shows_the_readable_records_at_once_and_is_incomplete_unt
     run_virtual(run(), monkeypatch)
 
 
+@pytest.mark.parametrize(("start", "first"), [(EARLIEST, 0), (LastRecords(2), 5)])
+def test_following_tail_becomes_complete_if_the_isr_recovers_just_before_its_first_fetch(
+    start: Start, first: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def run() -> None:
+        cluster, log = after_election()
+        fetch = cluster._fetch
+
+        async def recover_and_fetch(*arguments):
+            if log.withholds_end:
+                recover(log)
+            return await fetch(*arguments)
+
+        monkeypatch.setattr(cluster, "_fetch", recover_and_fetch)
+        tail = await start_tail(cluster, TailSpec("t", start))
+        await asyncio.sleep(10)
+        assert [record.offset for record in tail.view.window] == list(range(first, 7))
+        assert (tail.view.is_complete, tail.view.account.is_read_through) == (True, True)
+
+    run_virtual(run(), monkeypatch)
+
+
 def test_tail_from_latest_reports_the_partition_as_unavailable_while_the_end_offset_is_withheld(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
