@@ -98,3 +98,10 @@ def test_topic_health_counts_match_the_result_of_classifying_each_partition(seed
     assert health.under_min_isr == found.count(PartitionClass.UNDER_MIN_ISR)
     assert health.at_min_isr == found.count(PartitionClass.AT_MIN_ISR)
     assert health.not_preferred_leader == sum(row.leader not in (NO_LEADER, row.replicas[0]) for row in rows)
+
+
+@pytest.mark.parametrize(("is_strict", "under_min_isr"), [(True, 2), (False, 0)])
+def test_full_isr_is_under_a_min_isr_above_the_replica_count_only_before_kafka_3_7(
+    is_strict: bool, under_min_isr: int
+) -> None:
+    assert compute_health(table(2), 4, is_strict=is_strict).under_min_isr == under_min_isr

@@ -165,6 +165,12 @@ def test_stopping_at_max_records_makes_a_record_count_incomplete_but_leaves_a_se
     assert not read(cluster, replace(SEARCH, max_records=1, query=COUNT), monkeypatch).is_complete
 
 
+def test_count_that_stops_at_max_records_names_the_unread_partition(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = cluster_with(lambda log: [log.append([(b"k", bytes(500_000))]) for _ in range(10)])
+    view = read(cluster, replace(SEARCH, max_records=1, query=COUNT), monkeypatch)
+    assert ("unread", [1]) in summary(view)[1]
+
+
 @pytest.mark.parametrize(
     ("offset", "matched", "is_complete", "kinds"),
     [

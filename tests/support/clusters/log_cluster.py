@@ -34,6 +34,7 @@ _TRANSACTIONAL: Final = 0x10
 _CONTROL: Final = 0x20
 _MAX_TIMESTAMP: Final = -3
 _EARLIEST_LOCAL: Final = -4
+_DEBUGGING_REPLICA: Final = -2
 PRODUCER_ID: Final = 7
 _VERSIONS: Final[Mapping[int, VersionRange]] = {
     ApiKey.METADATA: VersionRange(12, 12),
@@ -48,6 +49,8 @@ class StoredBatch(NamedTuple):
     timestamps: Sequence[int] = ()
     """The timestamp of each record. Compaction may have removed the records, but not `max_timestamp`."""
     max_timestamp: int = -1
+    values: Sequence[bytes | None] = ()
+    """The values that were appended, whatever has happened to `data` since."""
 
 
 @dataclass
@@ -66,6 +69,8 @@ class FakePartition:
     remote_read_s: float = float("inf")
     withholds_end: bool = False
     """Whether the leader is new, and its high watermark has not yet reached its log end (KIP-207)."""
+    unreplicated: list[bytes] = field(default_factory=list)
+    """The values above the high watermark, which only the leader has."""
 
     @property
     def high_watermark(self) -> int:
@@ -93,7 +98,8 @@ class FakePartition:
             made, codec=codec, attributes=attributes, producer_id=PRODUCER_ID if attributes else producer_id
         )
         offsets, timestamps = range(made[0].offset, made[-1].offset + 1), [one.timestamp for one in made]
-        self.batches.append(StoredBatch(offsets, data, timestamps, max(timestamps)))
+        values = () if attributes & _CONTROL else [one.value for one in made]
+        self.batches.append(StoredBatch(offsets, data, timestamps, max(timestamps), values))
 
     def append_at(self, *timestamps: int, size: int = 1) -> None:
         """Append one batch with a record for each timestamp."""
@@ -123,6 +129,11 @@ class FakePartition:
             for offset, timestamp in enumerate(one.timestamps, one.offsets.start)
             if offset >= self.log_start
         ]
+
+    def values(self) -> list[bytes | None]:
+        """Return the value of each record that has not been deleted, even if consumers cannot read it."""
+        stored = (pair for one in self.batches for pair in enumerate(one.values, one.offsets.start))
+        return [*(value for offset, value in stored if offset >= self.log_start), *self.unreplicated]
 
     def search(self, at_ms: int) -> tuple[int, int] | None:
         """Search as a broker does: in one segment of tiered storage, and then in one on the disk."""
@@ -165,6 +176,10 @@ class FakePartition:
 class LogCluster:
     """Two brokers. Implements `TailedCluster`."""
 
+    brokers: tuple[int, ...] = BROKERS
+    bootstrap = 2
+    """The broker that serves the requests for any broker."""
+
     def __init__(self) -> None:
         self.topics: dict[str, list[FakePartition]] = {}
         self.topic_ids: dict[str, bytes] = {}
@@ -198,7 +213,7 @@ class LogCluster:
     def topic(self, name: str) -> Topic:
         """Return the topic as a cluster snapshot would hold it now."""
         rows = [
-            Partition(index, log.leader, log.leader_epoch, BROKERS, BROKERS, (), -1)
+            Partition(index, log.leader, log.leader_epoch, self.brokers, self.brokers, (), -1)
             for index, log in enumerate(self.topics[name])
         ]
         return Topic(name, self.topic_ids[name], False, build_table(rows))
@@ -207,9 +222,9 @@ class LogCluster:
         self.throttled_until = asyncio.get_running_loop().time() + seconds
 
     def move_leaders(self) -> None:
-        """Move every partition to the other broker."""
+        """Move every partition to the next broker."""
         for log in (log for logs in self.topics.values() for log in logs):
-            log.leader, log.leader_epoch = sum(BROKERS) - log.leader, log.leader_epoch + 1
+            log.leader, log.leader_epoch = log.leader % len(self.brokers) + 1, log.leader_epoch + 1
 
     async def respond(self, broker: int, api: int, request: Any, timeout_s: float) -> Mapping[str, Any]:
         await asyncio.sleep(0)
@@ -231,7 +246,7 @@ class LogCluster:
     def _metadata(self, request: Any) -> Mapping[str, Any]:
         names = self.topics if request.topics is None else [topic.name for topic in request.topics]
         return {
-            "brokers": [{"node_id": one, "host": "127.0.0.1", "port": one} for one in BROKERS],
+            "brokers": [{"node_id": one, "host": "127.0.0.1", "port": one} for one in self.brokers],
             "cluster_id": "fake",
             "controller_id": 1,
             "topics": [self._describe(name) for name in names],
@@ -242,7 +257,7 @@ class LogCluster:
             return {"name": name, "error_code": ErrorCode.UNKNOWN_TOPIC_OR_PARTITION}
         partitions = [
             {"partition_index": index, "leader_id": one.leader, "leader_epoch": one.leader_epoch}
-            | {"replica_nodes": BROKERS, "isr_nodes": BROKERS}
+            | {"replica_nodes": self.brokers, "isr_nodes": self.brokers}
             for index, one in enumerate(self.topics[name])
         ]
         return {"name": name, "topic_id": UUID(bytes=self.topic_ids[name]), "partitions": partitions}
@@ -250,6 +265,8 @@ class LogCluster:
     def _list_offsets(self, broker: int, request: Any, topic: Any) -> Mapping[str, Any]:
         def offset(wanted: Any) -> Mapping[str, int]:
             log = self.topics[topic.name][wanted.partition_index]
+            if request.replica_id == _DEBUGGING_REPLICA and wanted.timestamp == OffsetSpec.LATEST:
+                return {"offset": log.high_watermark + (len(log.unreplicated) if log.leader == broker else 0)}
             if log.leader != broker:
                 return {"error_code": ErrorCode.NOT_LEADER_OR_FOLLOWER}
             if wanted.timestamp == OffsetSpec.LATEST and log.withholds_end:
@@ -345,13 +362,13 @@ class _FakePool(BrokerPool):
     def __init__(self, cluster: LogCluster) -> None:
         super().__init__([_address(1)])
         self._cluster = cluster
-        self.learn({broker: _address(broker) for broker in BROKERS})
+        self.learn({broker: _address(broker) for broker in cluster.brokers})
 
     def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Any:
         return _FakeLink(self._cluster, node if isinstance(node, int) else node.port, timeout_s)
 
     def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Any:
-        return _FakeLink(self._cluster, 2, timeout_s)
+        return _FakeLink(self._cluster, self._cluster.bootstrap, timeout_s)
 
     def sibling(self) -> BrokerPool:
         return _FakePool(self._cluster)

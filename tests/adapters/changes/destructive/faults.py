@@ -1,0 +1,117 @@
+"""What can happen before or during a change. Unless a fault names a topic, it affects partition 0 of `orders`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from ktui.adapters.client.connections.codec import ApiKey
+from tests.adapters.changes.destructive.scenario import BACKUPS, GROUP, Fault, append
+from tests.support.clusters.admin_cluster import AdminCluster
+from tests.support.clusters.log_cluster import NOW_MS, FakePartition
+
+LATE: Final = 999
+"""The record that another producer writes."""
+
+
+def together(*faults: Fault) -> Fault:
+    return lambda cluster: [fault(cluster) for fault in faults]
+
+
+def produce(topic: str = "orders") -> Fault:
+    return lambda cluster: append(cluster.topics[topic][0], [LATE])
+
+
+def produce_unreplicated(cluster: AdminCluster) -> None:
+    cluster.topics["orders"][0].unreplicated.append(b"%d" % LATE)
+
+
+def begin_transaction(cluster: AdminCluster) -> None:
+    cluster.topics["orders"][0].begin_transaction(value=b"%d" % LATE)
+
+
+def end_transaction(*, commit: bool) -> Fault:
+    return lambda cluster: cluster.topics["orders"][0].end_transaction(commit=commit)
+
+
+def create(topic: str, *partitions: Iterable[int]) -> Fault:
+    """Create a topic with these records, replacing any topic of that name."""
+    return lambda cluster: list(map(append, cluster.create(topic, len(partitions)), partitions))
+
+
+def add_partition(cluster: AdminCluster) -> None:
+    cluster.topics["orders"].append(log := FakePartition())
+    append(log, [LATE])
+
+
+def expire_before(offset: int) -> Fault:
+    return lambda cluster: setattr(cluster.topics["orders"][0], "log_start", offset)
+
+
+def compact_middle_batch(cluster: AdminCluster) -> None:
+    cluster.configs["orders"]["cleanup.policy"] = "compact"
+    del cluster.topics["orders"][0].batches[1]
+
+
+def elect_unclean(cluster: AdminCluster) -> None:
+    """Elect a replica that has only the first batch, and write three newer records to it."""
+    cluster.move_leaders()
+    log = cluster.topics["orders"][0]
+    del log.batches[1:]
+    log.append([(b"key", b"%d" % LATE)] * 3, timestamp=NOW_MS + 1_000)
+
+
+def move_leaders(cluster: AdminCluster) -> None:
+    cluster.move_leaders()
+
+
+def take_offline(cluster: AdminCluster) -> None:
+    cluster.topics["orders"][0].leader = -1
+
+
+def disconnect(broker: int) -> Fault:
+    return lambda cluster: cluster.unreachable.add(broker)
+
+
+def freeze(broker: int) -> Fault:
+    return lambda cluster: cluster.freeze(broker)
+
+
+def deny_reads(topic: str) -> Fault:
+    return lambda cluster: cluster.denied.add(topic)
+
+
+def lose_request(api: ApiKey) -> Fault:
+    return lambda cluster: cluster.lost_requests.append(api)
+
+
+def lose_response(api: ApiKey) -> Fault:
+    return lambda cluster: cluster.lost_responses.append(api)
+
+
+def flip_bit(*, batch: int, byte: int, mask: int = 1, topic: str = "orders") -> Fault:
+    def flip(cluster: AdminCluster) -> None:
+        batches = cluster.topics[topic][0].batches
+        data = bytearray(batches[batch].data)
+        data[byte] ^= mask
+        batches[batch] = batches[batch]._replace(data=bytes(data))
+
+    return flip
+
+
+def damage_backup(cluster: AdminCluster) -> None:
+    """Write to the unfinished file, far enough that the rest of the backup does not overwrite all of it."""
+    (path,) = BACKUPS.iterdir()
+    path.write_bytes(b"damage" * 1_000)
+
+
+def commit(offset: int) -> Fault:
+    return lambda cluster: cluster.groups[GROUP].update({("orders", 0): offset})
+
+
+def join_group(cluster: AdminCluster) -> None:
+    cluster.active_groups.add(GROUP)
+
+
+def move_coordinator(cluster: AdminCluster) -> None:
+    cluster.coordinator = 1
