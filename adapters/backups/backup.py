@@ -156,7 +156,7 @@ async def back_up_topic(
             await download.run(BandwidthLimiter(options.bytes_per_s), retry.within_s, progress)
             await _check_same_topic(client, reader, download)
             trailer = download.trailer(
-                [*_scope_notes(options, groups), *await _compaction_notes(reader, header)]
+                [*_scope_notes(topic, options, groups), *await _compaction_notes(reader, header)]
             )
             path = _incomplete_path(options.path) if trailer.gaps else options.path
             file_bytes = await asyncio.to_thread(writer.finish, trailer, path)
@@ -243,7 +243,9 @@ async def _check_same_topic(client: KafkaClient, reader: PartitionReader, downlo
         raise AdapterError(f"{topic.name} was recreated or truncated during the backup. Back it up again.")
 
 
-def _scope_notes(options: BackupOptions, groups: TopicGroups) -> Iterator[str]:
+def _scope_notes(topic: TopicDescription, options: BackupOptions, groups: TopicGroups) -> Iterator[str]:
+    if topic._doubt is not None:
+        yield f"The backup may lack the newest records, because {topic._doubt.clause}."
     if options.from_ms is not None:
         yield f"The backup starts at each partition's first record at or after {iso_utc(options.from_ms)}."
     if groups.share_groups:

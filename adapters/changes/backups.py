@@ -8,6 +8,7 @@ from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
+from typing import Final
 
 from ktui.adapters.backups._final_offsets import save_final_offsets
 from ktui.adapters.backups.backup import (
@@ -27,9 +28,11 @@ from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
-from ktui.adapters.changes.topic_checks import require_topic
+from ktui.adapters.changes.topic_checks import require_topic, topic_recreated_error
 from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client._confirmation.topics import describe_all
 from ktui.adapters.client.client import all_values
+from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import OffsetSpec, TopicDescription
 from ktui.adapters.common._last_attempt import LastAttempt
 from ktui.adapters.common._running_work import RunningWork, track
@@ -37,12 +40,19 @@ from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError
 from ktui.adapters.common.formats import counted
 
+_OVERRIDE: Final = "To accept the risk of losing records, delete the topic without a backup."
+
 
 async def back_up_by_name(
     admin: AdminClient, name: str, options: BackupOptions, progress: Progress, topic_id: bytes | None = None
 ) -> BackupResult:
     """Look up a topic and its size, and back it up. Raises AdapterError."""
-    topic = await require_topic(admin, name, topic_id)
+    return await _back_up(admin, await require_topic(admin, name, topic_id), options, progress)
+
+
+async def _back_up(
+    admin: AdminClient, topic: TopicDescription, options: BackupOptions, progress: Progress
+) -> BackupResult:
     size = unknown_to_none(await best_effort(admin.bytes_on_disk(topic)))
     return await back_up_topic(admin.client, topic, options, topic_bytes=size, progress=progress)
 
@@ -101,21 +111,36 @@ async def _take_backup(context: ApplyContext, change: DeleteTopic, options: Back
         context.report(ChangeProgress(ChangeStage.CHECKING, f"{step} {change.name}: {done / total:.0%}"))
 
     with _refusing_deletion(change.name):
+        topic = await _confirmed_topic(context.admin, change)
         options.path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        result = await back_up_by_name(
-            context.admin, change.name, options, partial(report, "Backing up"), change.topic_id
-        )
+        result = await _back_up(context.admin, topic, options, partial(report, "Backing up"))
         if not result.is_complete or result.header.group_errors:
             reason = next(backup_warnings(result.header, result.trailer))
-            raise AdapterError(f"{reason} The partial backup is {result.path}.")
+            raise AdapterError(f"{reason} The partial backup is {result.path}. {_OVERRIDE}")
         await verify_backup(result.path, partial(report, "Verifying the backup of"))
         return result
+
+
+async def _confirmed_topic(admin: AdminClient, change: DeleteTopic) -> TopicDescription:
+    """Describe the topic on all brokers. Raises AdapterError unless its live replicas and a second broker agree."""
+    names = [change.name]
+    topic = describe_all(names, *await admin.client._confirmed_metadata(names, is_thorough=True))[change.name]
+    if isinstance(topic, AdapterError):
+        raise topic
+    if topic._doubt is not None:
+        raise AdapterError(
+            f"{topic._doubt.sentence} Another broker may have newer records. Check `ktui status`, and try again. "
+            f"{_OVERRIDE}"
+        )
+    if change.topic_id is not None and topic.id != change.topic_id:
+        raise topic_recreated_error(change.name, change.topic_id, topic)
+    return topic
 
 
 async def _with_final_offsets(
     context: ApplyContext, change: DeleteTopic, backup: BackupResult
 ) -> BackupResult:
-    with _refusing_deletion(change.name):
+    with _refusing_deletion(change.name, backup.path):
         topic = await require_topic(context.admin, change.name, change.topic_id)
         groups = await read_topic_groups(context.admin.client, topic)
     # If the topic has grown, the new offsets could lie beyond the records and partitions of this backup.
@@ -125,13 +150,15 @@ async def _with_final_offsets(
 
 
 async def _check_unchanged(context: ApplyContext, change: DeleteTopic, backup: BackupResult) -> None:
-    with _refusing_deletion(change.name):
-        topic = await require_topic(context.admin, change.name, change.topic_id)
-        ends = all_values(await context.admin.client.list_offsets(topic.topic_partitions, OffsetSpec.LATEST))
+    with _refusing_deletion(change.name, backup.path):
+        client, topic = context.admin.client, await _confirmed_topic(context.admin, change)
+        ends = all_values(
+            await client.list_offsets(topic.topic_partitions, OffsetSpec.LATEST, LeaderMap([topic]))
+        )
         if ends != {(topic.name, index): one.end for index, one in enumerate(backup.header.partitions)}:
             raise AdapterError(
                 "Records were written or partitions were added since the backup began. Stop the producers, and "
-                f"try again. The outdated backup is {backup.path}."
+                "try again."
             )
         leaders = {partition.leader for partition in topic.partitions}
         await gather_all(_check_replicated(context.admin, topic, leader, ends) for leader in leaders)
@@ -155,11 +182,12 @@ async def _check_replicated(
 
 
 @contextmanager
-def _refusing_deletion(name: str) -> Iterator[None]:
-    """Turn any failure in the block into a refusal to delete the topic."""
+def _refusing_deletion(name: str, kept: Path | None = None) -> Iterator[None]:
+    """Turn any failure in the block into a refusal to delete the topic. `kept` is its finished backup."""
     try:
         yield
     except (AdapterError, OSError) as error:
-        raise GuardError(
-            GuardName.BACKUP, f"{name} was not deleted, because its backup failed: {error}"
-        ) from error
+        reason = f"failed: {error}"
+        if kept is not None:
+            reason = f"may be outdated: {str(error).rstrip('.')}. The backup was kept in {kept}."
+        raise GuardError(GuardName.BACKUP, f"{name} was not deleted, because its backup {reason}") from error

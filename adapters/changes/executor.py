@@ -24,6 +24,7 @@ from ktui.adapters.changes.guard import (
     check_same_cluster,
     wrong_cluster_refusal,
 )
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.changes.operation import ApplyContext, PlanContext, ReportProgress
 from ktui.adapters.changes.optional_reads import optional_reads_timeout
@@ -201,10 +202,17 @@ class ChangeExecutor:
         """Read the cluster's identity. Raises `GuardError` if one of its addresses leads to another cluster."""
         try:
             if self._verify_cluster is None:
-                return await self.admin.identity()
-            return (await gather_pair(self._verify_cluster(), self.admin.identity()))[1]
+                return await self._current_identity(change)
+            return (await gather_pair(self._verify_cluster(), self._current_identity(change)))[1]
         except WrongClusterError as error:
             raise wrong_cluster_refusal(error, operation_for(change).not_done_text(change)) from error
+
+    async def _current_identity(self, change: Change) -> ClusterInfo:
+        """Read the identity and look for stale brokers, so that the change is not planned or sent through one."""
+        # An operation that overlaps the checks confirms its topic at the same time, which has that effect too.
+        if isinstance(self.admin, BrokerAdmin) and not operation_for(change)._overlaps_checks:
+            return await self.admin.client._avoiding_stale_brokers(self.admin.identity)
+        return await self.admin.identity()
 
     def _complete_plan(
         self, draft: PlanDraft, identity: ClusterInfo, missing: Sequence[GuardRefusal]

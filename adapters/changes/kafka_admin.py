@@ -118,8 +118,9 @@ class BrokerAdmin:
     async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
         """Describe the topic on several brokers concurrently, and return the result from each one that responds."""
         header = await self.client.metadata()
+        current = (broker for broker in header.brokers if not self.client._is_stale(broker.id))
         # The controller propagates changes to the other brokers, so it knows of them first.
-        brokers = sorted(header.brokers, key=lambda broker: broker.id != header.controller_id)
+        brokers = sorted(current, key=lambda broker: broker.id != header.controller_id)
         describe = partial(
             self.client.describe_topic, name, timeout_s=min(_BROKER_CHECK_TIMEOUT_S, self._timeout_s)
         )

@@ -6,6 +6,8 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client._confirmation.topics import undisputed
+from ktui.adapters.client._doubt import Doubt
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topic_ids import topic_id_text
@@ -24,14 +26,14 @@ class TopicMissingError(RequestError):
 async def require_topic(admin: AdminClient, name: str, topic_id: bytes | None = None) -> TopicDescription:
     """Describe a topic that must exist and, if `topic_id` is given, must have that ID.
 
-    Raises RequestError if the topic is missing or was recreated, and AuthorizationError without Describe.
+    Raises RequestError if the topic is missing, recreated or disputed, and AuthorizationError without Describe.
     """
     topic = await admin.topic(name)
     if topic is None:
-        raise _topic_missing_error(name)
+        raise _topic_missing_error(name, await admin.client._doubt_about(name))
     if topic_id is not None and topic.id != topic_id:
         raise topic_recreated_error(name, topic_id, topic)
-    return topic
+    return undisputed(topic)
 
 
 async def check_topic_unchanged(
@@ -60,8 +62,9 @@ async def check_topic_unchanged(
             )
 
 
-def _topic_missing_error(name: str) -> RequestError:
+def _topic_missing_error(name: str, doubt: Doubt | None = None) -> RequestError:
     text = f"Topic {name} does not exist, or you are not authorized to describe it."
+    text += f" {doubt.sentence}" if doubt else ""
     return TopicMissingError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 

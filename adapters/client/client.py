@@ -7,14 +7,21 @@ from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Final, Protocol, TypeAlias, TypeVar
+from typing import Final, TypeAlias, TypeVar
 
+from ktui.adapters.client._confirmation.confirm import MAX_TOPICS, MetadataCheck, read_confirmed
+from ktui.adapters.client._confirmation.model import NO_SUCH_TOPIC as NO_SUCH_TOPIC
+from ktui.adapters.client._confirmation.model import Confirmation
+from ktui.adapters.client._confirmation.topics import describe_all, topic_or_none
+from ktui.adapters.client._doubt import Doubt
+from ktui.adapters.client.connections._link_pool import LinkPool as LinkPool
+from ktui.adapters.client.connections._stale_brokers import stale_broker_error
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.lanes import lane_for
 from ktui.adapters.client.leaders import LeaderMap, LeaderRequest, unknown_topic
-from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.requests.api_versions import read_mode
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
@@ -51,7 +58,6 @@ from ktui.adapters.client.types import (
 )
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import NO_LEADER
-from ktui.adapters.cluster.partitions import partitions as partitions_in
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.concurrency import gather_pair
@@ -72,29 +78,10 @@ SendToLeader: TypeAlias = Callable[
 ]
 """Like `Send`, but for the partitions that one broker leads, which are given as indexes by topic."""
 
-NO_SUCH_TOPIC: Final = frozenset(
-    {ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.INVALID_TOPIC_EXCEPTION}
-)
 _REFRESH_TIMEOUT_S: Final = 2.0
 """The timeout for Metadata after a failure. The broker that serves it may be the one that just failed."""
 _OFFSETS_PER_REQUEST: Final = 1_000
 """A ListOffsets response is decoded without yielding to the event loop, so it must stay small."""
-
-
-class LinkPool(Protocol):
-    """The part of `BrokerPool` that the client uses."""
-
-    def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:
-        """Return a link to one node, given its broker ID or address."""
-
-    def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:
-        """Return a link to any reachable broker."""
-
-    def address_of(self, node: int | Address) -> Address | None:
-        """Return a broker's last known address, or None if it is unknown."""
-
-    def learn(self, brokers: Mapping[int, Address]) -> None:
-        """Update the addresses of the cluster's current brokers."""
 
 
 class KafkaClient:
@@ -138,7 +125,7 @@ class KafkaClient:
     async def describe_topics(
         self, names: Iterable[str], *, broker: int | None = None, timeout_s: float | None = None
     ) -> dict[str, TopicDescription | RequestError]:
-        """Return a description or an error for each topic, as this broker or any broker sees it.
+        """Return a description or an error for each topic, as this broker sees it, or else as several confirm it.
 
         A topic that does not exist has the error code UNKNOWN_TOPIC_OR_PARTITION. No topic is ever auto-created.
         """
@@ -146,31 +133,55 @@ class KafkaClient:
         valid = [name for name in results if topic_name_error(name) is None]
         if not valid:
             return results
-        link = (
-            self._any_link(Lane.READ, timeout_s)
-            if broker is None
-            else self._link(broker, Lane.READ, timeout_s)
-        )
-        response = await self._request_metadata(link, valid)
-        for topic in response.topics:
-            if topic.name in results and not response.topic_errors.get(topic.name):
-                rows = tuple(partitions_in(topic.table))
-                results[topic.name] = TopicDescription(topic.name, topic.id, topic.is_internal, rows)
-        for name, code in response.topic_errors.items():
-            if code and code not in NO_SUCH_TOPIC and name in results:
-                results[name] = error_for_code(code, needs=f"Describe on topic {name}")
-        return results
+        if broker is None:
+            return results | describe_all(valid, *await self._confirmed_metadata(valid, timeout_s))
+        response = await self._request_metadata(self._link(broker, Lane.READ, timeout_s), valid)
+        return results | describe_all(valid, response, None)
+
+    async def _confirmed_metadata(
+        self, names: Sequence[str] = (), timeout_s: float | None = None, *, is_thorough: bool = False
+    ) -> tuple[NamedMetadata, Confirmation | None]:
+        """Return the best supported metadata of these topics, and its confirmation if other brokers were asked."""
+        pool, timeout_s = self._pool, timeout_s or self._timeout_s
+
+        async def read() -> NamedMetadata:
+            return await self._request_metadata(self._any_link(Lane.READ, timeout_s), names)
+
+        if not is_thorough and (len(names) > MAX_TOPICS or not isinstance(pool, BrokerPool)):
+            return await read_confirmed(pool, names, read, timeout_s=timeout_s)
+        confirmation = await MetadataCheck(
+            pool, names, timeout_s=timeout_s, is_urgent=self._is_urgent, is_thorough=is_thorough
+        ).run()
+        return confirmation.view.metadata, confirmation
+
+    async def _avoiding_stale_brokers(self, read: Callable[[], Awaitable[T]]) -> T:
+        """Run a read while the list of brokers is confirmed, and again if that exposes a stale broker."""
+        return (await read_confirmed(self._pool, (), read, timeout_s=self._timeout_s))[0]
+
+    def _is_stale(self, broker: int) -> bool:
+        """Return whether a broker is known to serve stale metadata."""
+        pool = self._pool
+        return isinstance(pool, BrokerPool) and pool.address_of(broker) in pool.choice._stale.addresses
+
+    async def _reject_stale(self, broker: int) -> None:
+        """Raise NoResponseError if a broker that is about to get a change is stale, and has not caught up since."""
+        if self._is_stale(broker):
+            await before_change(self._confirmed_metadata())
+        if self._is_stale(broker):
+            raise stale_broker_error(f"broker {broker}")
 
     async def describe_topic(
         self, name: str, *, broker: int | None = None, timeout_s: float | None = None
     ) -> TopicDescription | None:
         """Return one topic, or None if it does not exist. Raises AuthorizationError without Describe on it."""
-        result = (await self.describe_topics([name], broker=broker, timeout_s=timeout_s))[name]
-        if not isinstance(result, RequestError):
-            return result
-        if result.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-            return None
-        raise result
+        return topic_or_none((await self.describe_topics([name], broker=broker, timeout_s=timeout_s))[name])
+
+    async def _doubt_about(self, name: str) -> Doubt | None:
+        """Return why the brokers do not confirm that a topic is missing, or None if they do or cannot be asked."""
+        if isinstance(self._pool, BrokerPool) and topic_name_error(name) is None:
+            with suppress(AdapterError):
+                return (await MetadataCheck(self._pool, [name], timeout_s=self._timeout_s).run()).doubt(name)
+        return None
 
     async def topic_configs(
         self, name: str, *, with_documentation: bool = False
@@ -296,6 +307,8 @@ class KafkaClient:
             broker: int, led: Mapping[str, Sequence[int]]
         ) -> Mapping[TopicPartition, T | AdapterError]:
             """Send the request to one broker for the partitions that it leads."""
+            if lane is Lane.ADMIN:
+                await self._reject_stale(broker)
             return await send(await self._resolved_link(broker, lane), led)
 
         wanted = list(dict.fromkeys(partitions))
@@ -358,6 +371,8 @@ class KafkaClient:
             broker = coordinator
             if broker is None or number:
                 broker = await before_change(find_coordinator(self._any_link(Lane.READ), key, key_type))
+            if lane_for(api) is Lane.ADMIN:
+                await self._reject_stale(broker)
             return await self.on_broker(api, broker, send)
 
         return await _retry(
@@ -380,6 +395,7 @@ class KafkaClient:
             header = await before_change(self.metadata())
             controller = header.controller_id
             if controller is not None and any(broker.id == controller for broker in header.brokers):
+                await self._reject_stale(controller)
                 return await send(self._link(controller, Lane.ADMIN, timeout_s))
             if mode is Mode.UNKNOWN:
                 return await send(self._any_link(Lane.ADMIN, timeout_s))

@@ -8,6 +8,7 @@ from dataclasses import field
 from enum import IntEnum
 from typing import NamedTuple, TypeAlias
 
+from ktui.adapters.client._doubt import Doubt
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import AdapterError
 from ktui.frozen import frozen
@@ -59,6 +60,8 @@ class TopicDescription:
     partitions: tuple[Partition, ...]
     _max_message_bytes: int | None = field(compare=False, default=None)
     """The topic's max.message.bytes, if the caller has read it. Metadata does not report it."""
+    _doubt: Doubt | None = field(compare=False, default=None)
+    """The reason why other brokers did not confirm the description, if they were asked."""
 
     @property
     def topic_partitions(self) -> list[TopicPartition]:

@@ -9,6 +9,8 @@ from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
+from ktui.adapters.client._confirmation.confirm import read_confirmed
+from ktui.adapters.client._confirmation.model import Confirmation
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import network_timeout
@@ -70,6 +72,9 @@ class OpenCluster:
         self._cluster = cluster
         self._publisher: SnapshotPublisher = cluster.pictures
         self._changed = changed
+        self._confirmation: Confirmation | None = None
+        """What other brokers made of the metadata in the first snapshot."""
+        self._needs_confirmation = not cluster.poll.state.scope.follows_changes
         self._running = asyncio.create_task(cluster.run(with_connectors=with_connectors))
 
     @property
@@ -107,6 +112,26 @@ class OpenCluster:
         neither a broker nor ZooKeeper is reachable, WrongClusterError if an address leads to another cluster, and
         NoResponseError if not even the brokers are known by the timeout.
         """
+        if not self._needs_confirmation or not self.target.bootstrap_servers:
+            return await self._complete_snapshot()
+        self._needs_confirmation = False
+        snapshot, self._confirmation = await read_confirmed(
+            self.pool,
+            sorted(self.poll_state.scope.topics or ()),
+            self._complete_snapshot,
+            reread=self._poll_again,
+            timeout_s=self.target.timeout_s,
+        )
+        return snapshot
+
+    async def _poll_again(self) -> ClusterSnapshot:
+        """Replace the topics and brokers that a stale broker has reported, once the pool avoids that broker."""
+        with suppress(AdapterError):
+            await self._cluster.poll.topics.poll()
+            await self._cluster.poll.brokers.poll()
+        return await self._complete_snapshot()
+
+    async def _complete_snapshot(self) -> ClusterSnapshot:
         has_timed_out = False
         first_round = asyncio.create_task(self._cluster.poll.first_round())
         try:
@@ -189,10 +214,7 @@ class OpenCluster:
         await poll.cut_off.poll()
         if not poll.state.fault_locations(poll.cut_off.what):
             return snapshot
-        with suppress(AdapterError):
-            await poll.topics.poll()
-            await poll.brokers.poll()
-        return await self.snapshot()
+        return await self._poll_again()
 
     async def load_topics(self, names: Iterable[str]) -> ClusterSnapshot:
         """Read those of the topics that the scope left out, and return the snapshot. Raises AdapterError."""

@@ -52,8 +52,9 @@ class NamedTopicsPoller(TopicsPoller):
             errors = {name: code for name, code in metadata.topic_errors.items() if name in wanted}
             self._report_topic_errors({name: code for name, code in errors.items() if code not in _UNLISTED})
             topics = [topic for topic in metadata.topics if topic.name in wanted]
-        self._track_changes(topics)
-        self.state.sink([TopicsReplaced(self.state.stamp(), topics, [], is_complete=True)])
+        gone = sorted(wanted.intersection(self.names).difference(topic.name for topic in topics))
+        self._track_changes(topics, gone)
+        self.state.sink([TopicsReplaced(self.state.stamp(), topics, gone, is_complete=True)])
         return topics
 
     async def fetch_all_names(self) -> list[str]:

@@ -10,6 +10,7 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import Final, Protocol
 
+from ktui.adapters.client._doubt import Doubt
 from ktui.adapters.common.formats import and_more, counted, plural
 from ktui.adapters.records._tail_status import (
     PartitionerEvidence,
@@ -32,6 +33,7 @@ class GapKind(StrEnum):
     """The topic was deleted, or deleted and recreated."""
     UNAVAILABLE = "unavailable"
     FAILED = "failed"
+    METADATA_DISPUTED = "metadata-disputed"
     START_UNKNOWN = "start-unknown"
     START_DELETED = "start-deleted"
     OPEN_TRANSACTION = "open-transaction"
@@ -95,6 +97,8 @@ class ReadAccount:
     """Whether every record that existed in one topic at the start was examined, so that "not found" is certain."""
     starts_at_beginning: bool = False
     """Whether each selected partition is known to have no record before its start."""
+    is_confirmed: bool = True
+    """Whether a second broker has confirmed the leaders. Without one, the result counts as complete with a note."""
 
     def of_kind(self, *kinds: GapKind) -> list[Gap]:
         """Return the gaps of these kinds."""
@@ -123,7 +127,7 @@ class ReadAccount:
             return "Reached the end of the key's inferred partition."
         if kinds:
             return f"Reached the end, but {self.why_incomplete}."
-        return "Reached the end." if self.gaps else "All records were read."
+        return "Reached the end." if self.gaps or not self.is_confirmed else "All records were read."
 
     @property
     def older_note(self) -> str | None:
@@ -156,6 +160,8 @@ class _Read(Protocol):
     @property
     def has_undecoded(self) -> bool: ...
     @property
+    def _doubt(self) -> Doubt | None: ...
+    @property
     def topics(self) -> Sequence[_Read]: ...
     @property
     def account(self) -> ReadAccount: ...
@@ -179,7 +185,10 @@ def account_for(view: _Read) -> ReadAccount:
     read = tuple(place.partition for place in view.places if place.is_read and not _was_never_read(place))
     gaps.sort(key=lambda gap: _RANK[gap.kind])
     is_read_through = _is_read_through(view, gaps)
-    return ReadAccount(tuple(gaps), read, view.counts.older, is_read_through, _starts_at_beginning(view))
+    is_confirmed = all(each._doubt is None for each in view.topics or (view,))
+    return ReadAccount(
+        tuple(gaps), read, view.counts.older, is_read_through, _starts_at_beginning(view), is_confirmed
+    )
 
 
 def _starts_at_beginning(view: _Read) -> bool:
@@ -241,6 +250,8 @@ def _partition_gaps(view: _Read) -> Iterator[Gap]:
     selected = [place for place in view.places if place.is_read]
     if view.stopped is not StopReason.DELETED:
         yield from _unavailable_gaps(view, selected)
+    if view._doubt is not None and view._doubt.is_dispute:
+        yield Gap(GapKind.METADATA_DISPUTED, topic, view._doubt.clause)
     yield from _start_gaps(topic, selected)
     yield from _shortfall_gaps(view, selected)
     yield from _skipped_gaps(view, selected)

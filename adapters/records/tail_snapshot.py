@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from ktui.adapters.client._doubt import Doubt
 from ktui.adapters.records._account import ReadAccount, account_for
 from ktui.adapters.records._tail_status import (
     PartitionerEvidence,
@@ -147,6 +148,8 @@ class TailSnapshot:
     """The result so far, if the spec's query is a count."""
     has_undecoded: bool = False
     """Whether the filter may have missed records because it could not decode their keys or values."""
+    _doubt: Doubt | None = None
+    """The reason why other brokers have not confirmed the topic's leaders and partitions."""
 
     @cached_property
     def account(self) -> ReadAccount:

@@ -42,6 +42,7 @@ from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.topic_checks import require_topic
+from ktui.adapters.client._confirmation.topics import undisputed
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -296,7 +297,8 @@ async def _describe_topics(
     named = [name for name, _ in change.only]
     if named:
         return {name: await require_topic(admin, name) for name in dict.fromkeys(named)}
-    return dict(await admin.describe_topics(list(dict.fromkeys(topic for topic, _ in known))))
+    described = await admin.describe_topics(list(dict.fromkeys(topic for topic, _ in known)))
+    return {name: undisputed(topic) for name, topic in described.items()}
 
 
 def _select_partitions(

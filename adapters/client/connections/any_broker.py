@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection, Sequence
 from functools import partial
 from typing import Final
 
+from ktui.adapters.client.connections._stale_brokers import StaleBrokers, stale_broker_error
 from ktui.adapters.client.connections.endpoint import Endpoint
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.network_meter import NetworkMeter
@@ -32,7 +33,7 @@ _KNOWN_BEFORE_BOOTSTRAP: Final = 2
 
 @method_aliases(leave="mark_failed")
 class PreferredEndpoints:
-    """The preferred endpoint of each lane: the last one that responded, kept until it fails."""
+    """The preferred endpoint of each lane: the last one that responded, kept until it fails or is stale."""
 
     def __init__(
         self,
@@ -45,7 +46,8 @@ class PreferredEndpoints:
         self._bootstrap = bootstrap
         self._chosen: dict[Lane, Endpoint] = {}
         self._locks = {lane: asyncio.Lock() for lane in Lane}
-        self._avoided: frozenset[Address] = frozenset()
+        self._stale = StaleBrokers()
+        self._revision = self._stale.revision
 
     def current(self, lane: Lane) -> Endpoint | None:
         """Return the lane's preferred endpoint, or None if none is chosen."""
@@ -56,6 +58,7 @@ class PreferredEndpoints:
 
         Raises ConnectError if the only address fails, or AllAddressesFailedError if several do.
         """
+        self._forget_outdated_choices()
         if (chosen := self._chosen.get(lane)) is not None:
             return chosen
         # Outlast a caller ahead with the same deadline, because its error names the address and the step.
@@ -84,10 +87,27 @@ class PreferredEndpoints:
             del self._chosen[lane]
 
     def avoid(self, addresses: frozenset[Address]) -> None:
-        """Use these addresses only if no other one connects, because their brokers respond with stale data."""
-        if addresses - self._avoided:
-            self._chosen.clear()  # A bootstrap address may lead to the same broker under another name.
-        self._avoided = addresses
+        """Send no change to these stale brokers, and reads only if no other broker connects."""
+        self._stale.set_cut_off(addresses)
+        self._forget_outdated_choices()
+
+    def _prefer(self, endpoint: Endpoint) -> None:
+        """Move all lanes to an endpoint whose metadata is current."""
+        self._forget_outdated_choices()
+        if endpoint.address not in self._avoided():
+            self._chosen = dict.fromkeys(Lane, endpoint)
+
+    def _forget_outdated_choices(self) -> None:
+        if self._revision != self._stale.revision:
+            self._revision = self._stale.revision
+            self._chosen.clear()
+
+    def _avoided(self) -> frozenset[Address]:
+        """Return the stale brokers' addresses, and the bootstrap addresses that may be other names for them."""
+        if not (stale := self._stale.addresses):
+            return stale
+        known = self._known()
+        return stale.union(endpoint.address for endpoint in self._bootstrap() if endpoint not in known)
 
     async def _connect_first(
         self, lane: Lane, deadline: float, *, is_urgent: bool, excluded: Collection[Address] = ()
@@ -98,6 +118,8 @@ class PreferredEndpoints:
             raise ConnectError(
                 "the cluster", ConnectStep.NAME, "no broker address is known", FailureKind.OTHER
             )
+        if lane.carries_changes:
+            candidates = self._without_stale(candidates)
         loop = asyncio.get_running_loop()
 
         async def connect(endpoint: Endpoint) -> Endpoint:
@@ -126,16 +148,23 @@ class PreferredEndpoints:
                 attempt.cancel_if_unused()
         return winner
 
+    def _without_stale(self, candidates: Sequence[Endpoint]) -> list[Endpoint]:
+        """Return the endpoints that may take a change. Raises NoResponseError if there are none."""
+        avoided = self._avoided()
+        if current := [endpoint for endpoint in candidates if endpoint.address not in avoided]:
+            return current
+        raise stale_broker_error("every known broker")
+
     def _candidates(self) -> list[Endpoint]:
         """Return the endpoints in the order to try: two known brokers, the bootstrap servers, then the rest."""
-        known = list(self._known())
+        known, avoided = list(self._known()), self._avoided()
         random.shuffle(known)
-        known.sort(key=lambda endpoint: (endpoint.address in self._avoided, _preference_key(endpoint)))
+        known.sort(key=lambda endpoint: (endpoint.address in avoided, _preference_key(endpoint)))
         bootstrap = sorted(
             (endpoint for endpoint in self._bootstrap() if endpoint not in known), key=_preference_key
         )
         first, rest = known[:_KNOWN_BEFORE_BOOTSTRAP], known[_KNOWN_BEFORE_BOOTSTRAP:]
-        return sorted([*first, *bootstrap, *rest], key=lambda endpoint: endpoint.address in self._avoided)
+        return sorted([*first, *bootstrap, *rest], key=lambda endpoint: endpoint.address in avoided)
 
 
 def _preference_key(endpoint: Endpoint) -> tuple[bool, float]:

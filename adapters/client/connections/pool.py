@@ -14,6 +14,7 @@ from weakref import WeakSet
 from ktui.adapters.authentication.certificate_validity import CertificateValidity
 from ktui.adapters.authentication.security import PLAINTEXT, Security
 from ktui.adapters.client.connections._pipeline import MIN_ROUND_TRIP_S
+from ktui.adapters.client.connections._stale_brokers import StaleBrokers
 from ktui.adapters.client.connections.any_broker import PreferredEndpoints
 from ktui.adapters.client.connections.attempt import ConnectAttempt
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard, WithheldFromBrokerError
@@ -157,6 +158,7 @@ class BrokerPool:
         other.shares_connections = self.shares_connections
         other._policy.borrow = partial(self._hand_over, other)
         other.learn(self._known)
+        other.choice._stale = self.choice._stale
         other.guard.read_registrations = self.guard.read_registrations
         return other
 
@@ -249,6 +251,7 @@ class BrokerPool:
         self._known = MappingProxyType({})
         self._last_addresses.clear()
         self._tried.clear()
+        self.choice._stale = StaleBrokers()
 
     def opener_for(self, security: Security) -> ConnectionOpener:
         """Return an opener for other listeners of the cluster.

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.client._doubt import Doubt
 from ktui.adapters.client.batches.record_batch import RecordBatch
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -101,6 +102,10 @@ class TailContext:
         """True if a fetch has got no response since the coordinator last checked."""
         self.has_undecoded = False
         """True if the filter met a key or value that it could not decode."""
+        self._doubt: Doubt | None = None
+        """The reason why other brokers have not confirmed the topic's leaders and partitions."""
+        self._is_confirming = False
+        """True while the positions rest on the first broker's word alone."""
         self._total_seen = 0
         self._measured_bytes = self._measured_offsets = 0
         self._byte_meter, self._record_meter = ThroughputMeter(), ThroughputMeter()
@@ -368,6 +373,7 @@ class TailContext:
             stopped=self.stopped,
             sentence=self.sentence,
             filter_revision=self.filter_revision,
+            _doubt=self._doubt,
             has_undecoded=self.has_undecoded or not (interpreter is None or interpreter.is_conclusive),
             hints=() if interpreter is None else tuple(interpreter.explain(has_matches=bool(self.matched))),
         )
@@ -379,8 +385,8 @@ class TailContext:
         places = [cursor.snapshot(now) for _, cursor in sorted(self.cursors.items())]
         if self.outage is not None:
             places = [replace(place, trouble=self.outage) if place.trouble else place for place in places]
-        if len(self.order) and not self.matched:
-            # The first match still waits for its turn, so the result would wrongly look empty.
+        if self._is_confirming or (len(self.order) and not self.matched):
+            # A stale end, or a first match that waits for its turn, would make the result look empty.
             places = [replace(place, is_scanned=False) for place in places]
         return tuple(places)
 

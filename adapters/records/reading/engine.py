@@ -20,6 +20,7 @@ from ktui.adapters.common.errors import (
     WrongClusterError,
 )
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.reading._confirming import find_while_preparing, record_confirmation
 from ktui.adapters.records.reading._deletion import DeletionEvidence
 from ktui.adapters.records.reading._unconfirmed_end import confirm_ends
 from ktui.adapters.records.reading.budget import prime_allocator
@@ -125,10 +126,7 @@ class TailEngine:
             context.wake.clear()
             await self._refresh_metadata()
             if context.stopped is None:
-                await assign_start_offsets(context, self._lookup, is_last_attempt=self._is_about_to_give_up())
-                await reset_out_of_range(context, self._lookup)
-                await confirm_ends(context, self._lookup)
-                await adjust_starts_for_gaps(context, self._pool)
+                await self._position_partitions()
             if context.stopped is None and self._needs_sampling():
                 await self._learn_partitioner()
             context.select_partitions()
@@ -138,6 +136,13 @@ class TailEngine:
             self.update_state()
             if context.stopped is None:
                 await self._wait()
+
+    async def _position_partitions(self) -> None:
+        context = self.state
+        await assign_start_offsets(context, self._lookup, is_last_attempt=self._is_about_to_give_up())
+        await reset_out_of_range(context, self._lookup)
+        await confirm_ends(context, self._lookup)
+        await adjust_starts_for_gaps(context, self._pool)
 
     async def _wait(self) -> None:
         """Wait until the coordinator is woken or the next metadata refresh is due."""
@@ -167,7 +172,7 @@ class TailEngine:
         if context.cursors and now - self._refreshed_at < pause:
             return
         try:
-            topic = await self._lookup.find()
+            topic = await self._find_topic()
         except (AuthorizationError, NotSupportedError, WrongClusterError) as error:
             context.fail(error)
             return
@@ -190,6 +195,23 @@ class TailEngine:
             self._set_outage(None)
             self._apply_metadata(topic)
 
+    async def _find_topic(self) -> TopicDescription | None:
+        """Return the topic as the brokers confirm it. The first lookup also positions the partitions."""
+        context, lookup, is_first = self.state, self._lookup, not self.state.cursors
+
+        async def prepare(topic: TopicDescription) -> None:
+            self._apply_metadata(topic)
+            await self._position_partitions()
+
+        context._is_confirming = is_first
+        try:
+            topic = await (find_while_preparing(context, lookup, prepare) if is_first else lookup.find())
+        finally:
+            context._is_confirming = False
+        if lookup._confirmation is not None:
+            record_confirmation(context, lookup._confirmation, is_first=is_first)
+        return topic
+
     def _set_outage(self, reason: str | None) -> None:
         """Set or clear the reason that the topic's leaders cannot be found."""
         if reason != self.state.outage:
@@ -211,7 +233,10 @@ class TailEngine:
         if now - self._unknown_since < _UNKNOWN_TOPIC_GRACE_S:
             return
         if not context.cursors:
-            context.fail(unknown_topic_error(context.spec.topic))
+            error, doubt = unknown_topic_error(context.spec.topic), context._doubt
+            context.fail(
+                error if doubt is None else RequestError(error.code, error.name, f"{error} {doubt.sentence}")
+            )
         elif await self._is_deleted():
             context.finish(StopReason.DELETED, f"Topic {context.spec.topic} was deleted.")
 

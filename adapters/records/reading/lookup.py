@@ -4,23 +4,24 @@ from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 
+from ktui.adapters.client._confirmation.confirm import MetadataCheck
+from ktui.adapters.client._confirmation.model import BrokerView, Confirmation
+from ktui.adapters.client._confirmation.topics import describe_all, topic_or_none
 from ktui.adapters.client._time_lookup.lookup import TimeLookup
 from ktui.adapters.client._time_lookup.results import TimeResult
-from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.leaders import LeaderMap
-from ktui.adapters.client.protocol import error_codes
 from ktui.adapters.client.reader import Fetcher
 from ktui.adapters.client.requests.list_offsets import list_offsets, local_partitions
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.client.requests.offsets.search import search_offsets
 from ktui.adapters.client.types import OffsetSearch, OffsetSpec, Timestamps, TopicDescription
-from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, RequestError, WrongClusterError
 from ktui.adapters.common.steps import run_steps
@@ -40,32 +41,35 @@ class TopicLookup:
         """The broker that sent the last response to `find`."""
         self.live_brokers: frozenset[int] = frozenset()
         """The brokers that this response listed."""
+        self._confirmation: Confirmation | None = None
+        """What the other brokers made of that response."""
+        self._on_unconfirmed: Callable[[TopicDescription], None] | None = None
+        self._turn: int | None = None
 
     async def find(self) -> TopicDescription | None:
         """Fetch the topic's metadata, or return None if the topic does not exist or is not visible to the principal.
 
-        Raises AdapterError if the request fails.
+        The first call asks two other brokers as well, and later calls one of them in turn. Raises AdapterError.
         """
-        link = self._pool.bootstrap_link(Lane.READ, timeout_s=self._timeout_s, is_urgent=True)
-        raw = await fetch_metadata(link, [self._topic])
-        response = await run_steps(MetadataDecoder().decode_named(raw))
-        brokers, cluster_id = response.header.brokers, response.header.cluster_id
+        check = MetadataCheck(
+            self._pool, [self._topic], timeout_s=self._timeout_s, is_urgent=True, turn=self._turn
+        )
+        confirmation = self._confirmation = await check.run(self._take_first_view)
+        view, self._turn = confirmation.view, (self._turn or 0) + 1
+        self.responder, self.live_brokers = view.address, frozenset(view.brokers)
+        return topic_or_none(describe_all([self._topic], view.metadata, confirmation)[self._topic])
+
+    def _take_first_view(self, view: BrokerView) -> None:
+        """Verify the cluster ID, and pass the topic on before it is confirmed."""
+        cluster_id = view.metadata.header.cluster_id
         if self._expected is not None and cluster_id != self._expected:
             raise WrongClusterError(
                 f"the cluster ID is {cluster_id}, but --expect-cluster-id is {self._expected}"
             )
-        self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in brokers})
-        self.responder, self.live_brokers = link.address, frozenset(broker.id for broker in brokers)
-        code = response.topic_errors.get(self._topic, 0)
-        if code in NO_SUCH_TOPIC:
-            return None
-        error_codes.raise_for_code(code, needs=f"Describe on topic {self._topic}")
-        state = next((topic for topic in response.topics if topic.name == self._topic), None)
-        return (
-            None
-            if state is None
-            else TopicDescription(state.name, state.id, state.is_internal, tuple(partitions(state.table)))
-        )
+        if self._on_unconfirmed is not None:
+            topic = describe_all([self._topic], view.metadata, None)[self._topic]
+            if isinstance(topic, TopicDescription):
+                self._on_unconfirmed(topic)
 
     async def knows_only_other_topics(self) -> bool:
         """Return whether the broker lists topics, but not this one. An error counts as no."""

@@ -14,6 +14,7 @@ from dataclasses import replace
 from itertools import cycle
 from typing import Final
 
+from ktui.adapters.client._confirmation.confirm import read_confirmed
 from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -96,11 +97,20 @@ class Search:
         text = self.state.spec.topic
         client = KafkaClient(self._pools[0], timeout_s=self._cluster.target.timeout_s, is_urgent=True)
         names = None if is_pattern(text) else split_topic_list(text)
-        raw = await client.on_any_broker(ApiKey.METADATA, lambda link: fetch_metadata(link, names))
+        raw, confirmation = await read_confirmed(
+            self._pools[0],
+            names or (),
+            lambda: client.on_any_broker(ApiKey.METADATA, lambda link: fetch_metadata(link, names)),
+            timeout_s=self._cluster.target.timeout_s,
+        )
+        if confirmation is not None and confirmation.stale_note is not None:
+            self.state.note(confirmation.stale_note)
         response = await run_steps(MetadataDecoder().decode_named(raw))
         with_errors = (name for name, code in response.topic_errors.items() if code not in NO_SUCH_TOPIC)
+        # The engine of a topic that only some brokers know reports that.
+        in_doubt = (name for name in names or () if confirmation and name in confirmation.doubts)
         try:
-            return match_topics(text, {*(topic.name for topic in response.topics), *with_errors})
+            return match_topics(text, {*(topic.name for topic in response.topics), *with_errors, *in_doubt})
         except NoMatchingTopicsError as error:
             code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
             raise kafka_error(code, f"{str(error)[0].upper()}{str(error)[1:]}.") from None

@@ -9,6 +9,8 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters._topic_users.model import TopicUsers
+from ktui.adapters.client._confirmation.model import Confirmation
+from ktui.adapters.client._confirmation.topics import disputed_topic_error
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster._partition_states import is_under_replicated
 from ktui.adapters.cluster.health import PartitionClass
@@ -91,6 +93,7 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
         scope=WHOLE_CLUSTER,
     ) as cluster:
         snapshot = await _read_snapshot(cluster)
+        _print_doubts(cluster._confirmation)
         rates = None
         if question.rates_s is not None:
             from ktui.adapters.rates.sampling.measure import measure_rates
@@ -121,6 +124,15 @@ async def _read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
     snapshot = require_topics(await cluster.snapshot())
     is_suspect = snapshot.is_metadata_frozen or any(fault.what == VERSIONS for fault in snapshot.faults)
     return await cluster.with_reachability(snapshot) if is_suspect else snapshot
+
+
+def _print_doubts(confirmation: Confirmation | None, names: Iterable[str] = ()) -> None:
+    """Name the stale brokers, and say why the metadata of the cluster or of these topics is not confirmed."""
+    if confirmation is not None:
+        doubts = filter(None, map(confirmation.doubt, (None, *names)))
+        for note in dict.fromkeys((confirmation.stale_note, *(doubt.sentence for doubt in doubts))):
+            if note is not None:
+                print_note(safe(note))
 
 
 def _print_caveats(snapshot: ClusterSnapshot, faults: Iterable[ReadFailure]) -> None:
@@ -172,7 +184,9 @@ async def describe_topics(
         topics = _existing(snapshot, unique_names)
         described = list(zip(topics, details, strict=True))
         missing = [name for name in unique_names if snapshot.topics.get(name) is None]
-        errors = await _missing_topic_errors(cluster, missing) if missing else ()
+        disputed = _disputed_topic_errors(cluster._confirmation, missing)
+        absent = [name for name in missing if name not in disputed]
+        errors = [*disputed.values(), *(await _missing_topic_errors(cluster, absent) if absent else ())]
         dlq_candidates = (
             () if as_json else (topic.name for topic in topics if may_be_dead_letter_topic(topic.name))
         )
@@ -183,9 +197,20 @@ async def describe_topics(
         print_json(document)
     else:
         _print_descriptions(snapshot, described, dead_letters, users)
+    _print_doubts(cluster._confirmation, (topic.name for topic in topics))
     for message in errors:
         print_error(message)
-    return ExitCode.REFUSED if missing and not if_exists else ExitCode.DONE
+    return ExitCode.REFUSED if disputed or (missing and not if_exists) else ExitCode.DONE
+
+
+def _disputed_topic_errors(confirmation: Confirmation | None, missing: Iterable[str]) -> dict[str, str]:
+    """Return an error message for each missing topic that another broker knows."""
+    return {
+        name: safe(str(disputed_topic_error(name, doubt)))
+        for name in missing
+        if confirmation is not None and (doubt := confirmation.doubt(name)) is not None
+        if doubt.is_dispute or name in confirmation.doubts
+    }
 
 
 async def _read_with_details(

@@ -7,8 +7,8 @@ from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.destructive.scenario import BACKUPS, GROUP, Fault, append
-from tests.support.clusters.admin_cluster import AdminCluster
 from tests.support.clusters.log_cluster import NOW_MS, FakePartition
+from tests.support.clusters.wired_cluster import WiredCluster
 
 LATE: Final = 999
 """The record that another producer writes."""
@@ -18,15 +18,15 @@ def together(*faults: Fault) -> Fault:
     return lambda cluster: [fault(cluster) for fault in faults]
 
 
-def produce(topic: str = "orders") -> Fault:
-    return lambda cluster: append(cluster.topics[topic][0], [LATE])
+def produce(topic: str = "orders", partition: int = 0) -> Fault:
+    return lambda cluster: append(cluster.topics[topic][partition], [LATE])
 
 
-def produce_unreplicated(cluster: AdminCluster) -> None:
+def produce_unreplicated(cluster: WiredCluster) -> None:
     cluster.topics["orders"][0].unreplicated.append(b"%d" % LATE)
 
 
-def begin_transaction(cluster: AdminCluster) -> None:
+def begin_transaction(cluster: WiredCluster) -> None:
     cluster.topics["orders"][0].begin_transaction(value=b"%d" % LATE)
 
 
@@ -39,7 +39,7 @@ def create(topic: str, *partitions: Iterable[int]) -> Fault:
     return lambda cluster: list(map(append, cluster.create(topic, len(partitions)), partitions))
 
 
-def add_partition(cluster: AdminCluster) -> None:
+def add_partition(cluster: WiredCluster) -> None:
     cluster.topics["orders"].append(log := FakePartition())
     append(log, [LATE])
 
@@ -48,12 +48,12 @@ def expire_before(offset: int) -> Fault:
     return lambda cluster: setattr(cluster.topics["orders"][0], "log_start", offset)
 
 
-def compact_middle_batch(cluster: AdminCluster) -> None:
+def compact_middle_batch(cluster: WiredCluster) -> None:
     cluster.configs["orders"]["cleanup.policy"] = "compact"
     del cluster.topics["orders"][0].batches[1]
 
 
-def elect_unclean(cluster: AdminCluster) -> None:
+def elect_unclean(cluster: WiredCluster) -> None:
     """Elect a replica that has only the first batch, and write three newer records to it."""
     cluster.move_leaders()
     log = cluster.topics["orders"][0]
@@ -61,11 +61,11 @@ def elect_unclean(cluster: AdminCluster) -> None:
     log.append([(b"key", b"%d" % LATE)] * 3, timestamp=NOW_MS + 1_000)
 
 
-def move_leaders(cluster: AdminCluster) -> None:
+def move_leaders(cluster: WiredCluster) -> None:
     cluster.move_leaders()
 
 
-def take_offline(cluster: AdminCluster) -> None:
+def take_offline(cluster: WiredCluster) -> None:
     cluster.topics["orders"][0].leader = -1
 
 
@@ -75,6 +75,18 @@ def disconnect(broker: int) -> Fault:
 
 def freeze(broker: int) -> Fault:
     return lambda cluster: cluster.freeze(broker)
+
+
+def cut_off(*brokers: int) -> Fault:
+    return lambda cluster: cluster.cut_off(*brokers)
+
+
+def kill(broker: int) -> Fault:
+    return together(disconnect(broker), lambda cluster: cluster.fence(broker))
+
+
+def hang(*brokers: int) -> Fault:
+    return lambda cluster: cluster.hung.update(brokers)
 
 
 def deny_reads(topic: str) -> Fault:
@@ -90,7 +102,7 @@ def lose_response(api: ApiKey) -> Fault:
 
 
 def flip_bit(*, batch: int, byte: int, mask: int = 1, topic: str = "orders") -> Fault:
-    def flip(cluster: AdminCluster) -> None:
+    def flip(cluster: WiredCluster) -> None:
         batches = cluster.topics[topic][0].batches
         data = bytearray(batches[batch].data)
         data[byte] ^= mask
@@ -99,7 +111,7 @@ def flip_bit(*, batch: int, byte: int, mask: int = 1, topic: str = "orders") -> 
     return flip
 
 
-def damage_backup(cluster: AdminCluster) -> None:
+def damage_backup(cluster: WiredCluster) -> None:
     """Write to the unfinished file, far enough that the rest of the backup does not overwrite all of it."""
     (path,) = BACKUPS.iterdir()
     path.write_bytes(b"damage" * 1_000)
@@ -109,9 +121,9 @@ def commit(offset: int) -> Fault:
     return lambda cluster: cluster.groups[GROUP].update({("orders", 0): offset})
 
 
-def join_group(cluster: AdminCluster) -> None:
+def join_group(cluster: WiredCluster) -> None:
     cluster.active_groups.add(GROUP)
 
 
-def move_coordinator(cluster: AdminCluster) -> None:
-    cluster.coordinator = 1
+def coordinate_on(broker: int) -> Fault:
+    return lambda cluster: setattr(cluster, "coordinator", broker)

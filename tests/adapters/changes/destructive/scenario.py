@@ -18,13 +18,15 @@ from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import AdapterError, GuardError, RequestError
-from tests.support.clusters.admin_cluster import AdminCluster
 from tests.support.clusters.log_cluster import FakePartition
+from tests.support.clusters.wired_cluster import WiredCluster
 
 ORDERS: Final = (range(9), range(100, 109))
 AUDIT: Final = (range(200, 209),)
 TOPICS: Final = {"orders": ORDERS, "audit": AUDIT}
 """The initial records of each partition, in batches of three."""
+BOOTSTRAP: Final = 2
+"""The bootstrap server, which leads partition 1 of `orders`."""
 GROUP: Final = "billing"
 COMMITTED: Final = {("orders", 0): 2, ("orders", 1): 4, ("audit", 0): 6}
 BACKUPS: Final = Path("backups")
@@ -32,7 +34,7 @@ BACKUPS: Final = Path("backups")
 UNREADABLE: Final = ()
 """The partitions of a backup that cannot be decompressed."""
 
-Fault = Callable[[AdminCluster], object]
+Fault = Callable[[WiredCluster], object]
 Trigger = Callable[["Scenario"], bool]
 
 
@@ -44,7 +46,7 @@ class Scenario:
         self.is_planned = False
         self.requests: list[int] = []
         """The API keys of the requests since planning, including the one that is about to be served."""
-        self.cluster = AdminCluster()
+        self.cluster = WiredCluster()
         self.cluster.before_request = self._before_request
         self.cluster.groups[GROUP] = dict(COMMITTED)
         for name, partitions in TOPICS.items():
@@ -54,6 +56,10 @@ class Scenario:
     async def run(self, change: Change) -> tuple[object, str]:
         """Return the outcome's state, the guard, Kafka's error code or the error's class, and the message."""
         self._inject_faults()
+        async with self.cluster.connected(BOOTSTRAP):
+            return await self._plan_and_apply(change)
+
+    async def _plan_and_apply(self, change: Change) -> tuple[object, str]:
         executor = ChangeExecutor(
             BrokerAdmin(self.cluster.pool),
             self.cluster.target,
@@ -68,7 +74,7 @@ class Scenario:
         except GuardError as error:
             return error.guard, str(error)
         except AdapterError as error:
-            return error.code if isinstance(error, RequestError) else type(error), str(error)
+            return error.code if isinstance(error, RequestError) and error.code else type(error), str(error)
         return outcome.state, outcome.sentence
 
     def records(self) -> dict[str, list[list[int]]]:

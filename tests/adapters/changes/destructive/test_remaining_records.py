@@ -22,12 +22,14 @@ from ktui.adapters.changes.restores.request import RestoreTopic
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import ConnectionLostError, UnknownOutcomeError
+from ktui.adapters.common._request_errors import PreconditionError
+from ktui.adapters.common.errors import AdvertisedAddressError, UnknownOutcomeError
 from tests.adapters.changes.destructive import faults
 from tests.adapters.changes.destructive.faults import LATE
 from tests.adapters.changes.destructive.scenario import (
     AUDIT,
     BACKUPS,
+    BOOTSTRAP,
     COMMITTED,
     GROUP,
     ORDERS,
@@ -68,6 +70,11 @@ GROWN: Final = ([*ORDERS[0], LATE], ORDERS[1])
 WITHOUT_MIDDLE_BATCH: Final = ([0, 1, 2, 6, 7, 8], ORDERS[1])
 OTHER: Final = (range(500, 509), range(600, 609))
 RECREATE: Final = faults.create("orders", *OTHER)
+STALE_LEADER: Final = faults.together(faults.cut_off(BOOTSTRAP), faults.produce(partition=1))
+"""The bootstrap server is cut off, and the new leader of its partition gets a record."""
+GROWN_ON_NEW_LEADER: Final = (ORDERS[0], [*ORDERS[1], LATE])
+DISPUTE: Final = faults.together(faults.freeze(1), faults.freeze(BOOTSTRAP), RECREATE)
+"""Two brokers that are still registered have missed the recreation of the topic."""
 TIER_INDEX: Final = "__remote_log_metadata"
 
 DELETE: Final = DeleteTopic("orders", backup_directory=BACKUPS)
@@ -143,9 +150,62 @@ DELETE_TOPIC: Final = {
     ),
     "offline partition": Row(DELETE, {after_plan: faults.take_offline}, KEPT),
     "no Read permission": Row(DELETE, {at_start: faults.deny_reads("orders")}, KEPT),
-    "unreachable coordinator": Row(
-        DELETE, {at_start: faults.disconnect(3)}, KEPT, backups={"orders": ORDERS}
+    "unreadable groups": Row(
+        DELETE,
+        {after_plan: faults.together(*[faults.lose_request(ApiKey.OFFSET_FETCH)] * 100)},
+        KEPT,
+        backups={"orders": ORDERS},
     ),
+    "unreachable replica": Row(DELETE, {at_start: faults.disconnect(3)}, KEPT),
+    "replica hangs just before the deletion": Row(
+        DELETE,
+        {before(ApiKey.FETCH): faults.commit(7), after_final_offsets: faults.hang(3)},
+        KEPT,
+        backups={"orders": ORDERS},
+        offsets={("orders", 0): 7},
+    ),
+    "dead replica": Row(DELETE, {at_start: faults.kill(3)}, DONE, {"orders": None}, {"orders": ORDERS}),
+    "only one live broker": Row(
+        DELETE,
+        {at_start: faults.together(faults.kill(1), faults.kill(3))},
+        DONE,
+        {"orders": None},
+        {"orders": ORDERS},
+    ),
+    "stale leader": Row(
+        DELETE, {at_start: STALE_LEADER}, DONE, {"orders": None}, {"orders": GROWN_ON_NEW_LEADER}
+    ),
+    "stale leader after the plan": Row(
+        DELETE, {after_plan: STALE_LEADER}, DONE, {"orders": None}, {"orders": GROWN_ON_NEW_LEADER}
+    ),
+    "stale leader after the backup": Row(
+        DELETE,
+        {after_backup("orders"): STALE_LEADER},
+        KEPT,
+        {"orders": GROWN_ON_NEW_LEADER},
+        {"orders": ORDERS},
+    ),
+    "stale majority": Row(
+        DELETE,
+        {at_start: faults.together(faults.cut_off(1, BOOTSTRAP), faults.produce())},
+        DONE,
+        {"orders": None},
+        {"orders": GROWN},
+    ),
+    "stale majority and no route to the new leader": Row(
+        DELETE,
+        {at_start: faults.together(faults.cut_off(1, BOOTSTRAP), faults.produce(), faults.hang(3))},
+        KEPT,
+        {"orders": GROWN},
+    ),
+    "partition that the stale broker lacks": Row(
+        DELETE,
+        {at_start: faults.together(faults.cut_off(BOOTSTRAP), faults.add_partition)},
+        DONE,
+        {"orders": None},
+        {"orders": (*ORDERS, [LATE])},
+    ),
+    "disputed topic": Row(DELETE, {after_plan: DISPUTE}, KEPT, {"orders": OTHER}),
     "recreated after the plan": Row(DELETE, {after_plan: RECREATE}, KEPT, {"orders": OTHER}),
     "recreated after the last check": Row(
         DELETE,
@@ -236,6 +296,15 @@ DELETE_RECORDS: Final = {
     "offline after the plan": Row(
         TRIM, {after_plan: faults.take_offline}, INCOMPLETE, {"orders": (ORDERS[0], TRIMMED[1])}
     ),
+    "stale leader": Row(TRIM, {at_start: STALE_LEADER}, DONE, {"orders": (TRIMMED[0], [*TRIMMED[1], LATE])}),
+    "recreated behind a stale broker": Row(
+        TRIM,
+        {after_plan: faults.together(faults.cut_off(BOOTSTRAP), RECREATE)},
+        ErrorCode.UNKNOWN_TOPIC_ID,
+        {"orders": OTHER},
+    ),
+    "disputed topic": Row(TRIM, {at_start: DISPUTE}, PreconditionError, {"orders": OTHER}),
+    "hung bystander": Row(TRIM, {at_start: faults.hang(3)}, DONE, {"orders": TRIMMED}),
     "unreachable bystander": Row(TRIM, {at_start: faults.disconnect(3)}, DONE, {"orders": TRIMMED}),
     "recreated after the plan": Row(
         TRIM, {after_plan: RECREATE}, ErrorCode.UNKNOWN_TOPIC_ID, {"orders": OTHER}
@@ -285,10 +354,26 @@ RESET_OFFSETS: Final = {
         RESET, {after_plan: faults.produce()}, DONE, {"orders": GROWN}, offsets=AT_END
     ),
     "offline partition": Row(RESET, {at_start: faults.take_offline}, DONE, offsets={("orders", 1): 9}),
-    "unreachable leader": Row(RESET, {at_start: faults.disconnect(1)}, ConnectionLostError),
+    "unreachable leader": Row(RESET, {at_start: faults.disconnect(1)}, AdvertisedAddressError),
+    "stale leader and coordinator": Row(
+        RESET,
+        {at_start: faults.together(faults.coordinate_on(BOOTSTRAP), STALE_LEADER)},
+        DONE,
+        {"orders": GROWN_ON_NEW_LEADER},
+        offsets={("orders", 0): 9, ("orders", 1): 10},
+    ),
+    "consumer that a stale coordinator lacks": Row(
+        RESET,
+        {
+            at_start: faults.coordinate_on(BOOTSTRAP),
+            after_plan: faults.together(faults.cut_off(BOOTSTRAP), faults.join_group),
+        },
+        ErrorCode.NON_EMPTY_GROUP,
+    ),
+    "disputed topic": Row(replace(RESET, only=()), {at_start: DISPUTE}, PreconditionError, {"orders": OTHER}),
     "consumer joins": Row(RESET, {after_plan: faults.join_group}, ErrorCode.NON_EMPTY_GROUP),
     "coordinator change": Row(
-        RESET, {before(ApiKey.OFFSET_COMMIT): faults.move_coordinator}, DONE, offsets=AT_END
+        RESET, {before(ApiKey.OFFSET_COMMIT): faults.coordinate_on(1)}, DONE, offsets=AT_END
     ),
     "lost request": Row(RESET, {at_start: faults.lose_request(ApiKey.OFFSET_COMMIT)}, UnknownOutcomeError),
     "lost response": Row(RESET, {at_start: faults.lose_response(ApiKey.OFFSET_COMMIT)}, DONE, offsets=AT_END),
@@ -306,6 +391,12 @@ RESTORE_TOPIC: Final = {
         {at_start: CREATE_EMPTY, after_plan: faults.produce("copy")},
         GuardName.RESTORE,
         {"copy": ([LATE], [])},
+    ),
+    "topic is empty only on a stale leader": Row(
+        RESTORE,
+        {at_start: faults.together(CREATE_EMPTY, faults.cut_off(BOOTSTRAP), faults.produce("copy", 1))},
+        GuardName.RESTORE,
+        {"copy": ([], [LATE])},
     ),
     "write during the restore": Row(
         RESTORE,
@@ -343,6 +434,7 @@ RESTORE_TOPIC: Final = {
     ),
 }
 
+CHANGES: Final = (ApiKey.DELETE_TOPICS, ApiKey.DELETE_RECORDS, ApiKey.OFFSET_COMMIT, ApiKey.PRODUCE)
 ROWS: Final = [
     pytest.param(row, id=f"{type(row.change).__name__}-{name.replace(' ', '-')}")
     for rows in (DELETE_TOPIC, DELETE_TOPICS, DELETE_RECORDS, RESET_OFFSETS, RESTORE_TOPIC)
@@ -372,4 +464,7 @@ def test_change_leaves_exactly_these_records(
     assert backed_up() == as_lists(row.backups), message
     assert scenario.cluster.groups == {GROUP: offsets}, message
     assert outcome == row.outcome, message
+    assert not {(broker, api) for broker in scenario.cluster.fenced for api in CHANGES} & {
+        *scenario.cluster.received
+    }
     assert not scenario.pending, "a fault was never injected"

@@ -1,0 +1,193 @@
+"""The client believes the newest metadata, says how well it is supported, and stops using stale brokers."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+
+import pytest
+
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.topic_checks import TopicMissingError, require_topic
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client._confirmation.confirm import MAX_TOPICS, MetadataCheck
+from ktui.adapters.client._doubt import Verdict
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.common.errors import AdapterError, NoResponseError, RequestError
+from tests.support.clusters.log_cluster import FakePartition
+from tests.support.clusters.wired_cluster import ALIAS, WiredCluster
+from tests.support.virtual_time import run_virtual
+
+
+@pytest.fixture
+def cluster():
+    cluster = WiredCluster()
+    cluster.create("t")
+    return cluster
+
+
+@pytest.fixture
+def run(monkeypatch):
+    async def connected(cluster, work, port):
+        async with cluster.connected(port):
+            return await work()
+
+    return lambda cluster, work, port=1: run_virtual(connected(cluster, work, port), monkeypatch)
+
+
+async def check(cluster):
+    """Return the verdict on topic `t`, which is None if it is confirmed, and the stale brokers."""
+    confirmation = await MetadataCheck(cluster.pool, ["t"], timeout_s=10).run()
+    doubt = confirmation.doubt("t")
+    return doubt and doubt.verdict, {view.broker for view in confirmation.stale} - {None}
+
+
+@pytest.mark.parametrize("seed", range(60))
+def test_description_is_current_through_any_bootstrap_server_while_two_brokers_at_most_are_cut_off(seed, run):
+    rng = random.Random(seed)
+    cluster = WiredCluster(rng.choice((2, 3, 5, 9)))
+    if rng.random() < 0.3:
+        cluster.versions[ApiKey.METADATA] = VersionRange(4, 9)
+    cluster.create("t", 3)
+    cluster.move_leaders()
+    cut = rng.sample(cluster.brokers, min(rng.randint(1, 2), len(cluster.brokers) - 1))
+    cluster.cut_off(*cut)
+    match rng.choice(("nothing", "grow", "recreate", "delete")):
+        case "grow":
+            cluster.topics["t"].append(FakePartition())
+        case "recreate":
+            cluster.create("t")
+        case "delete":
+            del cluster.topics["t"]
+    port = rng.choice((*cut, rng.choice(cluster.brokers))) + rng.choice((0, ALIAS))
+
+    topic = run(cluster, lambda: cluster.client.describe_topic("t"), port)
+
+    truth = [(log.leader, log.leader_epoch) for log in cluster.topics.get("t", ())]
+    assert [(row.leader, row.leader_epoch) for row in (topic.partitions if topic else ())] == truth
+    assert topic is None or topic._doubt is None
+    assert cluster.pool.known().keys() == set(cluster.brokers) - set(cut)
+    assert {address.port % ALIAS for address in cluster.pool.choice._stale.addresses} <= set(cut)
+
+
+@pytest.mark.parametrize("port", [1, 1 + ALIAS])
+def test_stale_broker_gets_no_further_request_even_from_a_sibling_pool(cluster, run, port):
+    async def work():
+        sibling = cluster.pool.sibling()
+        await KafkaClient(sibling).metadata()
+        cluster.cut_off(1)
+        assert await check(cluster) == (None, {1})
+        cluster.received.clear()
+        await KafkaClient(sibling).metadata()
+        await cluster.client.describe_topic("t")
+        await BrokerAdmin(cluster.pool).delete(DeleteTopic("t"), timeout_s=5)
+        await sibling.close()
+
+    run(cluster, work, port)
+    assert ({broker for broker, _ in cluster.received}, cluster.topics) == ({2, 3}, {})
+
+
+@pytest.mark.parametrize("port", [1, 1 + ALIAS])
+def test_stale_broker_is_disputed_and_gets_no_change_when_it_is_the_only_one_left(cluster, run, port):
+    async def work():
+        cluster.cut_off(1)
+        await check(cluster)
+        cluster.unreachable |= {2, 3}
+        assert (await check(cluster))[0] is Verdict.DISPUTED
+        with pytest.raises(AdapterError):
+            await BrokerAdmin(cluster.pool).delete(DeleteTopic("t"), timeout_s=5)
+        with pytest.raises(NoResponseError, match="stale"):
+            await cluster.client.on_leader(ApiKey.DELETE_RECORDS, ("t", 0), pytest.fail)
+        with pytest.raises(NoResponseError, match="stale"):
+            await cluster.client.on_coordinator(
+                ApiKey.OFFSET_COMMIT, "g", pytest.fail, coordinator=1, within_s=0
+            )
+
+    run(cluster, work, port)
+    assert "t" in cluster.topics
+
+
+def test_registered_broker_stays_stale_until_it_agrees_on_the_topic_that_exposed_it(cluster, run):
+    async def work():
+        cluster.create("other")
+        cluster.freeze(1)
+        cluster.move_leaders()
+        cluster.frozen[1].topics["other"] = cluster.topics["other"]
+        assert await check(cluster) == (None, {1})
+        await cluster.client.describe_topic("other")
+        assert cluster.client._is_stale(1)
+        cluster.heal()
+        await cluster.client.describe_topic("other")
+        assert not cluster.client._is_stale(1)
+
+    run(cluster, work)
+
+
+@pytest.mark.parametrize("slow", [1, 3])
+@pytest.mark.parametrize("change", ["election", "recreation", "deletion", "fencing"])
+def test_broker_that_learns_of_a_change_half_a_second_late_is_not_stale(cluster, run, slow, change):
+    async def work():
+        cluster.freeze(slow)
+        {
+            "election": cluster.move_leaders,
+            "recreation": lambda: cluster.create("t"),
+            "deletion": cluster.topics.clear,
+            "fencing": lambda: cluster.fence(slow),
+        }[change]()
+        asyncio.get_running_loop().call_later(0.5, cluster.frozen.clear)
+        return await check(cluster)
+
+    assert run(cluster, work) == (None, set())
+
+
+@pytest.mark.parametrize(
+    ("brokers", "hung", "dead", "port", "verdict", "virtual_s"),
+    [
+        (1, (), (), 1, None, 0),
+        (1, (1,), (), 1 + ALIAS, None, 0),
+        (3, (), (3,), 1, None, 0),
+        (3, (3,), (), 1, None, 0.2),
+        (3, (), (2, 3), 1, Verdict.UNCONFIRMED, 0),
+        (3, (2, 3), (), 1, Verdict.UNCONFIRMED, 1),
+        (3, (2, 3), (), 1 + ALIAS, Verdict.UNCONFIRMED, 1),
+    ],
+)
+def test_silent_witnesses_cost_one_short_wait(run, brokers, hung, dead, port, verdict, virtual_s):
+    cluster = WiredCluster(brokers)
+    cluster.create("t")
+    cluster.hung, cluster.unreachable = set(hung), set(dead)
+
+    async def work():
+        assert [await check(cluster) for _ in range(3)] == [(verdict, set())] * 3
+        return asyncio.get_running_loop().time()
+
+    assert run(cluster, work, port) == pytest.approx(virtual_s, abs=0.1)
+
+
+def test_topic_that_was_created_after_the_cut_exists(cluster, run):
+    cluster.cut_off(1)
+    names = [f"fresh-{n}" for n in range(MAX_TOPICS + 1)]
+    for name in names:
+        cluster.create(name)
+    assert [
+        topic.name for topic in run(cluster, lambda: cluster.client.describe_topics(names)).values()
+    ] == names
+
+
+def test_topic_that_one_registered_broker_knows_is_not_reported_as_missing(cluster, run):
+    cluster.freeze(1)
+    cluster.freeze(2)
+    cluster.create("fresh")
+    with pytest.raises(RequestError) as raised:
+        run(cluster, lambda: require_topic(BrokerAdmin(cluster.pool), "fresh"))
+    assert raised.value.name == "METADATA_DISPUTED"
+
+
+@pytest.mark.parametrize(("dead", "has_note"), [({3}, False), ({2, 3}, True)])
+def test_missing_topic_gets_a_note_only_without_a_second_broker(cluster, run, dead, has_note):
+    cluster.unreachable = dead
+    with pytest.raises(TopicMissingError) as raised:
+        run(cluster, lambda: require_topic(BrokerAdmin(cluster.pool), "absent"))
+    assert ("stale" in str(raised.value)) is has_note
