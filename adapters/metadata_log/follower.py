@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import deque
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from typing import Final
 
 from ktui.adapters.client.connections.link import Link
@@ -26,14 +26,8 @@ from ktui.adapters.common.gc_tuning import (
     freeze_allocations,
 )
 from ktui.adapters.common.steps import run_steps
-from ktui.adapters.metadata_log.decoding.batches import (
-    BATCH_PREFIX_BYTES,
-    CorruptLogBatchError,
-    LogBatch,
-    batch_size,
-    iter_log_batches,
-    read_batch_at,
-)
+from ktui.adapters.metadata_log.decoding._reader import SnapshotReader, iter_log_batches
+from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError, LogBatch
 from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
 from ktui.adapters.polling.log_coverage import LogState
@@ -101,8 +95,10 @@ class LogFollower:
             if not self._tail.truncate(fetched.diverging.end_offset, fetched.diverging.epoch):
                 await self.load(sink, gap="the controllers' metadata log has been replaced")
             return
+        # Any call of the sink counts as a sign of life, so a corrupt response must raise before it.
+        committed = self._take_committed(self._tail, fetched)
         sink(self._leader_change_events(self._stamp()))
-        for batch in self._take_committed(self._tail, fetched):
+        for batch in committed:
             try:
                 with freeze_allocations(least=CONSOLE_MIN_OBJECTS_TO_FREEZE):
                     events = await run_steps(self.image.apply_batch_in_steps(batch, seen_at=time.time()))
@@ -218,12 +214,17 @@ class LogFollower:
     def _take_committed(self, tail: LogTail, fetched: FetchedLog) -> list[LogBatch]:
         """Append a response's batches to the tail, and return those that are now committed.
 
-        Raises ProtocolError if a batch is corrupt.
+        Raises ProtocolError if a batch is corrupt, or if the leader cannot serve the next committed batch.
         """
+        offset = tail.next_offset
         try:
             tail.read(fetched.records)
         except CorruptLogBatchError as error:
             raise ProtocolError(f"metadata log: {error}") from error
+        if (
+            tail.next_offset == offset < fetched.high_watermark
+        ):  # A leader always sends the first batch whole.
+            raise ProtocolError(f"metadata log: batch {offset} is committed, but truncated or missing")
         return tail.pop_committed(fetched.high_watermark)
 
     def _leader_change_events(self, stamp: Stamp) -> Sequence[ClusterEvent]:
@@ -269,17 +270,20 @@ class LogTail:
         return self._held[-1].epoch if self._held else self._applied_epoch
 
     def read(self, records: bytes | memoryview) -> None:
-        """Buffer the batches of a response, skipping those already read. Raises `CorruptLogBatchError` for corrupt or
-        non-contiguous batches.
+        """Buffer the batches of a response, skipping those already read.
+
+        Raises `CorruptLogBatchError` for corrupt or non-contiguous batches. It then buffers none, because only the
+        following batch reveals an epoch that is too high.
         """
-        for batch in iter_log_batches(records):
+        offset, epoch, batches = self.next_offset, self.last_epoch, []
+        for batch in iter_log_batches(bytes(records), offset=offset):
             if batch.last_offset < self.next_offset:
                 continue
-            if batch.base_offset != self.next_offset or batch.epoch < self.last_epoch:
-                raise CorruptLogBatchError(
-                    0, f"batch {batch.base_offset} does not follow offset {self.next_offset}"
-                )
-            self._held.append(batch)
+            if batch.base_offset != offset or batch.epoch < epoch:
+                raise CorruptLogBatchError(0, f"batch {batch.base_offset} does not follow offset {offset}")
+            offset, epoch = batch.last_offset + 1, batch.epoch
+            batches.append(batch)
+        self._held += batches
 
     def pop_committed(self, high_watermark: int) -> list[LogBatch]:
         """Remove and return the buffered batches below the high watermark, in order."""
@@ -306,9 +310,9 @@ async def load_snapshot(
     """Load a snapshot into an empty image, and return the number of bytes read.
 
     The next slice is in flight while the previous one is decoded. `on_received` is called when the last slice
-    arrives, before it is decoded. Raises ProtocolError if the snapshot is incomplete.
+    arrives, before it is decoded. Raises ProtocolError if the snapshot is corrupt or incomplete.
     """
-    pending, position, last = b"", 0, None
+    reader, position = SnapshotReader(), 0
     pending_fetch = asyncio.ensure_future(fetch(0))
     try:
         while True:
@@ -320,38 +324,14 @@ async def load_snapshot(
                 pending_fetch = asyncio.ensure_future(fetch(position))
             else:
                 on_received()
-            for piece in _align_to_batches(pending, part.records):
-                pending, last = await _load_batches(piece, image, last)
+            for batch in reader.read(part.records):
+                await run_steps(image.load_batch(batch))
             if position >= part.size:
                 break
+    except CorruptLogBatchError as error:
+        raise ProtocolError(f"FetchSnapshot: {error}") from error
     finally:
         pending_fetch.cancel()
-    if pending or last is None or not last.is_control:
+    if not reader.is_complete:
         raise ProtocolError("FetchSnapshot: the snapshot is truncated")
     return position
-
-
-def _align_to_batches(pending: bytes, records: memoryview) -> Iterator[memoryview]:
-    """Yield the completed batch that the previous slice cut off, then the rest of this slice without copying it."""
-    if pending:
-        missing = batch_size(pending + records[:BATCH_PREFIX_BYTES]) - len(pending)
-        yield memoryview(pending + records[:missing])
-        records = records[missing:]
-    if records:
-        yield records
-
-
-async def _load_batches(
-    data: memoryview, image: MetadataImage, last: LogBatch | None
-) -> tuple[bytes, LogBatch | None]:
-    """Load all complete batches into the image, and return the leftover bytes and the last batch."""
-    position = 0
-    while True:
-        try:
-            batch, position = read_batch_at(data, position)
-        except CorruptLogBatchError as error:
-            raise ProtocolError(f"FetchSnapshot: {error}") from error
-        if batch is None:
-            return bytes(data[position:]), last
-        await run_steps(image.load_batch(batch))
-        last = batch

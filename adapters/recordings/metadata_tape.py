@@ -14,19 +14,26 @@ state of the cluster. Files that end in `.part` or `.deleted` are incomplete. So
 from __future__ import annotations
 
 import re
-import struct
 from bisect import bisect_right
 from collections.abc import Generator, Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.cluster.events import ClusterIdentified, Gap, SourceName, Stamp
 from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import read_properties
 from ktui.adapters.common.steps import run_steps_sync
-from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError, LogBatch, read_batch_at
+from ktui.adapters.metadata_log.decoding._reader import (
+    SnapshotReader,
+    TornWriteError,
+    iter_segment,
+    missing_offsets_error,
+    verified_parts,
+)
+from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError
 from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.recordings.documents import ChapterState, DataLossStep, EventsStep, SourceHealth, Step
 from ktui.adapters.recordings.rates_state import RatesState
@@ -35,11 +42,6 @@ from ktui.frozen import frozen
 METADATA_DIR_NAME: Final = "__cluster_metadata-0"
 _SEGMENT: Final = re.compile(r"(\d{20})\.log")
 _CHECKPOINT: Final = re.compile(r"(\d{20})-(\d{10})\.checkpoint")
-_BATCH_PREFIX: Final = struct.Struct(">qi")
-_DELTA_AND_TIMESTAMPS: Final = struct.Struct(">iqq")
-_DELTA_POSITION: Final = 23
-_MIN_BATCH_BYTES: Final = 61
-"""The size of a record batch without records."""
 PROGRAM: Final = "kafka"
 
 
@@ -73,7 +75,7 @@ class MetadataFiles:
 
 @frozen
 class SegmentSpan:
-    """The offsets and timestamps that a segment covers, according to its batch headers."""
+    """The offsets and timestamps that a segment covers, according to its verified batches."""
 
     last_offset: int
     """The last offset, or -1 if the segment has no batches."""
@@ -114,39 +116,19 @@ def read_file(path: Path) -> bytes:
 
 
 def scan_segment(data: bytes, ends: set[int]) -> SegmentSpan:
-    """Scan a segment's batch headers for its offsets and timestamps, stopping at the first invalid header.
+    """Return the offsets and timestamps of a segment's verified batches, on both sides of any damage.
 
-    Nothing but the headers is validated. `ends` lists the end offsets whose append times are wanted.
+    `ends` lists the end offsets whose append times are wanted.
     """
-    position, first_at, last_at, last_offset, marks = 0, 0.0, 0.0, -1, dict[int, float]()
-    while position + _MIN_BATCH_BYTES <= len(data):
-        base, length = _BATCH_PREFIX.unpack_from(data, position)
-        next_position = position + _BATCH_PREFIX.size + length
-        if base < 0 or length < _MIN_BATCH_BYTES - _BATCH_PREFIX.size or next_position > len(data):
-            break
-        delta, _, max_timestamp = _DELTA_AND_TIMESTAMPS.unpack_from(data, position + _DELTA_POSITION)
-        if last_offset < 0:
-            first_at = max_timestamp / 1000
-        last_offset, last_at = base + delta, max(last_at, max_timestamp / 1000)
-        if last_offset + 1 in ends:
-            marks[last_offset + 1] = last_at
-        position = next_position
-    return SegmentSpan(last_offset, first_at, last_at, marks)
-
-
-def iter_batches(data: bytes, offset: int) -> Iterator[LogBatch]:
-    """Yield the complete batches that end at or after `offset`. Raises `CorruptLogBatchError` on invalid or
-    truncated data.
-    """
-    position = 0
-    while True:
-        batch, position = read_batch_at(data, position)
-        if batch is None:
-            if position < len(data):
-                raise CorruptLogBatchError(position, "the last batch is truncated")
-            return
-        if batch.last_offset >= offset:
-            yield batch
+    first_ms, last_ms, last_offset, marks = 0, 0, -1, dict[int, float]()
+    for part in verified_parts(data, is_whole=True):
+        if isinstance(part, RecordBatch):
+            last_offset = part.last_offset
+            if (at_ms := part.max_timestamp) > last_ms:
+                first_ms, last_ms = first_ms or at_ms, at_ms
+            if last_offset + 1 in ends:
+                marks[last_offset + 1] = last_ms / 1000
+    return SegmentSpan(last_offset, first_ms / 1000, last_ms / 1000, marks)
 
 
 def _read_cluster_id(path: Path) -> str | None:
@@ -176,14 +158,12 @@ class MetadataLogTape:
         self._files = find_files(folder)
         self._corruption: dict[int, str] = {}
         """The corruption messages, by log offset."""
-        self._last_offset = -1
+        self._torn_write: str | None = None
+        """The note about an unfinished write at the end of the log."""
         self._first_at = self._ends_at = 0.0
         self._starts = self._find_start_points(self._files)
         if not self._starts:
-            raise ConfigError(
-                f"{folder}: the log starts at offset {self._files.segments[0].base_offset:,}, and there is no "
-                "checkpoint for the earlier records"
-            )
+            raise ConfigError(f"{folder}: {_why_unplayable(self._files)}")
         self._start_times = [start.at for start in self._starts]
 
     @property
@@ -201,16 +181,15 @@ class MetadataLogTape:
     @property
     def damage(self) -> str | None:
         """Return a description of the corruption found so far, or None if there is none."""
-        if not self._corruption:
-            return None
-        return f"{self._files.folder}: " + "; ".join(
-            self._corruption[offset] for offset in sorted(self._corruption)
-        )
+        notes = [self._corruption[offset] for offset in sorted(self._corruption)]
+        if self._torn_write is not None:
+            notes.append(self._torn_write)
+        return f"{self._files.folder}: {'; '.join(notes)}" if notes else None
 
     @property
     def is_damaged(self) -> bool:
         """Return whether more is lost than a final batch that was still being written."""
-        return any(offset <= self._last_offset for offset in self._corruption)
+        return bool(self._corruption)
 
     def chapter_at(self, at: float) -> float:
         """Return the time of the last start point at or before `at`, or of the first if there is none."""
@@ -229,9 +208,9 @@ class MetadataLogTape:
     # Indexing
 
     def _find_start_points(self, files: MetadataFiles) -> list[_StartPoint]:
-        """Scan the batch headers of all segments, and return the points at which playback can start.
+        """Scan all segments, and return the points at which playback can start.
 
-        The scan also records the time range and the last offset of the log.
+        The scan also records the time range of the log.
         """
         ends = {checkpoint.end_offset for checkpoint in files.checkpoints}
         marks: dict[int, float] = {}
@@ -241,7 +220,7 @@ class MetadataLogTape:
                 continue
             self._first_at = self._first_at or span.first_at
             marks |= {end: max(at, self._ends_at) for end, at in span.marks.items()}
-            self._last_offset, self._ends_at = span.last_offset, max(self._ends_at, span.last_at)
+            self._ends_at = max(self._ends_at, span.last_at)
         starts: list[_StartPoint] = []
         if files.segments and files.segments[0].base_offset == 0 and self._first_at:
             starts.append(_StartPoint(self._first_at, 0, None))
@@ -267,20 +246,23 @@ class MetadataLogTape:
             return start.offset
         yield self._build_chapter_state(image, start)
         at, offset = start.at, start.offset
+        known_end = _end_offset_by_names(self._files)
         for segment in self._segments_from(offset):
             try:
-                for batch in iter_batches(read_file(segment.path), offset):
-                    if batch.base_offset > offset:
-                        raise CorruptLogBatchError(
-                            0, f"offsets {offset:,} to {batch.base_offset - 1:,} are missing"
-                        )
+                for batch in iter_segment(read_file(segment.path), segment.base_offset, offset):
                     at, offset = max(at, batch.timestamp_ms / 1000), batch.last_offset + 1
                     events = image.apply_batch(batch, seen_at=at)
                     if events:
                         yield EventsStep(at, events)
+            except TornWriteError as torn:
+                if offset >= known_end:  # Otherwise, the later files show whether anything is missing.
+                    self._torn_write = f"{segment.path.name}: {torn}, at offset {offset:,}"
             except CorruptLogBatchError as damage:
-                yield self._record_corruption(offset, at, f"{segment.path.name}: {damage}")
+                yield from self._loss_steps(offset, at, f"{segment.path.name}: {damage}")
                 return offset
+        if offset < known_end:
+            yield from self._loss_steps(offset, at, str(missing_offsets_error(offset, known_end)))
+            return offset
         return None
 
     def _segments_from(self, offset: int) -> Iterator[Segment]:
@@ -303,6 +285,12 @@ class MetadataLogTape:
             SourceHealth(),
         )
 
+    def _loss_steps(self, offset: int, at: float, reason: str) -> Iterator[Step]:
+        """Yield the loss, and its event if no chapter follows, because the player adds that only at a chapter."""
+        yield (loss := self._record_corruption(offset, at, reason))
+        if self._starts[-1].offset <= offset:
+            yield EventsStep(at, [Gap(Stamp(SourceName.METADATA_LOG, at), loss.sentence)])
+
     def _record_corruption(self, offset: int, at: float, reason: str) -> DataLossStep:
         """Record corruption at `offset`, and return the step that reports it."""
         timestamp = datetime.fromtimestamp(at, UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
@@ -312,12 +300,26 @@ class MetadataLogTape:
         )
 
 
+def _end_offset_by_names(files: MetadataFiles) -> int:
+    """Return the highest offset in a file name, which the log must once have reached."""
+    return max([*(one.base_offset for one in files.segments), *(one.end_offset for one in files.checkpoints)])
+
+
+def _why_unplayable(files: MetadataFiles) -> str:
+    if not files.checkpoints and (first := files.segments[0].base_offset):
+        return f"the log starts at offset {first:,}, and there is no checkpoint for the earlier records"
+    path = files.checkpoints[-1].path if files.checkpoints else files.segments[0].path
+    return (
+        f"{path.name} is empty, corrupt or unreadable. Use the metadata log of another controller or broker"
+    )
+
+
 def _load_checkpoint(image: MetadataImage, checkpoint: Checkpoint) -> None:
     """Load a checkpoint into `image`. Raises `CorruptLogBatchError` if the checkpoint is incomplete."""
-    last: LogBatch | None = None
-    for last in iter_batches(read_file(checkpoint.path), 0):
-        run_steps_sync(image.load_batch(last))
-    if last is None or not last.is_control:
+    reader = SnapshotReader()
+    for batch in reader.read(read_file(checkpoint.path)):
+        run_steps_sync(image.load_batch(batch))
+    if not reader.is_complete:
         raise CorruptLogBatchError(0, "the checkpoint is truncated")
 
 
@@ -325,7 +327,7 @@ def _read_creation_time(checkpoint: Checkpoint) -> float | None:
     """Return the time at which a checkpoint was created, or None if it cannot be read."""
     try:
         return next(
-            (batch.timestamp_ms / 1000 for batch in iter_batches(read_file(checkpoint.path), 0)), None
+            (batch.timestamp_ms / 1000 for batch in SnapshotReader().read(read_file(checkpoint.path))), None
         )
     except (CorruptLogBatchError, ConfigError):
         return None

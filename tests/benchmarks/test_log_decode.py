@@ -12,7 +12,7 @@ import pytest
 
 from ktui.adapters.cluster.partitions import count_partitions
 from ktui.adapters.common.steps import run_steps_sync
-from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
+from ktui.adapters.metadata_log.decoding._reader import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.reference_log import ReferenceReader
 from tests.benchmarks.log_storm import BROKERS, DEAD, LogStorm

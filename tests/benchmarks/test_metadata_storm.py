@@ -16,7 +16,7 @@ from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.gc_tuning import collect_with_short_pauses, freeze_allocations
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.live.reducer import TimelineReducer
-from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
+from ktui.adapters.metadata_log.decoding._reader import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.tui.text.events import summarize_event_group

@@ -2,50 +2,21 @@
 
 from __future__ import annotations
 
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
-from ktui.adapters.authentication.security import PLAINTEXT
-from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, Gap, TopicsReplaced
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConnectError, RequestError
-from ktui.adapters.metadata_log.controllers import ControllerDirectory, parse_voters
-from ktui.adapters.metadata_log.follower import LogFollower
-from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
-from tests.adapters.metadata_log.quorum import ADDRESSES, Quorum
+from ktui.adapters.metadata_log.controllers import parse_voters
+from tests.adapters.metadata_log.followers import Following
+from tests.adapters.metadata_log.quorum import Quorum
 from tests.adapters.metadata_log.record_builders import change, partition, topic
 from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch_of
 from tests.adapters.metadata_log.sample_log import sample_log_batches
-from tests.adapters.polling.poll_states import state as poll_state
 
 EMPTY = batch_bytes([b""], keys=[b"\0\0\0\x03"])
 END = batch_bytes([b""], keys=[b"\0\0\0\x04"])
-
-
-class Following:
-    """A follower of a quorum, with the events that it emitted."""
-
-    def __init__(self, quorum: Quorum) -> None:
-        made, _ = poll_state(bootstrap_controllers=ADDRESSES)
-        made.pool.security = PLAINTEXT  # type: ignore[misc]
-        self.quorum, self.poll_state = quorum, made
-        self.events: list[ClusterEvent] = []
-        self.follower = LogFollower(
-            made, QuorumLeaderClient(cast(BrokerPool, quorum), ControllerDirectory(made))
-        )
-
-    async def load(self) -> None:
-        await self.follower.load(self.events.extend)
-
-    async def follow(self) -> list[ClusterEvent]:
-        self.events.clear()
-        await self.follower.follow(self.events.extend)
-        return list(self.events)
-
-    def names(self) -> list[str]:
-        assert self.follower.image is not None
-        return sorted(state.name for state in self.follower.image.state.topics.by_id.values())
 
 
 def events_of_type(events: list[ClusterEvent], kind: type[Any]) -> list[Any]:

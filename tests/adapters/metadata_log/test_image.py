@@ -24,7 +24,7 @@ from ktui.adapters.cluster.model import BrokerState, Controller, Mode
 from ktui.adapters.cluster.partitions import partition_at, partitions
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.steps import run_steps_sync
-from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
+from ktui.adapters.metadata_log.decoding._reader import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.record_builders import ORDERS, OTHER, broker, change, partition, topic
 from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch_of, leader_change

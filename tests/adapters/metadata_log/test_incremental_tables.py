@@ -13,7 +13,7 @@ from ktui.adapters.cluster.events import SourceName, Stamp, TopicsReplaced, Topi
 from ktui.adapters.cluster.partitions import differing_rows, unpack_changed_rows
 from ktui.adapters.cluster.source_topics import SourceTopics
 from ktui.adapters.common.steps import run_steps_sync
-from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
+from ktui.adapters.metadata_log.decoding._reader import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.reference_log import Record, batch_of
 

@@ -3,58 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
 from typing import Any, cast
 
-from ktui.adapters.authentication.security import PLAINTEXT
-from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import SettingsChanged, TopicsReplaced
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.metadata_log import source as source_module
 from ktui.adapters.metadata_log.image import MetadataImage
-from ktui.adapters.metadata_log.source import MetadataLogSource
-from ktui.adapters.polling.log_coverage import LogCoverage, LogState
-from tests.adapters.metadata_log.quorum import ADDRESSES, Quorum
+from ktui.adapters.polling.log_coverage import LogState
+from tests.adapters.metadata_log.followers import Running, running, until
 from tests.adapters.metadata_log.record_builders import topic
 from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch_of
 from tests.adapters.metadata_log.sample_log import sample_log_batches
-from tests.adapters.polling.poll_states import state as poll_state
-from tests.support.patience import PATIENCE_S
-
-
-class Running:
-    """A source that runs on a quorum in memory."""
-
-    def __init__(self, quorum: Quorum, mode: Mode = Mode.KRAFT) -> None:
-        made, self.events = poll_state(mode, bootstrap_controllers=ADDRESSES)
-        made.pool.security = PLAINTEXT  # type: ignore[misc]
-        made.controllers = cast(BrokerPool, quorum)
-        made.log = self.standing = LogCoverage(is_wanted=True)
-        self.poll_state = made
-        self.source = MetadataLogSource(made)
-
-    def fault(self) -> str | None:
-        reasons = self.events.reasons("metadata log")
-        return reasons[-1] if reasons else None
-
-
-@asynccontextmanager
-async def running(quorum: Quorum, mode: Mode = Mode.KRAFT) -> AsyncIterator[Running]:
-    made = Running(quorum, mode)
-    task = asyncio.create_task(made.source.run(made.events))
-    try:
-        yield made
-    finally:
-        task.cancel()
-        await asyncio.gather(task, return_exceptions=True)
-
-
-async def until(fact: Callable[[], Any]) -> None:
-    async with asyncio.timeout(PATIENCE_S):
-        while not fact():  # noqa: ASYNC110 - the source runs concurrently
-            await asyncio.sleep(0.01)
 
 
 async def test_brokers_need_not_be_polled_while_the_metadata_log_is_being_followed() -> None:

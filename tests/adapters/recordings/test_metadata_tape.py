@@ -9,7 +9,7 @@ import pytest
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.errors import AdapterError, ConfigError
-from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
+from ktui.adapters.metadata_log.decoding._reader import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.recordings.documents import ChapterState, DataLossStep
 from ktui.adapters.recordings.metadata_tape import MetadataLogTape
@@ -219,6 +219,7 @@ def test_metadata_log_replay_stops_at_a_missing_segment_and_reports_the_gap(log_
     player.seek(player.tape.ends_at)
     assert len(player.snapshot.topics) == 2
     assert "are missing" in (player.tape.damage or "")
+    assert any(EventKind.GAP in event_group.counts for event_group in player.timeline())
 
 
 def test_truncated_metadata_checkpoint_is_skipped(log_dir: LogDirectory) -> None:

@@ -16,8 +16,9 @@ from ktui.adapters.cluster.events import (
     TopicState,
 )
 from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding._reader import iter_log_batches
 from ktui.adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
-from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError, LogBatch, iter_log_batches
+from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError, LogBatch
 from ktui.adapters.metadata_log.decoding.records import UnreadableRecord
 from ktui.adapters.metadata_log.image import MetadataImage
 from tests.adapters.metadata_log.reference_log import (

@@ -1,4 +1,4 @@
-"""Batch framing, checksums and compression, with truncated and corrupt data."""
+"""Batch framing, checksums and compression, with truncated and corrupt data, through the released functions."""
 
 from __future__ import annotations
 
@@ -9,7 +9,13 @@ import cramjam
 import pytest
 from crc32c import crc32c
 
-from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError, iter_log_batches, read_batch_at
+from ktui.adapters.metadata_log.decoding.batches import (
+    CorruptLogBatchError,
+    batch_size,
+    iter_log_batches,
+    read_batch_at,
+)
+from ktui.adapters.recordings.metadata_tape import iter_batches
 from tests.adapters.metadata_log.reference_log import (
     Record,
     batch_bytes,
@@ -93,6 +99,14 @@ def test_batch_with_an_invalid_record_count_is_rejected_as_corrupt() -> None:
 def test_consecutive_metadata_log_batches_are_read_in_order() -> None:
     data = b"".join(batch_of([Record(20, {})] * 3, base) for base in (0, 3, 6))
     assert [(b.base_offset, b.last_offset) for b in iter_log_batches(data)] == [(0, 2), (3, 5), (6, 8)]
+
+
+def test_file_is_read_from_an_offset_and_must_not_be_truncated() -> None:
+    first, second = batch_bytes(VALUES), batch_bytes(VALUES, 2)
+    assert batch_size(first + second) == len(first)
+    assert [batch.base_offset for batch in iter_batches(first + second, 3)] == [2]
+    with pytest.raises(CorruptLogBatchError, match="truncated"):
+        list(iter_batches(first + second[:-1], 0))
 
 
 def _gzip(raw: bytes) -> bytes:

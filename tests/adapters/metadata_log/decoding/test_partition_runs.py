@@ -10,8 +10,8 @@ import pytest
 
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding._reader import iter_log_batches
 from ktui.adapters.metadata_log.decoding.batch_decoder import decode_metadata_batch
-from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
 from ktui.adapters.metadata_log.decoding.records import (
     MetadataChange,
     PartitionRun,
