@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.batches.record_batch import RecordBatch
-from ktui.adapters.cluster.events import ClusterIdentified, Gap, SourceName, Stamp
+from ktui.adapters.cluster.events import ClusterIdentified, Gap, SourceName, SourceState, Stamp
 from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import read_properties
@@ -286,10 +286,12 @@ class MetadataLogTape:
         )
 
     def _loss_steps(self, offset: int, at: float, reason: str) -> Iterator[Step]:
-        """Yield the loss, and its event if no chapter follows, because the player adds that only at a chapter."""
+        """Yield the steps that report a loss, and that mark the state as stale until the next chapter."""
         yield (loss := self._record_corruption(offset, at, reason))
-        if self._starts[-1].offset <= offset:
-            yield EventsStep(at, [Gap(Stamp(SourceName.METADATA_LOG, at), loss.sentence)])
+        stamp = Stamp(SourceName.METADATA_LOG, at)
+        yield EventsStep(at, [SourceState(stamp, "later changes", "replay", loss.sentence, blocks=True)])
+        if self._starts[-1].offset <= offset:  # Otherwise, the player adds the gap at the next chapter.
+            yield EventsStep(at, [Gap(stamp, loss.sentence)])
 
     def _record_corruption(self, offset: int, at: float, reason: str) -> DataLossStep:
         """Record corruption at `offset`, and return the step that reports it."""

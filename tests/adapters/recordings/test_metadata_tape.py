@@ -204,6 +204,7 @@ def test_metadata_log_replay_resumes_at_the_next_checkpoint_after_corruption(log
     player = Player(tape)
     player.seek(tape.ends_at)
     assert len(player.snapshot.topics) == 2
+    assert not player.snapshot.faults
     assert "checksum mismatch" in (tape.damage or "")
     assert tape.is_damaged
     assert any(EventKind.GAP in event_group.counts for event_group in player.timeline())
@@ -219,6 +220,7 @@ def test_metadata_log_replay_stops_at_a_missing_segment_and_reports_the_gap(log_
     player.seek(player.tape.ends_at)
     assert len(player.snapshot.topics) == 2
     assert "are missing" in (player.tape.damage or "")
+    assert [fault.blocks for fault in player.snapshot.faults] == [True]
     assert any(EventKind.GAP in event_group.counts for event_group in player.timeline())
 
 
