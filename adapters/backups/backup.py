@@ -68,6 +68,8 @@ class BackupResult:
     header: Header
     trailer: Trailer
     _file_end: FileEnd | None = field(default=None, repr=False, compare=False)
+    _leader_epochs: tuple[int, ...] = field(default=(), repr=False, compare=False)
+    """The leader epoch of each partition when the backup began."""
 
     @property
     def is_complete(self) -> bool:
@@ -160,7 +162,8 @@ async def back_up_topic(
             )
             path = _incomplete_path(options.path) if trailer.gaps else options.path
             file_bytes = await asyncio.to_thread(writer.finish, trailer, path)
-            return BackupResult(path, file_bytes, header, trailer, writer._file_end)
+            epochs = tuple(partition.leader_epoch for partition in topic.partitions)
+            return BackupResult(path, file_bytes, header, trailer, writer._file_end, epochs)
     except OSError as error:
         raise ConfigError(f"Cannot write {options.path}: {error.strerror or error}.") from None
 

@@ -33,6 +33,7 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client._confirmation.topics import describe_all
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import OffsetSpec, TopicDescription
 from ktui.adapters.common._last_attempt import LastAttempt
 from ktui.adapters.common._running_work import RunningWork, track
@@ -160,8 +161,27 @@ async def _check_unchanged(context: ApplyContext, change: DeleteTopic, backup: B
                 "Records were written or partitions were added since the backup began. Stop the producers, and "
                 "try again."
             )
+        await _check_not_rewritten(context.admin, topic, backup)
         leaders = {partition.leader for partition in topic.partitions}
         await gather_all(_check_replicated(context.admin, topic, leader, ends) for leader in leaders)
+
+
+async def _check_not_rewritten(admin: AdminClient, topic: TopicDescription, backup: BackupResult) -> None:
+    """Raise AdapterError if a later leader wrote a partition's last batch.
+
+    After an unclean election, a log can be truncated and grow back to the same end offset.
+    """
+    reader = PartitionReader(admin.client, topic, read_committed=False)
+    for partition, epoch, saved in zip(
+        topic.partitions, backup._leader_epochs, backup.header.partitions, strict=True
+    ):
+        if (
+            partition.leader_epoch != epoch
+            and saved.end - 1 in (await reader.range_of(partition.index)).offsets
+        ):
+            last = await reader.fetch(partition.index, saved.end - 1, 1)
+            if any(batch.epoch > epoch for batch in last.batches):
+                raise AdapterError(f"A new leader has written to partition {partition.index}. Try again.")
 
 
 async def _check_replicated(

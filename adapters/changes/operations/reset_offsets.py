@@ -41,7 +41,7 @@ from ktui.adapters.changes.groups.reset_change import (
 from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.changes.topic_checks import require_topic
+from ktui.adapters.changes.topic_checks import require_topic, topic_recreated_error
 from ktui.adapters.client._confirmation.topics import undisputed
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.connections.codec import ApiKey
@@ -160,7 +160,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         targets = await _compute_target_offsets(context.admin, change, keys, topics, state)
         if change.aim is ResetTarget.OFFSET:
             reject_timestamp_offset(change.value, targets.ends.values(), prefix, "--to-time")
-        change = _with_moves(change, targets)
+        change = _with_moves(change, targets, topics)
         if not change.only and await may_have_hidden_offsets(context.admin, state):
             warnings.append(_HIDDEN_OFFSETS_WARNING)
         about_clients = await _client_warnings(context.admin, state, {topic for topic, _ in keys})
@@ -204,7 +204,8 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         return replace(change, only=tuple((topic, None) for topic in topics))
 
     async def recheck(self, admin: AdminClient, change: ResetOffsets) -> None:
-        """Raise RequestError if the group now has active members, or was a share group and is gone."""
+        """Raise RequestError if a topic was recreated, the group is now active, or a share group is gone."""
+        await _reject_recreated_topics(admin, change._topic_ids)
         if change.is_share_group:
             await _share_groups.recheck_share_group(admin, change.group)
         else:
@@ -243,7 +244,9 @@ def _new_offsets(change: ResetOffsets) -> dict[TopicPartition, int]:
     return {(move.topic, move.index): move.after for move in change.moves}
 
 
-def _with_moves(change: ResetOffsets, targets: _TargetOffsets) -> ResetOffsets:
+def _with_moves(
+    change: ResetOffsets, targets: _TargetOffsets, topics: Mapping[str, TopicDescription]
+) -> ResetOffsets:
     """Return the change with its partitions divided into those that move and those already at the target."""
     stays = {} if change.is_share_group else dict(targets.offsets.items() & targets.current.items())
     moves = tuple(
@@ -251,7 +254,16 @@ def _with_moves(change: ResetOffsets, targets: _TargetOffsets) -> ResetOffsets:
         for key, offset in targets.offsets.items()
         if key not in stays
     )
-    return replace(change, moves=moves, stays=dict(sorted(stays.items())))
+    ids = {move.topic: topics[move.topic].id for move in moves}
+    return replace(change, moves=moves, stays=dict(sorted(stays.items())), _topic_ids=ids)
+
+
+async def _reject_recreated_topics(admin: AdminClient, planned_ids: Mapping[str, bytes | None]) -> None:
+    """Raise RequestError if the planned offsets would apply to the records of another topic."""
+    if names := [name for name, topic_id in planned_ids.items() if topic_id is not None]:
+        for name, topic in (await admin.describe_topics(names)).items():
+            if undisputed(topic).id not in (None, planned_ids[name]):
+                raise topic_recreated_error(name, planned_ids[name], topic)
 
 
 async def _client_warnings(

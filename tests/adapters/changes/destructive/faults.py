@@ -61,6 +61,14 @@ def elect_unclean(cluster: WiredCluster) -> None:
     log.append([(b"key", b"%d" % LATE)] * 3, timestamp=NOW_MS + 1_000)
 
 
+def rewrite_to_same_end(cluster: WiredCluster) -> None:
+    elect_unclean(cluster)
+    log = cluster.topics["orders"][0]
+    append(log, [LATE] * 3)
+    data = log.batches[-1].data
+    log.batches[-1] = log.batches[-1]._replace(data=data[:12] + log.leader_epoch.to_bytes(4) + data[16:])
+
+
 def move_leaders(cluster: WiredCluster) -> None:
     cluster.move_leaders()
 

@@ -139,6 +139,13 @@ DELETE_TOPIC: Final = {
     "leader change": Row(
         DELETE, {before(ApiKey.FETCH): faults.move_leaders}, DONE, {"orders": None}, {"orders": ORDERS}
     ),
+    "log rewritten up to the same end offset": Row(
+        DELETE,
+        {after_backup("orders"): faults.rewrite_to_same_end},
+        KEPT,
+        {"orders": ([0, 1, 2, *[LATE] * 6], ORDERS[1])},
+        {"orders": ORDERS},
+    ),
     "damaged record": Row(
         DELETE,
         {at_start: faults.flip_bit(batch=1, byte=-2)},
@@ -371,6 +378,9 @@ RESET_OFFSETS: Final = {
         ErrorCode.NON_EMPTY_GROUP,
     ),
     "disputed topic": Row(replace(RESET, only=()), {at_start: DISPUTE}, PreconditionError, {"orders": OTHER}),
+    "recreated after the plan": Row(
+        RESET, {after_plan: RECREATE}, ErrorCode.UNKNOWN_TOPIC_ID, {"orders": OTHER}
+    ),
     "consumer joins": Row(RESET, {after_plan: faults.join_group}, ErrorCode.NON_EMPTY_GROUP),
     "coordinator change": Row(
         RESET, {before(ApiKey.OFFSET_COMMIT): faults.coordinate_on(1)}, DONE, offsets=AT_END
