@@ -13,7 +13,7 @@ from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.concurrency import gather_all
-from ktui.adapters.common.errors import AdapterError, ProtocolError
+from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.decoding._mirror_records import OffsetSync, decode_sync
 from ktui.adapters.records.reading.record_stream import RecordStream
 
@@ -113,6 +113,5 @@ class LogFollower(Generic[S]):
         stream = RecordStream(reader, index, unread, fetch_bytes=_FETCH_BYTES)
         while not stream.is_done:
             await stream._drain(self._summary.add)
-            for reason in stream.damage.values():
-                raise ProtocolError(reason)
+            stream._require_intact()
             self._offsets[index] = stream.position

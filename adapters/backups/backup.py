@@ -31,7 +31,7 @@ from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartit
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConfigError, GuardError
-from ktui.adapters.common.formats import format_size
+from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dead_letters.masks import DeadLetterMasks
 from ktui.adapters.parsing.timestamps import iso_utc
@@ -158,7 +158,11 @@ async def back_up_topic(
             await download.run(BandwidthLimiter(options.bytes_per_s), retry.within_s, progress)
             await _check_same_topic(client, reader, download)
             trailer = download.trailer(
-                [*_scope_notes(topic, options, groups), *await _compaction_notes(reader, header)]
+                [
+                    *_scope_notes(topic, options, groups),
+                    *await _compaction_notes(reader, header),
+                    *_hole_notes(header, download._offsets.compacted),
+                ]
             )
             path = _incomplete_path(options.path) if trailer.gaps else options.path
             file_bytes = await asyncio.to_thread(writer.finish, trailer, path)
@@ -264,6 +268,19 @@ async def _compaction_notes(reader: PartitionReader, header: Header) -> list[str
     if all(ends[index] == one.end for index, one in enumerate(header.partitions)):
         return []
     return ["The topic is compacted, so the backup may lack keys that were updated while it ran."]
+
+
+def _hole_notes(header: Header, compacted: int) -> Iterator[str]:
+    """Warn about offsets that look compacted in a topic that is not, because some damage looks the same."""
+    if (
+        compacted
+        and header.configs is not None
+        and "compact" not in cleanup_policies(header.effective_configs)
+    ):
+        yield (
+            f"The brokers have no records at {counted(compacted, 'offset')}. That is normal if the topic was once "
+            "compacted. Otherwise, a log segment is damaged or missing."
+        )
 
 
 def _incomplete_path(path: Path) -> Path:

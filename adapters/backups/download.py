@@ -11,10 +11,13 @@ from ktui.adapters.backups._first_records import RecordMark
 from ktui.adapters.backups.file_format import Gap, PartitionRange, Trailer
 from ktui.adapters.backups.file_writer import BackupWriter
 from ktui.adapters.backups.verification import Progress
-from ktui.adapters.client.batches.compiled_reader import is_intact, iter_record_chunks
+from ktui.adapters.client._fetching.account import account_for_offsets
+from ktui.adapters.client._fetching.record_set import offsets_of, overlap
+from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
 from ktui.adapters.client.batches.record_batch import RecordBatch
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
+from ktui.adapters.common._offset_account import OffsetAccount
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, GuardError, NoResponseError, ProtocolError, RequestError
 from ktui.adapters.common.masking import Masks
@@ -59,6 +62,7 @@ class Download:
         self._source_bytes = [0] * len(ranges)
         self._codec_bytes: Counter[int] = Counter({0: 0})
         self._gaps: list[Gap] = []
+        self._offsets = OffsetAccount()
         self._first_records: dict[int, RecordMark] = {}
         """The first record that was copied from each partition."""
 
@@ -109,7 +113,7 @@ class Download:
             elif isinstance(result, AdapterError):
                 raise result
             else:
-                limiter.spend(result.header.end - result.header.start)
+                limiter.spend(result.header.end - result.header.start + result.probed_bytes)
                 await asyncio.to_thread(self._write_record_set, partition, result)
 
     async def _skip_missing(self, partition: int) -> None:
@@ -121,19 +125,27 @@ class Download:
             self._add_gap(partition, self._ends[partition], "the log was truncated during the backup")
 
     def _write_record_set(self, partition: int, fetched: RecordSet) -> None:
-        visible = set(fetched.visible)
-        for batch in fetched.batches:
-            if self._positions[partition] >= self._ends[partition]:
+        end, before = self._ends[partition], self._counts[partition]
+        gaps = [
+            Gap(partition, one.offsets.start, one.offsets.stop, one.reason)
+            for one in fetched.damage_before(end)
+        ]
+        for batch in fetched.visible:
+            if batch.base_offset >= end:
                 break
             try:
-                # Hidden batches are checked too, because corruption can make records look like a marker.
-                if not is_intact(fetched.data, batch):
-                    self._add_gap(partition, batch.last_offset + 1, "the batch's checksum does not match")
-                elif batch in visible:
-                    self._write_batch(partition, fetched.data, batch)
+                self._write_batch(partition, fetched.data, batch)
             except ProtocolError as error:
-                self._add_gap(partition, batch.last_offset + 1, str(error))
-            self._advance(partition, batch.last_offset + 1)
+                offsets = overlap(offsets_of(batch), fetched.covered(end))
+                gaps.append(Gap(partition, offsets.start, offsets.stop, str(error)))
+        account = account_for_offsets(fetched, end).after_reading(self._counts[partition] - before)
+        if account.unreadable and not gaps:
+            offsets = fetched.covered(end)
+            gaps.append(
+                Gap(partition, offsets.start, offsets.stop, "records lie outside their batch's offsets")
+            )
+        self._offsets = self._offsets.plus(account)
+        self._gaps += sorted(gaps, key=lambda gap: gap.start)
         self._advance(partition, fetched.next_offset)
 
     def _write_batch(self, partition: int, data: bytes, batch: RecordBatch) -> None:

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
+from functools import partial
 from typing import Final, NamedTuple, TypeGuard
 
-from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
-from ktui.adapters.client.batches.record_batch import RecordBatch, parse_batches
+from ktui.adapters.client._fetching.inspection import Probe
+from ktui.adapters.client._fetching.record_set import RecordSet as RecordSet
+from ktui.adapters.client._fetching.verifier import PROBE_RESPONSE_BYTES, FetchVerifier, Replica, Response
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -15,7 +17,6 @@ from ktui.adapters.client.leaders import LeaderMap, unknown_topic
 from ktui.adapters.client.protocol.error_codes import ErrorCode, ThrottledError
 from ktui.adapters.client.requests.fetch import FetchedTopic, fetch_error, fetch_topics
 from ktui.adapters.client.requests.fetch_wire import (
-    FetchedPartition,
     FetchOptions,
     PartitionFetch,
     TopicFetch,
@@ -24,7 +25,7 @@ from ktui.adapters.client.requests.list_offsets import local_topic_partitions
 from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.client.types import OffsetRange, OffsetSpec, TopicDescription, TopicPartition
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, ProtocolError, RequestError
+from ktui.adapters.common.errors import AdapterError, RequestError
 
 MAX_THROTTLE_S: Final = 3.0
 """How long one fetch waits for a quota by default."""
@@ -49,35 +50,6 @@ class ReadableRange(NamedTuple):
 
     offsets: range
     held_back: range
-
-
-class RecordSet(NamedTuple):
-    """One partition's share of a Fetch response. Its batches stay compressed until the caller decodes them."""
-
-    offset: int
-    """The offset that was requested. The first batch may begin before it."""
-    data: bytes
-    """The whole response, which `batches` point into."""
-    batches: Sequence[RecordBatch]
-    visible: Sequence[RecordBatch]
-    """`batches` without transaction markers and, when reading committed records, without aborted transactions."""
-    header: FetchedPartition
-    readable_end: int
-    """The last stable offset when reading committed records, and otherwise the high watermark."""
-    is_gap: bool = False
-    """Whether compaction has removed every batch from `offset` to `readable_end`."""
-
-    @property
-    def next_offset(self) -> int:
-        """The offset for the next fetch."""
-        if self.is_gap:
-            return self.readable_end
-        return self.batches[-1].last_offset + 1 if self.batches else self.offset
-
-    @property
-    def is_held_back(self) -> bool:
-        """Whether there are more records, but an open transaction blocks them."""
-        return self.readable_end <= self.next_offset < self.header.high_watermark
 
 
 class PartitionReader:
@@ -191,40 +163,50 @@ class Fetcher:
         self._read_committed = read_committed
         self._max_throttle_s = max_throttle_s
         self._retry = retry
+        self._verifier = FetchVerifier(read_committed=read_committed)
 
     async def fetch(
         self, offsets: Mapping[TopicPartition, int], partition_bytes: int, total_bytes: int
     ) -> dict[TopicPartition, RecordSet | AdapterError]:
         """Fetch from these offsets with one request per leader, and return a record set or an error for each."""
 
-        def entry(topic: str, indexes: Sequence[int]) -> TopicFetch:
-            partitions = [PartitionFetch(index, offsets[topic, index], partition_bytes) for index in indexes]
-            return TopicFetch(topic, self._ids[topic], partitions)
-
         async def send(
             link: Link, led: Mapping[str, Sequence[int]], wait_ms: int = 0
         ) -> dict[TopicPartition, RecordSet | AdapterError]:
-            options = FetchOptions(wait_ms, total_bytes, self._read_committed)
-            data, parts = await self._fetch_within_quota(
-                link, [entry(*item) for item in led.items()], options
-            )
-            sets = {
-                key: self._parse_record_set(data, key[0], part, offsets[key])
-                for key, part in parts.items()
-                if key in offsets
+            wanted = {
+                (topic, index): Probe(offsets[topic, index], partition_bytes)
+                for topic, indexes in led.items()
+                for index in indexes
             }
-            if not any(part.end > part.start for part in parts.values()):
-                sets.update(await self._find_gaps(link, sets))
-                if not wait_ms and any(map(_expects_records, sets.values())):
-                    return await send(link, led, _REMOTE_WAIT_MS)
+            replica = Replica(
+                self.leaders.leader(next(iter(wanted))),
+                partial(
+                    self._fetch_within_quota,
+                    link,
+                    FetchOptions(0, PROBE_RESPONSE_BYTES, self._read_committed),
+                ),
+                partial(local_topic_partitions, link),
+            )
+            options = FetchOptions(wait_ms, total_bytes, self._read_committed)
+            data, parts = await self._fetch_within_quota(link, options, wanted)
+            sets = await self._verifier.verify(replica, offsets, (data, parts))
+            for key in wanted.keys() & parts.keys() - sets.keys():
+                sets[key] = _partition_error(key, parts[key].error, offsets[key])
+            is_empty = not any(part.end > part.start for part in parts.values())
+            if is_empty and not wait_ms and any(map(_expects_records, sets.values())):
+                return await send(link, led, _REMOTE_WAIT_MS)
             return sets
 
         return await self._client.on_leaders(ApiKey.FETCH, offsets, send, self.leaders, retry=self._retry)
 
     async def _fetch_within_quota(
-        self, link: Link, wanted: Sequence[TopicFetch], options: FetchOptions
-    ) -> tuple[bytes, Mapping[TopicPartition, FetchedPartition]]:
+        self, link: Link, options: FetchOptions, partitions: Mapping[TopicPartition, Probe]
+    ) -> Response:
         """Repeat a fetch while it is throttled: a broker then responds with a throttle time and no partitions."""
+        by_topic: dict[str, list[PartitionFetch]] = {}
+        for (topic, index), (offset, max_bytes) in partitions.items():
+            by_topic.setdefault(topic, []).append(PartitionFetch(index, offset, max_bytes))
+        wanted = [TopicFetch(topic, self._ids[topic], entries) for topic, entries in by_topic.items()]
         loop = asyncio.get_running_loop()
         deadline = loop.time() + self._max_throttle_s
         while True:
@@ -240,45 +222,18 @@ class Fetcher:
                 raise ThrottledError(throttle_s)
             await asyncio.sleep(throttle_s)
 
-    async def _find_gaps(
-        self, link: Link, sets: Mapping[TopicPartition, RecordSet | AdapterError]
-    ) -> dict[TopicPartition, RecordSet]:
-        """Find the partitions of an empty response that have no records left to read, and return them marked as gaps.
 
-        A leader returns the next batch from its disk whatever its size, so an empty response means that there
-        is none. It also returns no records when tiered storage is slow or when it redirects to a follower, and
-        that proves nothing.
-        """
-        empty = {partition: result for partition, result in sets.items() if _expects_records(result)}
-        if not empty:
-            return {}
-        offsets = {partition: record_set.offset for partition, record_set in empty.items()}
-        local = await local_topic_partitions(link, offsets)
-        return {partition: empty[partition]._replace(is_gap=True) for partition in local}
-
-    def _parse_record_set(
-        self, data: bytes, topic: str, part: FetchedPartition, offset: int
-    ) -> RecordSet | AdapterError:
-        """Build a `RecordSet` from one partition of a Fetch response, or return the partition's error."""
-        if part.error == ErrorCode.OFFSET_OUT_OF_RANGE:
-            return OffsetOutOfRangeError(topic, part.partition, offset)
-        if part.error:
-            return fetch_error(topic, part.error)
-        try:
-            batches = parse_batches(data, part.start, part.end)
-        except ProtocolError as error:
-            return error
-        aborted = AbortedTransactionFilter(part.aborted if self._read_committed else ())
-        visible = [batch for batch in batches if not aborted.hides(batch)]
-        end = part.last_stable if self._read_committed and part.last_stable >= 0 else part.high_watermark
-        return RecordSet(offset, data, batches, visible, part, end)
+def _partition_error(key: TopicPartition, code: int, offset: int) -> AdapterError:
+    if code == ErrorCode.OFFSET_OUT_OF_RANGE:
+        return OffsetOutOfRangeError(*key, offset)
+    return fetch_error(key[0], code)
 
 
 def _expects_records(result: RecordSet | AdapterError) -> TypeGuard[RecordSet]:
-    """Return whether the leader served the fetch itself, and may have more records to return."""
+    """Return whether the leader served the fetch itself, and returned nothing although more offsets follow."""
     return (
         isinstance(result, RecordSet)
-        and result.next_offset < result.readable_end
+        and result.offset == result.next_offset < result.readable_end
         and result.header.preferred < 0
     )
 

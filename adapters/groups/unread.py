@@ -177,6 +177,7 @@ def _advance(search: _Search, part: RecordSet, *, was_alone: bool) -> FirstRecor
     stable, end = part.header.last_stable, part.header.high_watermark
     try:
         record = _find_first_record(part.data, part.visible, position.offset)
+        part.require_intact(None if record is None else record[0])
     except (ProtocolError, NotSupportedError):
         return FirstRecord(position.offset, None, stable)
     if record is not None:

@@ -11,6 +11,7 @@ from enum import StrEnum
 from typing import Final, Protocol
 
 from ktui.adapters.client._doubt import Doubt
+from ktui.adapters.common._offset_account import OffsetAccount
 from ktui.adapters.common.formats import and_more, counted, plural
 from ktui.adapters.records._tail_status import (
     PartitionerEvidence,
@@ -46,10 +47,12 @@ class GapKind(StrEnum):
     UNREAD = "unread"
     INFERRED_PARTITION = "inferred-partition"
     START_PAST_END = "start-past-end"
-    """The only kind that leaves a result complete, because no record exists there."""
+    START_COMPACTED = "start-compacted"
 
 
-START_GAPS: Final = frozenset({GapKind.START_UNKNOWN, GapKind.START_DELETED, GapKind.START_PAST_END})
+_HARMLESS_GAPS: Final = frozenset({GapKind.START_PAST_END, GapKind.START_COMPACTED})
+"""The kinds that leave a result complete, because no record exists there."""
+START_GAPS: Final = _HARMLESS_GAPS | {GapKind.START_UNKNOWN, GapKind.START_DELETED}
 _RANK: Final = {kind: rank for rank, kind in enumerate(GapKind)}
 
 
@@ -99,6 +102,8 @@ class ReadAccount:
     """Whether each selected partition is known to have no record before its start."""
     is_confirmed: bool = True
     """Whether a second broker has confirmed the leaders. Without one, the result counts as complete with a note."""
+    offsets: OffsetAccount = OffsetAccount()
+    """The offsets of the responses that were scanned to their end."""
 
     def of_kind(self, *kinds: GapKind) -> list[Gap]:
         """Return the gaps of these kinds."""
@@ -107,7 +112,7 @@ class ReadAccount:
     @property
     def missed(self) -> list[Gap]:
         """Return the gaps in which matching records may have been missed."""
-        return [gap for gap in self.gaps if gap.kind is not GapKind.START_PAST_END]
+        return [gap for gap in self.gaps if gap.kind not in _HARMLESS_GAPS]
 
     @property
     def is_complete(self) -> bool:
@@ -186,8 +191,17 @@ def account_for(view: _Read) -> ReadAccount:
     gaps.sort(key=lambda gap: _RANK[gap.kind])
     is_read_through = _is_read_through(view, gaps)
     is_confirmed = all(each._doubt is None for each in view.topics or (view,))
+    offsets = OffsetAccount().plus(
+        *(place.offsets for topic in view.topics or (view,) for place in topic.places)
+    )
     return ReadAccount(
-        tuple(gaps), read, view.counts.older, is_read_through, _starts_at_beginning(view), is_confirmed
+        tuple(gaps),
+        read,
+        view.counts.older,
+        is_read_through,
+        _starts_at_beginning(view),
+        is_confirmed,
+        offsets,
     )
 
 
@@ -202,7 +216,7 @@ def _starts_at_beginning(view: _Read) -> bool:
 
 
 def _is_read_through(view: _Read, gaps: Sequence[Gap]) -> bool:
-    excused = {GapKind.STOPPED, GapKind.START_PAST_END}
+    excused = {GapKind.STOPPED, *_HARMLESS_GAPS}
     if view.counts.matched:
         excused.add(GapKind.INFERRED_PARTITION)  # A match confirms the inference.
     selected = [place for place in view.places if place.is_read]
@@ -271,6 +285,7 @@ def _partition_gaps(view: _Read) -> Iterator[Gap]:
 def _skipped_gaps(view: _Read, selected: Sequence[PartitionPosition]) -> Iterator[Gap]:
     """Yield the gaps of offsets that are blocked, deleted or corrupt."""
     topic, counts = view.spec.topic, view.counts
+    unreadable = sum(place.offsets.unreadable for place in view.places)
     for kind, total, amount, fate, partitions in (
         (
             GapKind.OPEN_TRANSACTION,
@@ -288,10 +303,10 @@ def _skipped_gaps(view: _Read, selected: Sequence[PartitionPosition]) -> Iterato
         ),
         (
             GapKind.CORRUPT,
-            counts.damaged,
-            counted(counts.damaged, "batch", "batches"),
+            unreadable or counts.damaged,
+            counted(unreadable, "offset") if unreadable else counted(counts.damaged, "batch", "batches"),
             "could not be read",
-            tuple(place.partition for place in view.places if place.damaged),
+            tuple(place.partition for place in view.places if place.damaged or place.offsets.unreadable),
         ),
     ):
         if total:
@@ -321,6 +336,12 @@ def _start_gaps(topic: str, selected: Sequence[PartitionPosition]) -> Iterator[G
             unknown.setdefault(place.why_start_unknown.rstrip("."), []).append(place.partition)
         elif place.missing_start is not None and place.start is not None:
             (deleted if place.missing_start < place.start else past_end).append(place)
+    if compacted := {place.partition: place.start for place in selected if place.is_start_compacted}:
+        partitions = tuple(compacted)
+        reason = (
+            f"offset {compacted[partitions[0]]} was removed from {name_partitions(partitions)} by compaction"
+        )
+        yield Gap(GapKind.START_COMPACTED, topic, reason, partitions)
     for why, indexes in unknown.items():
         reason = f"the offset for the start time is unknown in {name_partitions(indexes)}: {why}"
         yield Gap(GapKind.START_UNKNOWN, topic, reason, tuple(indexes))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from enum import StrEnum
 
+from ktui.adapters.common._offset_account import OffsetAccount
 from ktui.frozen import frozen
 
 
@@ -61,7 +62,7 @@ class TailCounts:
     lost: int = 0
     """The number of offsets deleted, by retention or otherwise, before they could be read."""
     damaged: int = 0
-    """The number of unreadable batches (bad checksum or malformed records). The snapshot's notes identify them."""
+    """The number of damaged ranges and undecodable batches. The snapshot's notes identify them."""
     bytes: int = 0
     """The total size of all fetch responses, including those for sampling."""
     bytes_per_s: float = 0.0
@@ -121,3 +122,6 @@ class PartitionPosition:
     log_start: int | None = None
     seen: int = 0
     """The number of records scanned since `start`."""
+    offsets: OffsetAccount = OffsetAccount()
+    is_start_compacted: bool = False
+    """Whether compaction has removed the record at the requested start offset."""

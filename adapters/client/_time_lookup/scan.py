@@ -78,15 +78,18 @@ class Scan:
         self.reads += 1
         batches = [batch for batch in fetched.batches if batch.records]
         if self.last_ms is None:
+            fetched.require_intact(self.stop)
             self._add_last_batch(fetched.data, batches[0] if batches else None)
             return
         older_ms = self.older_ms
         for batch in batches:
             for record in self._timestamps(fetched.data, batch):
                 if record.timestamp_ms >= self.at_ms:
+                    fetched.require_intact(record.offset)
                     self.result = record
                     return
                 older_ms = max(older_ms, record.timestamp_ms)
+        fetched.require_intact(self.stop)
         self._advance(fetched.next_offset, older_ms)
         self._choose_probe()
 
@@ -108,10 +111,8 @@ class Scan:
         if batch.magic > 1 and batch.max_timestamp < self.at_ms:
             yield OffsetAndTimestamp(batch.base_offset, batch.max_timestamp)
             return
-        from ktui.adapters.client.batches.compiled_reader import is_intact, iter_record_chunks
+        from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
 
-        if not is_intact(data, batch):
-            raise ProtocolError(f"the batch at offset {batch.base_offset:,} is corrupt")
         for chunk in iter_record_chunks(data, batch):
             for record in chunk:
                 if record.offset >= self.position:

@@ -100,7 +100,7 @@ def read_batches(
         position = _resume_position(data, position, end, batches[-1].last_offset if batches else 0, limit)
     ordered = _in_order(batches, offset, limit)
     is_damaged = kinds or len(ordered) < len(batches)
-    damage = list(_ranges_between(ordered, start, position, offset, kinds)) if is_damaged else []
+    damage = list(ranges_between(ordered, start, position, offset, kinds)) if is_damaged else []
     return VerifiedBatches(ordered, damage, position, _claimed_offset(data, position, end))
 
 
@@ -243,7 +243,7 @@ def _place(kept: list[RecordBatch], batch: RecordBatch, offset: int, following: 
         kept.pop()
 
 
-def _ranges_between(
+def ranges_between(
     batches: Sequence[RecordBatch], position: int, end: int, offset: int, kinds: dict[int, DamageKind]
 ) -> Iterator[DamagedRange]:
     """Yield the stretches up to `end` that the batches do not cover."""

@@ -109,6 +109,7 @@ class _BackwardReader:
         """The recently observed number of bytes per offset."""
         self._bytes = 0
         self._reason: str | None = None
+        self._damage: str | None = None
 
     async def run(self, since_ms: float) -> None:
         """Read backwards until the start of the log, the time `since_ms` or a limit is reached."""
@@ -165,6 +166,8 @@ class _BackwardReader:
             self._location.partition, first, min(max_bytes, _FETCH_BYTES)
         )
         self._bytes += len(fetched.data)
+        if fetched.damage:
+            self._damage = f"{OFFSETS_TOPIC} {fetched.damage[-1]}"
         return fetched.data, fetched.batches
 
     async def result(self, topics: Mapping[bytes, str]) -> GroupLog:
@@ -174,7 +177,7 @@ class _BackwardReader:
         whole_from = scan.whole_from
         if whole_from is None and scan.position < self._location.end:
             whole_from = read_at
-        is_complete = scan.position <= self._location.start
+        is_complete = scan.position <= self._location.start and self._damage is None
         history = await run_steps(
             build_generations(scan.records(), scan.whole_offset, topics, is_complete=is_complete)
         )
@@ -186,7 +189,7 @@ class _BackwardReader:
             history.generations,
             whole_from,
             read_at,
-            self._reason,
+            self._damage or self._reason,
             self._location.partition,
             self._bytes,
         )

@@ -84,7 +84,7 @@ class MeteredReader(PartitionReader):
     def _measure(self, cursor: _Cursor, fetched: RecordSet) -> None:
         """Count a response against the limits, and note the sizes of its batches."""
         cursor.allowance -= len(fetched.data)
-        self.bytes_read += len(fetched.data)
+        self.bytes_read += len(fetched.data) + fetched.probed_bytes
         if sizes := [batch.end - batch.start for batch in fetched.batches if not batch.is_control]:
             self.largest_batch = max(self.largest_batch, *sizes)
             stored = fetched.batches[-1].end - fetched.batches[0].start

@@ -15,6 +15,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.reader import BRIEF_THROTTLE_S, PartitionReader
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common._offset_account import OffsetAccount
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.lazy_records import _count_older
@@ -199,6 +200,7 @@ class TailContext:
         self.lost, self.damaged, self.has_undecoded = 0, 0, False
         for cursor in self.cursors.values():
             cursor.lost, cursor.damaged, cursor.was_truncated = 0, 0, False
+            cursor._offsets, cursor._is_start_compacted = OffsetAccount(), False
 
     def reset_positions(self) -> None:
         """Discard in-flight work and clear every partition's position, so that start offsets are looked up again."""

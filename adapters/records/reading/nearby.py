@@ -24,7 +24,9 @@ class NearbyRecords:
     async def around(self, offset: int, *, before: int, after: int) -> tuple[Record, ...]:
         """Return the record at the offset, if there is one, between its neighbours."""
         log = (await self._reader.range_of(self._partition)).offsets
-        newer = await self._read(self._open_stream(max(offset, log.start), log.stop), after + 1)
+        stream = self._open_stream(max(offset, log.start), log.stop)
+        newer = await self._read(stream, after + 1)
+        stream._require_intact(offset + 1)
         newer = newer if newer and newer[0].offset == offset else newer[:after]
         return (*await self.last(range(log.start, min(offset, log.stop)), before), *newer)
 

@@ -96,6 +96,8 @@ async def _read_last_records(
             retained = records if first == reached else ()
             stream = RecordStream(reader, partition, range(first, end), fetch_bytes=_FETCH_BYTES)
             records = (*retained, *await stream.read())
+            if not records:
+                stream._require_intact()
             reached = end if stream.is_done else stream.position
     return records
 

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Final
 
 from ktui.adapters.client.reader import RecordSet
 from ktui.adapters.client.requests.fetch_wire import NOTHING
+from ktui.adapters.common._offset_account import OffsetAccount
 from ktui.adapters.records._account import name_partitions
 from ktui.adapters.records.tail_snapshot import PartitionPosition
 from ktui.aliases import method_aliases
@@ -101,6 +102,11 @@ class PartitionCursor:
     """The records that a probe for gaps has just fetched from the start, so that the reader need not fetch them."""
     end_withheld_at: tuple[int, int | None] | None = None
     """The leader epoch and high watermark at which the leader last withheld the end. `first_end` is None meanwhile."""
+    _offsets: OffsetAccount = field(default_factory=OffsetAccount)
+    """The account of the offsets scanned since `start`."""
+    _is_start_compacted: bool = False
+    _read_in_epoch: int = NOTHING
+    """The partition's leader epoch when the last batch was fetched."""
 
     def node(self, now: float) -> int:
         """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""
@@ -229,6 +235,8 @@ class PartitionCursor:
             self.was_truncated,
             self.log_start,
             self.seen,
+            self._offsets,
+            self._is_start_compacted,
         )
 
 

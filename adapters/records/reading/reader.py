@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from time import monotonic
-from typing import Final
+from typing import Final, NamedTuple
 
-from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
-from ktui.adapters.client.batches.record_batch import parse_batches
+from ktui.adapters.client._fetching.account import account_for_offsets
+from ktui.adapters.client._fetching.inspection import Probe
+from ktui.adapters.client._fetching.record_set import RecordSet
+from ktui.adapters.client._fetching.verifier import PROBE_RESPONSE_BYTES, FetchVerifier, Replica, Response
 from ktui.adapters.client.connections.frame_reader import recycle_buffer
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import NodeLink
@@ -24,6 +26,7 @@ from ktui.adapters.client.requests.fetch_wire import (
     FetchResponse,
     PartitionFetch,
 )
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, WrongClusterError
 from ktui.adapters.common.steps import StepTimer
 from ktui.adapters.parsing.safe_regex import RegexTimeoutError
@@ -34,6 +37,7 @@ from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.scan import ScanJob, ScanStep, scan
 from ktui.adapters.records.reading.undecodable import NO_TIME
 from ktui.adapters.records.tail_spec import Delivery, Isolation
+from ktui.adapters.records.tail_start import Offset
 
 MAX_WAIT_MS: Final = 500
 FETCH_TIMEOUT_S: Final = 10.0
@@ -64,6 +68,15 @@ _TRANSFER_ROUND_TRIPS: Final = 8
 _PROGRESS_CHECK_S: Final = 0.5
 
 
+class _Fetched(NamedTuple):
+    """A response, and the verified records of the partitions that it serves."""
+
+    response: FetchResponse
+    sets: Mapping[TopicPartition, RecordSet | AdapterError]
+    leader_epochs: Mapping[int, int]
+    """The leader epoch that the request named for each partition."""
+
+
 class BrokerReader:
     """A reader that fetches and scans a tail's partitions on one broker.
 
@@ -78,6 +91,7 @@ class BrokerReader:
         self._context = run
         self._link = link
         self._lookup = lookup
+        self._verifier = FetchVerifier(read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
         self._node_link = link if isinstance(link, NodeLink) else None
         self._fetch_timeout = asyncio.timeout(None)
         """The timeout around a fetch, which `abandon` triggers."""
@@ -95,25 +109,22 @@ class BrokerReader:
                 generation, cursors = self._context.generation, self._claim_partitions()
                 if not cursors and scan_task is None:
                     return
-                response = (self._take_probed(cursors) or await self._fetch(cursors)) if cursors else None
+                fetched = (self._take_probed(cursors) or await self._fetch(cursors)) if cursors else None
                 self._context.wake_delivery()
                 if scan_task is not None:
                     await scan_task
                     scan_task = None
                 self._release_partitions()
                 if (
-                    response is None
+                    fetched is None
                     or generation != self._context.generation
                     or self._context.stopped is not None
                 ):
                     continue
-                jobs = self._process_response(response, cursors)
-                if jobs:
-                    scan_task = asyncio.create_task(self._scan_or_fail(jobs, generation))
-                if response.throttle_ms > 0:
-                    await self._wait_out_throttle(response.throttle_ms / 1000)
-                elif not any(part.end > part.start for part in response.parts):
-                    await self._skip_gaps(response, cursors, generation)
+                if sets := self._process_response(fetched, cursors):
+                    scan_task = asyncio.create_task(self._scan_or_fail(sets, generation))
+                if fetched.response.throttle_ms > 0:
+                    await self._wait_out_throttle(fetched.response.throttle_ms / 1000)
         finally:
             if scan_task is not None:
                 scan_task.cancel()
@@ -161,7 +172,7 @@ class BrokerReader:
                 cursor.holder = None
                 self._context.wake.set()
 
-    def _take_probed(self, cursors: Sequence[PartitionCursor]) -> FetchResponse | None:
+    def _take_probed(self, cursors: Sequence[PartitionCursor]) -> _Fetched | None:
         """Return the response of the probe for gaps, if it makes this fetch unnecessary."""
         probed = cursors[0]._probed
         for cursor in cursors:
@@ -169,9 +180,10 @@ class BrokerReader:
         if probed is None or len(cursors) > 1 or probed.offset != cursors[0].position:
             return None
         self._context.count_bytes(len(probed.data))
-        return FetchResponse(probed.data, throttle_ms=0, error=0, parts=(probed.header,))
+        response = FetchResponse(probed.data, throttle_ms=0, error=0, parts=(probed.header,))
+        return _Fetched(response, {self._key(probed.header.partition): probed}, {})
 
-    async def _fetch(self, cursors: Sequence[PartitionCursor]) -> FetchResponse | None:
+    async def _fetch(self, cursors: Sequence[PartitionCursor]) -> _Fetched | None:
         """Send a fetch once the bandwidth limit allows it, and return the response.
 
         Returns None if the fetch was abandoned or failed. Failures are recorded on the cursors or the tail.
@@ -186,13 +198,13 @@ class BrokerReader:
         self._fetch_timeout = asyncio.timeout(None)
         try:
             async with self._fetch_timeout:
-                with timed() as timing, self._excusing_progress(cursors):
-                    response = await fetch(
-                        self._link,
-                        self._fetch_topic(),
-                        self._partition_fetches(cursors),
-                        self._fetch_options(),
-                    )
+                with self._excusing_progress(cursors):
+                    wanted = self._partition_fetches(cursors)
+                    with timed() as timing:
+                        response = await fetch(self._link, self._fetch_topic(), wanted, self._fetch_options())
+                    context.count_bytes(len(response.data))
+                    self._adapt_fetch_size(len(response.data), monotonic() - timing.sent_at)
+                    fetched = await self._verify(response, wanted)
         except (NotSupportedError, WrongClusterError) as error:
             context.fail(error)
             return None
@@ -208,11 +220,49 @@ class BrokerReader:
             self.asked = ()
         for cursor in cursors:
             cursor.mark_responded()
-        context.count_bytes(len(response.data))
-        self._adapt_fetch_size(len(response.data), monotonic() - timing.sent_at)
         if context.spec.follows and 2 * len(response.data) < context.budget.fetch_bytes:
             self._next_fetch_at = sent_at + _MIN_FETCH_INTERVAL_S
-        return response
+        return fetched
+
+    async def _verify(self, response: FetchResponse, wanted: Sequence[PartitionFetch]) -> _Fetched:
+        """Verify the batches of a response, and explain the offsets that it skips. Raises AdapterError."""
+        replica = Replica(self.node, self._probe, self._find_local)
+        offsets = {self._key(one.partition): one.offset for one in wanted}
+        sets = await self._verifier.verify(replica, offsets, self._by_partition(response))
+        return _Fetched(response, sets, {one.partition: one.epoch for one in wanted})
+
+    async def _probe(self, probes: Mapping[TopicPartition, Probe]) -> Response:
+        """Send a fetch for the verifier, within the bandwidth limit and the broker's quota."""
+        wanted = [PartitionFetch(index, one.offset, one.max_bytes) for (_, index), one in probes.items()]
+        # Without a rack, the broker does not redirect to another replica.
+        options = self._fetch_options()._replace(max_wait_ms=0, max_bytes=PROBE_RESPONSE_BYTES, rack="")
+        while True:
+            for cursor in self.asked:
+                cursor.mark_responded()
+            await self._context.budget.ready()
+            for cursor in self.asked:
+                cursor.mark_waiting(asyncio.get_running_loop().time())
+            response = await fetch(self._link, self._fetch_topic(), wanted, options)
+            self._context.count_bytes(len(response.data))
+            if response.parts or response.throttle_ms <= 0:
+                return self._by_partition(response)
+            for cursor in self.asked:
+                cursor.mark_responded()
+            await self._wait_out_throttle(response.throttle_ms / 1000)
+
+    async def _find_local(self, offsets: Mapping[TopicPartition, int]) -> set[TopicPartition]:
+        """Return the partitions that this broker leads, and whose offset is on its disk."""
+        led = {cursor.partition for cursor in self.asked if cursor.preferred is None}
+        wanted = {index: offset for (_, index), offset in offsets.items() if index in led}
+        if not wanted or self._lookup is None:
+            return set()
+        return set(map(self._key, await self._lookup.local_partitions(self.node, wanted)))
+
+    def _key(self, partition: int) -> TopicPartition:
+        return self._context.spec.topic, partition
+
+    def _by_partition(self, response: FetchResponse) -> Response:
+        return response.data, {self._key(part.partition): part for part in response.parts}
 
     @contextmanager
     def _excusing_progress(self, cursors: Sequence[PartitionCursor]) -> Iterator[None]:
@@ -284,32 +334,34 @@ class BrokerReader:
         self._context.is_dirty = True
         self._context.wake.set()
 
-    def _process_response(self, response: FetchResponse, cursors: Sequence[PartitionCursor]) -> list[ScanJob]:
-        """Handle each partition of a fetch response, advancing its position, and return the jobs to scan."""
+    def _process_response(self, fetched: _Fetched, cursors: Sequence[PartitionCursor]) -> list[RecordSet]:
+        """Handle each partition of a fetch response, advancing its position, and return the records to scan."""
         by_partition = {cursor.partition: cursor for cursor in cursors}
-        jobs: list[ScanJob] = []
-        for part in response.parts:
+        sets: list[RecordSet] = []
+        for part in fetched.response.parts:
             cursor = by_partition.get(part.partition)
             if cursor is None or cursor.position is None or cursor.holder is not self:
                 # The partition was released meanwhile. Its new reader refetches the data, which keeps the order.
                 continue
-            if part.error:
+            result = fetched.sets.get(self._key(part.partition))
+            if isinstance(result, AdapterError):
+                self._mark_failed([cursor], str(result))
+            elif result is not None:
+                self._update_log_state(cursor, result.header, result.readable_end)
+                if self._advance(cursor, result, fetched.leader_epochs.get(part.partition, NOTHING)):
+                    sets.append(result)
+            elif part.error:
                 self._handle_partition_error(cursor, part.error)
-            elif part.diverged_at >= 0:
-                self._handle_truncation(cursor, part.diverged_at)
             else:
-                jobs += self._process_partition(response, part, cursor)
-        return jobs
+                self._handle_truncation(cursor, part.diverged_at)
+        return sets
 
-    def _process_partition(
-        self, response: FetchResponse, part: FetchedPartition, cursor: PartitionCursor
-    ) -> list[ScanJob]:
-        """Update a cursor from a successful partition response, and return a scan job if it has whole batches."""
-        context, committed = self._context, self._context.spec.isolation is Isolation.READ_COMMITTED
+    def _update_log_state(self, cursor: PartitionCursor, part: FetchedPartition, end: int) -> None:
+        """Update a cursor's offsets and read replica from a successful response."""
+        context = self._context
         if cursor.trouble is not None:
             context.is_dirty = True
         cursor.mark_healthy()
-        end = part.last_stable if committed and part.last_stable >= 0 else part.high_watermark
         if (cursor.end, cursor.high_watermark) != (end, part.high_watermark):
             cursor.end, cursor.high_watermark = end, part.high_watermark
             context.is_dirty = True
@@ -320,53 +372,26 @@ class BrokerReader:
         if part.preferred >= 0 and part.preferred != self.node:
             cursor.preferred = part.preferred
             cursor.preferred_until = asyncio.get_running_loop().time() + _PREFERRED_REPLICA_TTL_S
-        try:
-            batches = parse_batches(response.data, part.start, part.end)
-        except AdapterError as error:
-            self._mark_failed([cursor], str(error))
-            return []
-        if not batches:
-            if part.end > part.start:
+
+    def _advance(self, cursor: PartitionCursor, fetched: RecordSet, leader_epoch: int) -> bool:
+        """Move a cursor past a record set, and return whether it has moved."""
+        context, batches = self._context, fetched.batches
+        if fetched.next_offset <= fetched.offset or fetched.offset != cursor.position:
+            if not batches and fetched.header.end > fetched.header.start:
                 cursor.max_bytes = min(
                     _MAX_FETCH_BYTES, 2 * max(cursor.max_bytes, context.budget.partition_bytes)
                 )
-            return []
+            return False
         context.measure_batches(batches)
         self._last_served, cursor.max_bytes = cursor.partition, 0
         cursor.busy_until = asyncio.get_running_loop().time() + _BUSY_WINDOW_S
-        first = cursor.pending_from = cursor.position or 0
-        cursor.position, cursor.last_epoch = batches[-1].last_offset + 1, batches[-1].epoch
-        aborted = AbortedTransactionFilter(part.aborted) if committed else None
-        return [
-            ScanJob(context.spec.topic, cursor.partition, response.data, batches, first, cursor.stop, aborted)
-        ]
-
-    async def _skip_gaps(
-        self, response: FetchResponse, cursors: Sequence[PartitionCursor], generation: int
-    ) -> None:
-        """Move past offsets that compaction has emptied, after a response without any records.
-
-        A leader returns the next batch on its disk whatever its size, so an empty response means that there is
-        none. An empty response from slow tiered storage or from a follower proves nothing.
-        """
-        context = self._context
-        served = {part.partition for part in response.parts if not part.error and part.diverged_at < 0}
-        offsets = {
-            cursor.partition: cursor.position
-            for cursor in cursors
-            if cursor.partition in served and cursor.holder is self and cursor.preferred is None
-            if cursor.position is not None and cursor.position < (cursor.end or 0)
-        }
-        if not offsets or self._lookup is None:
-            return
-        ends = {cursor.partition: cursor.end for cursor in cursors}
-        local = await self._lookup.local_partitions(self.node, offsets)
-        for cursor in cursors:
-            if cursor.partition in local and cursor.holder is self and context.generation == generation:
-                # The gap may span leader epochs, so the last one would make the log look truncated.
-                cursor.position, cursor.last_epoch = ends[cursor.partition], NOTHING
-                context.is_dirty = True
-                context.wake.set()
+        cursor.pending_from, cursor.position = fetched.offset, fetched.next_offset
+        # Offsets without batches may span leader epochs, so an earlier epoch would make the log look truncated.
+        epoch = batches[-1].epoch if batches and batches[-1].last_offset + 1 == cursor.position else NOTHING
+        # No checksum covers a batch's epoch, and a broker rejects every fetch that names one from the future.
+        cursor.last_epoch = NOTHING if 0 <= leader_epoch < epoch else max(NOTHING, epoch)
+        cursor._read_in_epoch = leader_epoch
+        return True
 
     def _handle_partition_error(self, cursor: PartitionCursor, code: int) -> None:
         """Handle a partition's error code: fail the tail if access is denied, and otherwise schedule a retry."""
@@ -386,6 +411,9 @@ class BrokerReader:
 
     def _handle_truncation(self, cursor: PartitionCursor, end: int) -> None:
         """Report that the log was truncated after a leader change, and rewind the cursor to the new end."""
+        if cursor.last_epoch < cursor.leader_epoch == cursor._read_in_epoch:
+            cursor.last_epoch = NOTHING  # The leader has not changed, so the last batch's epoch is corrupt.
+            return
         self._context.note(
             f"Partition {cursor.partition} was truncated to offset {end} after a leader change. Records shown "
             "from that offset onward no longer exist."
@@ -398,31 +426,32 @@ class BrokerReader:
         self._context.note(f"Broker {self.node} throttled this client for {seconds:.3g}s (quota exceeded).")
         await asyncio.sleep(seconds)
 
-    async def _scan_or_fail(self, jobs: Sequence[ScanJob], generation: int) -> None:
-        """Scan the jobs, and fail the tail if a regular expression takes too long or a decoder command fails."""
+    async def _scan_or_fail(self, sets: Sequence[RecordSet], generation: int) -> None:
+        """Scan the records, and fail the tail if a regular expression takes too long or a decoder command fails."""
         try:
-            await self._scan_jobs(jobs, generation)
+            await self._scan_sets(sets, generation)
         except DecoderCommandError as error:
             self._context.fail(error)
         except RegexTimeoutError as error:
             self._context.fail(AdapterError(str(error)))
 
-    async def _scan_jobs(self, jobs: Sequence[ScanJob], generation: int) -> None:
+    async def _scan_sets(self, sets: Sequence[RecordSet], generation: int) -> None:
         """Filter the fetched batches and queue the matches for delivery, yielding to the event loop between steps."""
         context, pace = self._context, StepTimer()
         pause_s = _YIELD_S if context.spec.follows else 0
-        for job in jobs:
-            if job.batches[0].has_no_time and context.filter.has_time_range:
-                context.note_once(NO_TIME)
-            job.counts_only = context.spec.delivery is Delivery.COUNT_ONLY and context.filter.matches_all
-            cursor = context.cursors.get(job.partition)
+        for fetched in sets:
+            cursor = context.cursors.get(fetched.header.partition)
+            if cursor is None or context.generation != generation:
+                return
+            job, seen = self._begin_scan(cursor, fetched), 0
             for step in scan(job, context):
                 if context.generation != generation:
                     return
                 if step.missing is not None:
                     await step.missing.over()
                 context.count_seen(step.seen)
-                if cursor is not None and context.generation == generation:
+                seen += step.seen
+                if context.generation == generation:
                     cursor.seen += step.seen
                 if step.damage is not None:
                     self._report_damage(job.partition, step.damage)
@@ -431,16 +460,47 @@ class BrokerReader:
                 if pace.is_over():
                     await asyncio.sleep(pause_s)
                     pace.restart()
-            if cursor is not None and context.generation == generation:
-                cursor.pending_from = None
-                context.order.advance(job.partition, max(batch.max_timestamp for batch in job.batches))
-                context.wake_delivery()
-                if cursor.is_done or (cursor.is_caught_up and context.is_guess_unconfirmed):
-                    context.wake.set()
-        recycle_buffer(jobs[0].data)
+            if context.generation == generation:
+                cursor._offsets = cursor._offsets.plus(
+                    account_for_offsets(fetched, job.stop).after_reading(seen)
+                )
+                self._end_scan(cursor, fetched)
+        recycle_buffer(sets[0].data)
+
+    def _begin_scan(self, cursor: PartitionCursor, fetched: RecordSet) -> ScanJob:
+        """Report what a record set lacks, and return the job that scans its records."""
+        context, spec = self._context, self._context.spec
+        for damage in fetched.damage_before(cursor.stop):
+            self._report_damage(cursor.partition, str(damage))
+        if spec.start == Offset(fetched.offset):
+            cursor._is_start_compacted = account_for_offsets(fetched, fetched.offset + 1).compacted > 0
+        if fetched.batches and fetched.batches[0].has_no_time and context.filter.has_time_range:
+            context.note_once(NO_TIME)
+        job = ScanJob(
+            spec.topic,
+            cursor.partition,
+            fetched.data,
+            fetched.visible,
+            fetched.offset,
+            cursor.stop,
+            None,
+            is_verified=True,
+        )
+        job.counts_only = spec.delivery is Delivery.COUNT_ONLY and context.filter.matches_all
+        return job
+
+    def _end_scan(self, cursor: PartitionCursor, fetched: RecordSet) -> None:
+        """Mark a record set as scanned, and wake the tasks that wait for its partition."""
+        context = self._context
+        cursor.pending_from, context.is_dirty = None, True
+        if fetched.batches:
+            context.order.advance(cursor.partition, max(batch.max_timestamp for batch in fetched.batches))
+        context.wake_delivery()
+        if cursor.is_done or (cursor.is_caught_up and context.is_guess_unconfirmed):
+            context.wake.set()
 
     def _report_damage(self, partition: int, damage: str) -> None:
-        """Count an unreadable batch, and add a note that identifies it."""
+        """Count a damaged range or an unreadable batch, and add a note that identifies it."""
         context = self._context
         context.damaged += 1
         if (cursor := context.cursors.get(partition)) is not None:

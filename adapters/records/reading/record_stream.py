@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
-from ktui.adapters.client.batches.compiled_reader import RawRecord, is_intact, iter_record_chunks
+from ktui.adapters.client.batches.compiled_reader import RawRecord, iter_record_chunks
 from ktui.adapters.client.batches.record_batch import LEGACY, RecordBatch
 from ktui.adapters.client.reader import PartitionReader, RecordSet
 from ktui.adapters.common.errors import NoResponseError, ProtocolError
@@ -59,7 +59,7 @@ class RecordStream:
         """The next offset to read."""
         self.stop = offsets.stop
         self.damage: dict[int, str] = {}
-        """The error of each batch that could not be decoded and was skipped, keyed by its first offset."""
+        """The error of each damaged range or undecodable batch that was skipped, keyed by its first offset."""
         self._reader = reader
         self._partition = partition
         self._fetch_bytes = fetch_bytes
@@ -113,21 +113,22 @@ class RecordStream:
         """
         for _ in range(max_reads):
             records = await self.read(count)
-            for offset, reason in self.damage.items():
-                if not records or offset < records[0].offset:
-                    raise ProtocolError(reason)
+            self._require_intact(records[0].offset if records else END_OF_LOG)
             if records or self.is_done:
                 return records
         return []
+
+    def _require_intact(self, stop: int = END_OF_LOG) -> None:
+        """Raise ProtocolError if the stream has skipped damage below the offset `stop`."""
+        for offset, reason in self.damage.items():
+            if offset < stop:
+                raise ProtocolError(reason)
 
     async def _drain(self, receive: Callable[[Sequence[RawRecord]], None]) -> None:
         """Pass the records of one fetch to `receive`, without building `Record` objects. Raises AdapterError."""
         fetched = self._fetched = await self._fetch()
         start, stop = self.position, self.stop
         for batch in fetched.visible:
-            if not is_intact(fetched.data, batch):
-                self.damage[batch.base_offset] = f"the batch at offset {batch.base_offset} is corrupt"
-                continue
             is_whole = start <= batch.base_offset and batch.last_offset < stop and batch.records != LEGACY
             for chunk in iter_record_chunks(fetched.data, batch):
                 receive(chunk if is_whole else [raw for raw in chunk if start <= raw.offset < stop])
@@ -139,11 +140,21 @@ class RecordStream:
         if fetched.next_offset <= self.position < fetched.readable_end:
             where = f"{self._reader.topic.name}-{self._partition}"
             raise NoResponseError(f"the broker returned no records for offset {self.position:,} of {where}")
+        self.damage |= {damage.offsets.start: str(damage) for damage in fetched.damage_before(self.stop)}
         return fetched
 
     def _decode(self, data: bytes, batch: RecordBatch) -> Iterator[Record]:
         """Yield the records of a batch that are in range, recording the error if the batch is corrupt."""
-        job = ScanJob(self._reader.topic.name, self._partition, data, [batch], self.position, self.stop, None)
+        job = ScanJob(
+            self._reader.topic.name,
+            self._partition,
+            data,
+            [batch],
+            self.position,
+            self.stop,
+            None,
+            is_verified=True,
+        )
         for step in scan(job, AcceptAllFilter()):
             if step.damage is not None:
                 self.damage[batch.base_offset] = step.damage

@@ -101,8 +101,8 @@ class KeySampler:
         context = self._context
         try:
             fetched = await self._reader.fetch(point.partition, point.offset, _FETCH_BYTES)
-            context.count_bytes(len(fetched.data))
-            self._bytes += len(fetched.data)
+            context.count_bytes(len(fetched.data) + fetched.probed_bytes)
+            self._bytes += len(fetched.data) + fetched.probed_bytes
             self._observe_batches(point, fetched.data, fetched.batches)
         except AdapterError as error:
             self._is_throttled |= isinstance(error, ThrottledError)

@@ -1,8 +1,5 @@
 """Filtering of the fetched batches of one partition: first by batch header, then by byte search, then record by
 record.
-
-A batch's checksum is verified before any of its records is returned. Batches that the byte search rules out, or
-that precede the start offset, are skipped unverified, because verifying would cost more than the search.
 """
 
 from __future__ import annotations
@@ -23,7 +20,7 @@ from ktui.adapters.client.batches.compiled_reader import (
     iter_record_chunks,
 )
 from ktui.adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, NOT_PLAIN, RecordBatch
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, ProtocolError
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.filters.by_schema import leaf_conditions
 from ktui.adapters.records.filters.conditions import KEY_CONDITIONS
@@ -80,6 +77,8 @@ class ScanJob:
     """The first offset to exclude, or None for no limit."""
     aborted: AbortedTransactionFilter | None
     """The aborted transactions to hide, or None to show their records."""
+    is_verified: bool = field(default=False, kw_only=True)
+    """Whether the batches come from a `RecordSet`. Otherwise the scan verifies their checksums first."""
     _searches: dict[tuple[bytes, ...], _NeedleSearch] = field(default_factory=dict, init=False)
     counts_only: bool = field(default=False, init=False)
     """Whether every record matches and only their number is needed, so that whole batches are not parsed."""
@@ -112,10 +111,16 @@ class ScanJob:
 
 def scan(job: ScanJob, wish: ScanFilter) -> Iterator[ScanStep]:
     """Filter the batches of a job in offset order, yielding steps of at most a few thousand records."""
-    if job.can_skip(wish.filter):
+    corrupt = set() if job.is_verified else {batch for batch in job.batches if not is_intact(job.data, batch)}
+    if job.batches and not corrupt and job.can_skip(wish.filter):
         yield from _skip_job(job, wish)
         return
     for batch in job.batches:
+        if corrupt and batch in corrupt:
+            yield _error_step(
+                job, ProtocolError(f"the batch at offset {batch.base_offset} is corrupt (checksum mismatch)")
+            )
+            continue
         hidden = job.aborted.hides(batch) if job.aborted is not None else batch.is_control
         if hidden or batch.last_offset < job.first:
             continue
@@ -161,14 +166,6 @@ def _scan_batch(job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter) -> It
         _is_outside_time_range(batch, record_filter) or not _may_match(job, batch, record_filter, body)
     ):
         yield ScanStep(batch.records)
-        return
-    if not is_intact(job.data, batch):
-        yield ScanStep(
-            0,
-            (),
-            f"partition {job.partition}: the batch at offset {batch.base_offset} is corrupt (checksum "
-            "mismatch)",
-        )
         return
     if is_whole and job.counts_only:
         yield ScanStep(batch.records)

@@ -59,6 +59,7 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Earliest, LastRecords
 from tests.support.clients.dead_letters import connect_headers
 from tests.support.clusters.log_cluster import BROKERS, NOW_MS, PRODUCER_ID, ZSTD, FakePartition, LogCluster
+from tests.support.clusters.segment_cluster import SegmentCluster
 from tests.support.records import record
 from tests.support.virtual_time import run_virtual
 
@@ -387,3 +388,27 @@ def test_streaming_readers_skip_compacted_offsets_but_wait_for_offsets_in_tiered
         return None
 
     assert run_virtual(run(), monkeypatch) == (FOUND if ends else None)
+
+
+@pytest.mark.thorough_except("*-length", "*-control")
+@pytest.mark.parametrize(
+    "byte",
+    [6, 8, 9, 16, 22, 25, 37, 70],
+    ids=["offset", "huge-size", "length", "magic", "control", "delta", "time", "key"],
+)
+@pytest.mark.parametrize("name", sorted(READERS.keys() - {"key_sampling", "last_records"}))
+def test_no_reader_uses_or_silently_skips_a_damaged_batch(
+    name: str, byte: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster = SegmentCluster()
+    for topic, wanted in ((TOPIC, (KEY, VALUE)), (OFFSETS_TOPIC, (COMMIT_KEY, COMMIT_VALUE))):
+        (log,) = cluster.create(topic)
+        log.append_emptied(NOW_MS)
+        log.append([wanted], producer_id=PRODUCER_ID)
+        segment, place = cluster.place_of(log, 1)
+        segment.data[place[byte]] ^= 0x20
+    result = outcome(name, Wanted(cluster, 1), monkeypatch)
+    if name in {*OPTIONAL, "time_lag", "send_back_journal"}:
+        assert result is None  # Their result is "unknown", without a reason.
+    else:
+        assert "corrupt on broker 1" in str(result)

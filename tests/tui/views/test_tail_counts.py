@@ -18,7 +18,7 @@ def words(counts: TailCounts) -> str:
 def test_tail_status_shows_how_many_records_could_not_be_read_and_why() -> None:
     assert words(TailCounts(seen=5, matched=5, shown=5)) == "5 records: from now on, then live"
     text = words(TailCounts(lost=7, damaged=2, held_back=1))
-    assert "7 deleted before being read  2 unreadable batches  1 blocked by an open transaction" in text
+    assert "7 deleted before being read  2 unreadable ranges  1 blocked by an open transaction" in text
 
 
 def test_keyboard_hints_in_the_tail_status_use_custom_key_bindings() -> None:

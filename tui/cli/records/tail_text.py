@@ -85,7 +85,7 @@ def tail_summary(view: TailSnapshot, stopped: StopReason) -> str:
         for label, number in (
             ("dropped", counts.dropped),
             ("lost", counts.lost),
-            ("unreadable batches", counts.damaged),
+            ("unreadable ranges", counts.damaged),
             ("waiting for open transactions", counts.held_back),
         )
         if number

@@ -409,9 +409,7 @@ def _count_segments(
             StatusSegment((TextRun(f"{format_count(counts.lost)} deleted before being read", Tone.BAD),))
         )
     if counts.damaged:
-        parts.append(
-            StatusSegment((TextRun(f"{format_count(counts.damaged)} unreadable batches", Tone.BAD),))
-        )
+        parts.append(StatusSegment((TextRun(counted(counts.damaged, "unreadable range"), Tone.BAD),)))
     if counts.held_back:
         text = f"{format_count(counts.held_back)} blocked by an open transaction"
         parts.append(StatusSegment((TextRun(text, Tone.WARN),), rank=2))

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import random
+import re
+from pathlib import Path
 
 import pytest
 
@@ -71,3 +73,21 @@ def test_an_unfinished_batch_is_damage_only_in_bytes_that_should_be_whole() -> N
 
 def test_batches_appended_after_the_high_watermark_was_read_are_intact() -> None:
     assert summary(batch(ten(10)) + batch(ten(20)), offset=5, log_end=10) == ([10, 20], [])
+
+
+def test_no_other_code_parses_or_verifies_batch_headers() -> None:
+    root = Path(__file__).parents[4]
+    raw_access = re.compile(
+        r"\b(parse_batches|is_intact|validate_crc|MemoryRecords)\b|RecordBatch\(|crc32c|>qiib"
+    )
+    users = {
+        path.relative_to(root).as_posix()
+        for package in ("adapters", "tui")
+        for path in (root / package).rglob("*.py")
+        if not path.is_relative_to(root / "adapters/client/batches")
+        and raw_access.search(path.read_text("utf-8"))
+    }
+    assert users == {
+        "adapters/client/connections/aiokafka_imports.py",
+        "adapters/records/reading/scan.py",  # verifies the batches that callers of the released API pass in
+    }

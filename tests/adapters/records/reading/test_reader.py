@@ -54,13 +54,19 @@ def fetch_response(records: bytes = b"", **given: Any) -> FetchResponse:
     return FetchResponse(records, 0, 0, (FetchedPartition(**whole),))
 
 
+async def process(reader: BrokerReader, response: FetchResponse, cursor: PartitionCursor):
+    return reader._process_response(
+        await reader._verify(response, reader._partition_fetches([cursor])), [cursor]
+    )
+
+
 DATA = batch([SampleRecord(n, 1, b"k", b"v", []) for n in range(3)], last=5)
 
 
 async def test_tail_position_advances_past_the_fetched_batch() -> None:
     run, cursor, reader = single_partition_reader()
     assert reader._claim_partitions() == [cursor]
-    (job,) = reader._process_response(fetch_response(DATA, high_watermark=12, last_stable=9), [cursor])
+    (job,) = await process(reader, fetch_response(DATA, high_watermark=12, last_stable=9), cursor)
     assert (cursor.position, cursor.end, cursor.pending_from, cursor.behind, cursor.held_back) == (
         6,
         9,
@@ -79,7 +85,7 @@ async def test_time_filter_skips_records_that_lack_timestamps_and_adds_a_notice(
     run, cursor, reader = single_partition_reader()
     run.spec = TailSpec("t", EARLIEST, Filter((InTimeRange(since=5),)))
     reader._claim_partitions()
-    await reader._scan_or_fail(reader._process_response(fetch_response(data), [cursor]), run.generation)
+    await reader._scan_or_fail(await process(reader, fetch_response(data), cursor), run.generation)
     assert (run.seen, len(run.order), run.view().notes) == (1, 0, (NO_TIME,))
 
 
@@ -94,7 +100,7 @@ async def test_tail_fails_if_the_filter_regex_times_out(text: str, monkeypatch: 
     run.spec = TailSpec("t", EARLIEST, parse_filter(text, 0))
     reader._claim_partitions()
     data = batch([SampleRecord(0, 1, long, b'{"a": "%s"}' % long, [("h", long)])])
-    await reader._scan_or_fail(reader._process_response(fetch_response(data), [cursor]), run.generation)
+    await reader._scan_or_fail(await process(reader, fetch_response(data), cursor), run.generation)
     assert run.stopped is StopReason.FAILED
     assert "is too slow on a text of" in str(run.sentence)
 
@@ -114,7 +120,7 @@ async def test_tail_retries_a_timed_out_regex_search_and_misses_no_match(
     reader._claim_partitions()
     values = [b"a" * 7_000 + end * n for n in range(1, 4) for end in (b"b!", b"c!")]
     data = batch([SampleRecord(n, 1, b"k", value, []) for n, value in enumerate(values)])
-    await reader._scan_or_fail(reader._process_response(fetch_response(data), [cursor]), run.generation)
+    await reader._scan_or_fail(await process(reader, fetch_response(data), cursor), run.generation)
     assert (run.stopped, run.seen, len(run.order)) == (None, 6, 3)
     assert 3 <= len(settled) <= 6
 
@@ -173,14 +179,14 @@ async def test_tail_ignores_a_fetch_response_from_the_former_partition_leader() 
     cursor.leader = 2
     reader._release_partitions()
     assert cursor.holder is None
-    assert reader._process_response(fetch_response(DATA), [cursor]) == []
+    assert await process(reader, fetch_response(DATA), cursor) == []
     assert cursor.position == 0
 
 
 async def test_tail_discards_records_fetched_before_its_positions_were_reset() -> None:
     run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
-    jobs = reader._process_response(fetch_response(DATA), [cursor])
+    jobs = await process(reader, fetch_response(DATA), cursor)
     run.reset_positions()
     await reader._scan_or_fail(jobs, run.generation - 1)
     assert (run.seen, cursor.position) == (0, None)
@@ -208,7 +214,7 @@ async def test_fetch_error_code_determines_whether_tail_resets_the_offset_or_loo
 ) -> None:
     run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
-    assert reader._process_response(fetch_response(error=code), [cursor]) == []
+    assert await process(reader, fetch_response(error=code), cursor) == []
     assert (cursor.is_out_of_range, cursor.needs_leader) == (is_out_of_range, not is_out_of_range)
     assert cursor.trouble is not None
     assert run.wake.is_set()
@@ -217,7 +223,7 @@ async def test_fetch_error_code_determines_whether_tail_resets_the_offset_or_loo
 async def test_tail_fails_and_names_the_read_permission_if_the_fetch_is_denied() -> None:
     run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
-    reader._process_response(fetch_response(error=ErrorCode.TOPIC_AUTHORIZATION_FAILED), [cursor])
+    await process(reader, fetch_response(error=ErrorCode.TOPIC_AUTHORIZATION_FAILED), cursor)
     assert (run.stopped, run.sentence) == (StopReason.FAILED, "needs Read on topic t")
     assert isinstance(run.error, AuthorizationError)
 
@@ -226,7 +232,7 @@ async def test_tail_rewinds_to_the_truncation_offset_and_reports_a_gap_if_the_lo
     run, cursor, reader = single_partition_reader()
     cursor.position, cursor.last_epoch = 120, 4
     reader._claim_partitions()
-    assert reader._process_response(fetch_response(diverged_at=100), [cursor]) == []
+    assert await process(reader, fetch_response(diverged_at=100), cursor) == []
     assert (cursor.position, cursor.last_epoch) == (100, -1)
     assert "truncated to offset 100" in run.view().notes[0]
     assert [gap.kind for gap in run.view().account.gaps] == ["truncated"]
@@ -235,20 +241,20 @@ async def test_tail_rewinds_to_the_truncation_offset_and_reports_a_gap_if_the_lo
 async def test_tail_switches_to_the_preferred_read_replica_that_the_leader_names() -> None:
     _, cursor, reader = single_partition_reader()
     reader._claim_partitions()
-    assert reader._process_response(fetch_response(preferred=3), [cursor]) == []
+    assert await process(reader, fetch_response(preferred=3), cursor) == []
     reader._release_partitions()
     assert (cursor.preferred, cursor.holder) == (3, None)
     assert reader._claim_partitions() == []
     near = BrokerReader(reader._context, 3, DeadLink())
     assert near._claim_partitions() == [cursor]
-    near._process_response(fetch_response(error=ErrorCode.OFFSET_OUT_OF_RANGE), [cursor])
+    await process(near, fetch_response(error=ErrorCode.OFFSET_OUT_OF_RANGE), cursor)
     assert (cursor.preferred, cursor.is_out_of_range) == (None, False)
 
 
 async def test_tail_doubles_the_partition_fetch_size_if_a_batch_does_not_fit() -> None:
     run, cursor, reader = single_partition_reader()
     reader._claim_partitions()
-    assert reader._process_response(fetch_response(DATA[:-1]), [cursor]) == []
+    assert await process(reader, fetch_response(DATA[:-1]), cursor) == []
     assert cursor.max_bytes == 2 * run.budget.partition_bytes
     (partition_fetch,) = reader._partition_fetches([cursor])
     assert (partition_fetch.max_bytes, partition_fetch.epoch) == (cursor.max_bytes, 4)
@@ -264,12 +270,16 @@ async def test_each_partition_gets_at_least_a_minimum_share_of_the_fetch_size() 
     }
 
 
-async def test_tail_reports_a_partition_error_if_the_fetched_bytes_are_malformed() -> None:
+@pytest.mark.parametrize(("leader_epoch", "position"), [(4, 6), (5, 0)])
+async def test_log_divergence_without_a_leader_change_is_a_corrupt_batch_epoch(
+    leader_epoch: int, position: int
+) -> None:
     _, cursor, reader = single_partition_reader()
     reader._claim_partitions()
-    assert reader._process_response(fetch_response(b"\xff" * 80), [cursor]) == []
-    assert cursor.trouble is not None
-    assert cursor.position == 0
+    await process(reader, fetch_response(DATA[:12] + bytes(4) + DATA[16:]), cursor)
+    cursor.leader_epoch = leader_epoch
+    await process(reader, fetch_response(diverged_at=0), cursor)
+    assert (cursor.position, cursor.last_epoch, cursor.was_truncated) == (position, -1, not position)
 
 
 @pytest.mark.parametrize(("seconds", "grows"), [(0.35, True), (9.0, False)])

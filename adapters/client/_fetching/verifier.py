@@ -1,0 +1,205 @@
+"""Turns the partitions of a Fetch response into record sets, sending the probes that their inspections need."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
+
+from ktui.adapters.client._fetching.excerpt import Excerpt
+from ktui.adapters.client._fetching.inspection import (
+    Boundary,
+    Finding,
+    Inspection,
+    LogEvidence,
+    Probe,
+    Probing,
+)
+from ktui.adapters.client._fetching.record_set import Damage, RecordSet, offsets_of
+from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.fetch import fetch_error
+from ktui.adapters.client.requests.fetch_wire import FetchedPartition
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+
+PROBE_RESPONSE_BYTES: Final = 1 << 30
+"""Each probe has its own limit. One that the total cut short would look like the end of a segment."""
+_INSPECTED_CODES: Final = frozenset({0, ErrorCode.CORRUPT_MESSAGE})
+_PROBE_CODES: Final = _INSPECTED_CODES | {ErrorCode.OFFSET_OUT_OF_RANGE, ErrorCode.OFFSET_NOT_AVAILABLE}
+"""The error codes that describe the log. Any other code fails the partition's fetch."""
+_SHARED_PROBE_BYTES: Final = 8 << 20
+_LARGE_BATCH_BYTES: Final = 1 << 20
+_OUTCOME_UNKNOWN: Final = "the marker of an earlier aborted transaction may be lost"
+
+Response = tuple[bytes, Mapping[TopicPartition, FetchedPartition]]
+
+
+class Replica(NamedTuple):
+    """The broker that served a fetch, and the further requests to it. They raise AdapterError."""
+
+    broker: int
+    probe: Callable[[Mapping[TopicPartition, Probe]], Awaitable[Response]]
+    """Fetches with a limit of `PROBE_RESPONSE_BYTES`, without waiting for new records."""
+    find_local: Callable[[Mapping[TopicPartition, int]], Awaitable[set[TopicPartition]]]
+    """Returns the partitions that it leads and whose offset is on its disk."""
+
+
+class FetchVerifier:
+    """A verifier for the consecutive responses of one reader."""
+
+    def __init__(self, *, read_committed: bool) -> None:
+        self._read_committed = read_committed
+        self._evidence: defaultdict[tuple[int, TopicPartition], LogEvidence] = defaultdict(LogEvidence)
+
+    async def verify(
+        self, replica: Replica, offsets: Mapping[TopicPartition, int], response: Response
+    ) -> dict[TopicPartition, RecordSet | AdapterError]:
+        """Return a result for each partition that was served or is corrupt. Raises AdapterError if a request fails."""
+        data, parts = response
+        served = {
+            key: Excerpt.read(offsets[key], data, part)
+            for key, part in parts.items()
+            if key in offsets and part.error in _INSPECTED_CODES and part.diverged_at < 0
+        }
+        exhausted = await self._find_exhausted(replica, served)
+        rounds = _ProbeRounds(replica)
+        for key, excerpt in served.items():
+            inspection = Inspection(
+                excerpt, self._evidence[replica.broker, key], read_committed=self._read_committed
+            )
+            rounds.add(key, inspection.run(is_exhausted=key in exhausted))
+        findings = await rounds.run()
+        results: dict[TopicPartition, RecordSet | AdapterError] = {}
+        for key in served:
+            if isinstance(finding := findings[key], AdapterError):
+                results[key] = finding
+            elif finding.excerpt.header.error:
+                results[key] = fetch_error(key[0], finding.excerpt.header.error)
+            else:
+                results[key] = self._record_set(finding, offsets[key], replica.broker, rounds.sizes[key])
+                if finding.excerpt.batches:
+                    self._evidence[replica.broker, key].boundary = Boundary.of(finding.excerpt)
+        return results
+
+    async def _find_exhausted(
+        self, replica: Replica, served: Mapping[TopicPartition, Excerpt]
+    ) -> set[TopicPartition]:
+        """Return the partitions in which the broker found no batch, although they have more offsets.
+
+        A leader returns the first batch of a response whatever its size. It also returns no records when tiered
+        storage is slow or when it redirects to a follower, and that proves nothing.
+        """
+        if any(excerpt.size for excerpt in served.values()):
+            return set()
+        empty = {
+            key: excerpt.offset
+            for key, excerpt in served.items()
+            if excerpt.offset < excerpt.readable_end(self._read_committed) and excerpt.header.preferred < 0
+        }
+        return await replica.find_local(empty) if empty else set()
+
+    def _record_set(self, finding: Finding, offset: int, broker: int, probed_bytes: int) -> RecordSet:
+        excerpt, header = finding.excerpt, finding.excerpt.header
+        end = excerpt.readable_end(self._read_committed)
+        aborted = header.aborted if self._read_committed else ()
+        hides = AbortedTransactionFilter(aborted).hides
+        batches = excerpt.batches
+        visible = [batch for batch in batches if not (batch.attributes and hides(batch))]
+        lost = list(_damaged_offsets(finding, offset, end))
+        if excerpt.damage and aborted:
+            doubtful = set(_after_lost_marker(excerpt, aborted)) - set(visible)
+            batches = [batch for batch in batches if batch not in doubtful]
+            lost += [
+                (offsets_of(batch), _OUTCOME_UNKNOWN) for batch in doubtful if batch.last_offset >= offset
+            ]
+        if batches and batches[0].last_offset < offset:
+            batches = [batch for batch in batches if batch.last_offset >= offset]
+            visible = [batch for batch in visible if batch.last_offset >= offset]
+        damage = [Damage(header.partition, offsets, broker, str(cause)) for offsets, cause in lost if offsets]
+        damage.sort(key=lambda one: one.offsets.start)
+        return RecordSet(
+            offset, excerpt.data, batches, visible, header, end, finding.is_cleaned, damage, probed_bytes
+        )
+
+
+def _damaged_offsets(finding: Finding, offset: int, end: int) -> Iterator[tuple[range, str]]:
+    """Yield the damaged offsets and their causes. Damage after the last batch is left for the next fetch."""
+    if finding.cause is not None:
+        first = finding.excerpt.first_from(offset)
+        resumes_at = end if first is None else first.base_offset
+        yield range(offset, resumes_at), finding.cause
+        offset = max(offset, resumes_at)
+    for damage in finding.excerpt.damage:
+        if damage.stop_offset is not None:
+            yield range(max(offset, damage.first_offset), damage.stop_offset), damage.kind
+
+
+def _after_lost_marker(excerpt: Excerpt, aborted: Sequence[tuple[int, int]]) -> Iterator[RecordBatch]:
+    """Yield the batches that damage separates from the start of their producer's last aborted transaction.
+
+    The damage may include the abort marker, and then they belong to a later transaction.
+    """
+    for batch in excerpt.batches:
+        starts = [
+            first
+            for producer, first in aborted
+            if producer == batch.producer_id and first <= batch.last_offset
+        ]
+        if (
+            starts
+            and not batch.is_control
+            and any(max(starts) < (damage.stop_offset or 0) <= batch.base_offset for damage in excerpt.damage)
+        ):
+            yield batch
+
+
+class _ProbeRounds:
+    """A runner of inspections. They advance together, so that each round costs one request."""
+
+    def __init__(self, replica: Replica) -> None:
+        self.sizes: Counter[TopicPartition] = Counter()
+        self._replica = replica
+        self._inspections: dict[TopicPartition, Probing[Finding]] = {}
+        self._probes: dict[TopicPartition, Probe] = {}
+        self._findings: dict[TopicPartition, Finding | AdapterError] = {}
+
+    def add(self, key: TopicPartition, inspection: Probing[Finding]) -> None:
+        self._inspections[key] = inspection
+        self._resume(key, None)
+
+    async def run(self) -> Mapping[TopicPartition, Finding | AdapterError]:
+        while probes := self._take_probes():
+            data, parts = await self._replica.probe(probes)
+            filled = [key for key, part in parts.items() if part.end > part.start]
+            for key, probe in probes.items():
+                if (part := parts.get(key)) is None:
+                    self._findings[key] = NoResponseError(
+                        "the broker omitted the partition from its response"
+                    )
+                elif part.error not in _PROBE_CODES:
+                    self._findings[key] = fetch_error(key[0], part.error)
+                elif filled and part.end == part.start and not part.error:
+                    # Only the first partition with records may exceed its limit (KIP-74), so this proves nothing.
+                    larger = max(probe.max_bytes, min(4 * probe.max_bytes, _LARGE_BATCH_BYTES))
+                    self._probes[key] = probe._replace(max_bytes=larger)
+                else:
+                    self.sizes[key] += part.end - part.start
+                    self._resume(key, Excerpt.read(probe.offset, data, part))
+        return self._findings
+
+    def _take_probes(self) -> dict[TopicPartition, Probe]:
+        taken, size = {}, 0
+        for key in list(self._probes):
+            if size < _SHARED_PROBE_BYTES:
+                taken[key] = self._probes.pop(key)
+                size += taken[key].max_bytes
+        return taken
+
+    def _resume(self, key: TopicPartition, result: Excerpt | None) -> None:
+        inspection = self._inspections[key]
+        try:
+            self._probes[key] = next(inspection) if result is None else inspection.send(result)
+        except StopIteration as done:
+            self._findings[key] = done.value

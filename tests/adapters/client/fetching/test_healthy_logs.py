@@ -1,0 +1,162 @@
+"""Logs that look most like damaged ones are read completely, and each of their offsets is accounted for."""
+
+from __future__ import annotations
+
+import random
+from collections import Counter
+
+import pytest
+
+from ktui.adapters.common._offset_account import OffsetAccount
+from ktui.adapters.records.tail_start import Offset
+from tests.adapters.client.fetching.whole_log_readers import READERS, TOPIC, append, stream, tailed
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy
+from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster, StoredBatch
+from tests.support.clusters.segment_cluster import SegmentCluster
+from tests.support.virtual_time import run_virtual
+
+
+def write_history(log: FakePartition, chance: random.Random, steps: int = 30) -> list[str]:
+    """Write a random mix of formats, transactions and compaction, and return the kind of each offset."""
+    kinds: list[str] = []
+    for _ in range(steps):
+        offsets = range(log.high_watermark, log.high_watermark + chance.randint(1, 9))
+        kept = sorted(chance.sample(offsets, chance.randint(1, len(offsets))))
+        value = bytes(chance.choice([200, 200, 200, 9_000]))
+        records = [SampleRecord(offset, NOW_MS, b"%d" % offset, value, []) for offset in kept]
+        match kind := chance.choice(
+            ["batch", "batch", "legacy", "hole", "hole", "emptied", "records", "aborted"]
+        ):
+            case "batch" | "legacy":
+                data = batch(records, base=offsets[0], last=offsets[-1], codec=chance.choice([0, 4]))
+                if kind == "legacy":
+                    data = legacy(records, magic=chance.randrange(2), codec=1)
+                log.batches.append(StoredBatch(offsets, data))
+                kinds += ["records" if offset in kept else "compacted" for offset in offsets]
+            case "hole":
+                log.append_gap(chance.choice([1, 5, 2_000]))
+            case "emptied":
+                log.append_emptied(NOW_MS)
+            case _:
+                log.begin_transaction(b"%d" % offsets[0])
+                log.end_transaction(commit=kind == "records")
+                kinds += [kind, "markers"]
+        kinds += ["compacted"] * (log.high_watermark - len(kinds))
+        if chance.random() < 0.2:
+            log.roll()
+    return kinds
+
+
+@pytest.mark.thorough_except("[0-2]")
+@pytest.mark.parametrize("seed", range(40))
+def test_compaction_transactions_and_legacy_formats_are_never_damage(seed: int, monkeypatch) -> None:
+    chance, cluster = random.Random(seed), SegmentCluster(looks_ahead=False)
+    (log,) = cluster.create(TOPIC)
+    kinds = write_history(log, chance)
+    cluster.max_bytes = [1 << 20, 1, chance.randrange(100, 3_000)][seed % 3]
+    log.log_start = chance.randrange(10)
+    for name, read in READERS.items():
+        assert run_virtual(read(cluster), monkeypatch) == (kinds[log.log_start :].count("records"), set()), (
+            name
+        )
+    for stored in chance.sample(log.batches[10:], 5):
+        start = chance.choice(stored.offsets)
+        account = run_virtual(tailed(cluster, Offset(start)), monkeypatch)[0].account
+        assert (account.is_complete, account.offsets) == (True, OffsetAccount(**Counter(kinds[start:])))
+        assert [gap.kind for gap in account.gaps] == (
+            ["start-compacted"] if kinds[start] == "compacted" else []
+        )
+
+
+def with_holes(partitions: int = 1) -> SegmentCluster:
+    """Write 30 records to each partition, with holes at the start, between segments and at the end."""
+    cluster = SegmentCluster()
+    for log in cluster.create(TOPIC, partitions):
+        for _ in range(3):
+            log.append_gap(10)
+            append(log, 10)
+            log.roll()
+        log.append_gap(10)
+    return cluster
+
+
+@pytest.mark.thorough_except("[1-4]-*")
+@pytest.mark.parametrize("event", ["election", "retention", "cleaning", "append", "throttle"])
+@pytest.mark.parametrize("fetches", range(1, 14))
+def test_an_event_between_any_two_fetches_is_not_damage(fetches: int, event: str, monkeypatch) -> None:
+    cluster = with_holes()
+    (log,) = cluster.topics[TOPIC]
+
+    def happen() -> None:
+        if len(cluster.fetches) <= fetches:
+            cluster.on_next_fetch = happen
+        elif event == "election":
+            cluster.move_leaders()
+        elif event == "retention":
+            log.log_start = 20
+        elif event == "cleaning":
+            log.batches[:4] = [stored._replace(data=b"") for stored in log.batches[:4]]
+        elif event == "append":
+            append(log, 10)
+        else:
+            cluster.throttle(30)
+        cluster.rewrite()
+
+    cluster.on_next_fetch = happen
+    view, records = run_virtual(tailed(cluster), monkeypatch)
+    assert view.account.gaps == ()
+    assert len(records) in ((20, 30) if event == "cleaning" else (30,))
+
+
+def test_partitions_share_their_probes(monkeypatch) -> None:
+    one, many = with_holes(), with_holes(partitions=20)
+    assert [len(run_virtual(tailed(cluster), monkeypatch)[1]) for cluster in (one, many)] == [30, 600]
+    assert len(many.fetches) == len(one.fetches)
+
+
+@pytest.mark.parametrize("name", ["stream", "tail", "backup"])
+def test_a_log_without_holes_needs_one_fetch_per_segment(name: str, monkeypatch) -> None:
+    cluster = SegmentCluster()
+    (log,) = cluster.create(TOPIC)
+    for _ in range(3):
+        append(log, 10)
+        log.begin_transaction()
+        log.end_transaction(commit=False)
+        log.roll()
+    log.log_start = 5
+    assert (run_virtual(READERS[name](cluster), monkeypatch), len(cluster.fetches)) == ((25, set()), 3)
+
+
+def test_holes_within_a_segment_need_no_probes(monkeypatch) -> None:
+    cluster = SegmentCluster()
+    (log,) = cluster.create(TOPIC)
+    for _ in range(5):
+        append(log, 10)
+        log.append_gap(10)
+    append(log, 1)
+    append(log, 1)
+    assert run_virtual(stream(cluster, fetch_bytes=900), monkeypatch) == (52, set())
+    assert len(cluster.fetches) == 5
+
+
+class CompatibleCluster(LogCluster):
+    """A server that returns whole objects from their start, and reports neither a log start nor a stable offset."""
+
+    def _read(self, broker, name, wanted, request):
+        batches = self.topics[name][0].batches
+        index = (
+            next(index for index, one in enumerate(batches) if wanted.fetch_offset in one.offsets) // 3 * 3
+        )
+        records = b"".join(one.data for one in batches[index : index + 3])
+        unknown = {"log_start_offset": -1, "last_stable_offset": -1}
+        return {**super()._read(broker, name, wanted, request), **unknown, "records": records}
+
+
+@pytest.mark.parametrize("name", READERS)
+def test_a_server_may_return_batches_from_before_the_requested_offset(name: str, monkeypatch) -> None:
+    cluster = CompatibleCluster()
+    (log,) = cluster.create(TOPIC)
+    for _ in range(6):
+        append(log, 10)
+    log.log_start = 25
+    assert run_virtual(READERS[name](cluster), monkeypatch) == (35, set())
