@@ -212,13 +212,21 @@ class ClusterLoginLimiter:
         """Return whether exactly one broker rejects credentials that another broker has accepted."""
         return len(self._refused_by) == 1 and bool(self._accepted_by.keys() - self._refused_by)
 
+    def _is_still_welcome(self, address: Address) -> bool:
+        """Return whether a broker has just accepted the credentials, and only brokers that never did reject them."""
+        return (
+            self._clock() - self._accepted_by.get(address, -math.inf) < _BURST_GAP_S
+            and self._refused_by.isdisjoint(self._accepted_by)
+            and self._cluster_backoff.refusals < MAX_LOGIN_ATTEMPTS
+        )
+
     def _broker_wait_s(self, address: Address) -> float:
         """Return the seconds until this broker may be tried again."""
         broker_backoff = self._broker_backoffs.get(address)
         if broker_backoff is not None and broker_backoff.wait_s:
             return broker_backoff.wait_s
         if not self._is_isolated_rejection:
-            return self._cluster_backoff.wait_s
+            return 0.0 if self._is_still_welcome(address) else self._cluster_backoff.wait_s
         if address in self._refused_by and self._cluster_backoff.refusals >= MAX_LOGIN_ATTEMPTS - 1:
             return math.inf  # Save the last attempt for another broker.
         return 0.0

@@ -9,12 +9,15 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from enum import Flag, auto
+from typing import Final
 
 from ktui.adapters.client._confirmation.model import BrokerView, name_senders
 from ktui.adapters.client._doubt import Doubt, Verdict
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.formats import name_brokers
+
+_NO_SECOND_BROKER: Final = Doubt(Verdict.UNCONFIRMED, "no second broker confirmed it")
 
 
 class Difference(Flag):
@@ -76,17 +79,31 @@ class Comparison:
         """Whether more brokers hold the best view than any other current view."""
         return 2 * len(_senders(self.agreeing)) > len(_senders(self.current))
 
-    def doubts(self, silent: Collection[int], required: Collection[int] = ()) -> dict[str | None, Doubt]:
+    def doubts(
+        self, silent: Collection[Address], required: Collection[Address] = ()
+    ) -> dict[str | None, Doubt]:
         """Return the doubts about the best view, given the brokers that did not respond and those that had to."""
-        doubts: dict[str | None, Doubt] = {}
-        for name in {name for view in self.dissenting for name in differing_topics(view, self.best)}:
-            doubts[name] = self._topic_doubt(name)
-        if (doubt := self._general_doubt(silent, required)) is not None:
-            doubts[None] = doubt
-        return doubts
+        names = {name for view in self.current for name in view.topics}
+        doubts: dict[str | None, Doubt | None] = {
+            None: self._general_doubt(silent, required),
+            **{name: self._topic_doubt(name, required) for name in names},
+        }
+        return {key: doubt for key, doubt in doubts.items() if doubt is not None}
 
-    def _topic_doubt(self, name: str) -> Doubt:
-        others = [view for view in self.dissenting if topic_difference(view, self.best, name)]
+    def _topic_doubt(self, name: str, required: Collection[Address]) -> Doubt | None:
+        topic, objectors = self.best.topics.get(name), self.dissenting
+        if topic is not None and topic.id is None:  # A replica that looks stale may have a recreated topic.
+            objectors = [*objectors, *(view for view in self.behind if view.address in required)]
+        if others := [view for view in objectors if topic_difference(view, self.best, name)]:
+            return self._disagreement(name, others)
+        if topic is None or len(_senders([view for view in self.views if name in view.topics])) > 1:
+            return None
+        # The other replicas may have returned after the only listed broker was cut off.
+        is_alone = len(self.best.brokers) == 1 and not self.best.replicas([name]) <= self.best.brokers.keys()
+        is_withheld = any(name not in view.topics for view in self.current)
+        return _NO_SECOND_BROKER if (is_alone and not self.behind) or is_withheld else None
+
+    def _disagreement(self, name: str, others: Sequence[BrokerView]) -> Doubt:
         if all(view.lacks(name) for view in others):
             return Doubt(Verdict.UNCONFIRMED, f"{name} is unknown to {name_senders(others)}")
         if self.best.lacks(name):
@@ -94,7 +111,7 @@ class Comparison:
         sides = f"{name_senders(self.agreeing)} and {name_senders(others)}"
         return Doubt(Verdict.DISPUTED, f"{sides} disagree about {name}")
 
-    def _general_doubt(self, silent: Collection[int], required: Collection[int]) -> Doubt | None:
+    def _general_doubt(self, silent: Collection[Address], required: Collection[Address]) -> Doubt | None:
         live = self.best.brokers
         addresses, senders = set(live.values()), _senders(self.current)
         if not live:
@@ -103,11 +120,13 @@ class Comparison:
             return None
         if self._were_stale(self.current):
             return Doubt(Verdict.DISPUTED, f"{name_senders(self.current)} fell behind the other brokers")
-        if absent := sorted(broker for broker in silent if broker in required and broker in live):
+        if absent := sorted(
+            broker for broker, address in live.items() if address in silent and address in required
+        ):
             return Doubt(Verdict.UNCONFIRMED, f"{name_brokers(absent)} did not respond")
         if len(senders) > 1 or addresses <= _senders(self.views):
             return None
-        return Doubt(Verdict.UNCONFIRMED, "no second broker confirmed it")
+        return _NO_SECOND_BROKER
 
     def _is_behind(self, group: Sequence[BrokerView], others: Sequence[BrokerView]) -> bool:
         """Return whether one set of equal views is older than another. The first evidence that orders them decides."""
@@ -118,12 +137,13 @@ class Comparison:
                 with_ids |= topic_difference(view, other, name)
             else:
                 without_ids |= topic_difference(view, other, name)
+        lead = len(_senders(group)) - len(_senders(others))
         evidence = (
             (not view.brokers, not other.brokers),
             (Difference.OLDER in with_ids, Difference.NEWER in with_ids),
             (self._was_dropped(view, other), self._was_dropped(other, view)),
-            # Without topic IDs, lower epochs can also belong to a recreated topic.
-            (Difference.OLDER in without_ids, Difference.NEWER in without_ids),
+            # Without topic IDs, lower epochs can also belong to a recreated topic, so they must be outnumbered.
+            (Difference.OLDER in without_ids and lead < 0, Difference.NEWER in without_ids and lead > 0),
             (self._were_stale(group), self._were_stale(others)),
         )
         return next((is_older for is_older, is_newer in evidence if is_older != is_newer), False)

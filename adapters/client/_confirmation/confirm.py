@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import logging
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import Final, TypeVar
@@ -12,7 +11,7 @@ from ktui.adapters.client._confirmation.comparison import Comparison, agree, dif
 from ktui.adapters.client._confirmation.model import BrokerView, Confirmation
 from ktui.adapters.client._confirmation.witnesses import WitnessRound
 from ktui.adapters.client.connections._link_pool import LinkPool
-from ktui.adapters.client.connections._stale_brokers import StaleBroker, StaleBrokers
+from ktui.adapters.client.connections._stale_brokers import StaleBrokers
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.network_meter import NetworkMeter
@@ -20,7 +19,6 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.cluster_id import _brokers_named_at_verification
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
-from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.concurrency import _in_background
@@ -28,15 +26,14 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import run_steps
 
 T = TypeVar("T")
-log = logging.getLogger(__name__)
 
 MAX_TOPICS: Final = 100
 """The number of topics that are worth comparing. A longer list would triple a large download."""
 _VIEWS: Final = 3
 _PAUSES_S: Final = (0.05, 0.1, 0.25, 0.6)
 """The pauses before brokers that differ are compared again. A change normally reaches them within milliseconds."""
-_SKIP_S: Final = 10.0
-"""How long a witness is left out after it cost a wait, so that a series of reads pays for it only once."""
+_MAX_REPLACEMENTS: Final = 2
+"""How often witnesses that fail at once are replaced by others."""
 
 
 class MetadataCheck:
@@ -62,12 +59,14 @@ class MetadataCheck:
         self._network = self._pool.network if self._pool else NetworkMeter()
         # A stale broker is cleared only once it agrees on the topic that exposed it.
         evidence = (entry.topic for entry in self._stale.behind.values() if entry.topic)
-        self._names = list(dict.fromkeys((*names, *evidence)))
+        self._requested = list(names)
+        self._names = list(dict.fromkeys((*self._requested, *evidence)))
         self._timeout_s = timeout_s
         self._is_urgent = is_urgent
         self._is_thorough = is_thorough
         self._turn = turn
-        self._silent: dict[int, Address] = {}
+        self._silent: set[Address] = set()
+        self._ids: dict[Address, int] = {}
 
     async def run(self, on_first: Callable[[BrokerView], None] = lambda _: None) -> Confirmation:
         """Return the best supported view. Raises AdapterError if the usual broker fails, but not if a witness does.
@@ -94,48 +93,46 @@ class MetadataCheck:
         await link.versions()
         address = _address_of(link)
         with WitnessRound(self._read_witness, self._network) as witnesses:
-            known = self._known_brokers()
-            witnesses.ask(self._choose(known, {address}))
+            witnesses.ask(self._choose(self._known_brokers(), {address}))
             metadata = await self._read(link)
-            listed = {broker.id: Address(broker.host, broker.port) for broker in metadata.header.brokers}
-            if _address_of(link) != address:
-                address = None  # The link has changed brokers, before or after this response.
-            sender = next((broker for broker, at in {**known, **listed}.items() if at == address), None)
-            first = BrokerView(metadata, address, sender)
-            self._links.learn(listed)
+            # If the link has changed brokers, it is unknown which one sent the response.
+            first = self._view(metadata, address if _address_of(link) == address else None)
+            self._links.learn(first.brokers)
             on_first(first)
-            witnesses.ask(self._choose(listed, {address, *witnesses.asked.values()}))
-            await self._wait(witnesses, first, needed=2 if sender is None else 1)
+            witnesses.ask(self._unlisted_addresses(first))
+            needed = 2 if first.broker is None else 1
+            for _ in range(_MAX_REPLACEMENTS + 1):
+                witnesses.ask(self._choose(first.brokers, {first.address, *(witnesses.asked - self._silent)}))
+                await self._wait(witnesses, first, needed=needed)
+                if len(witnesses.views) >= needed or witnesses.pending:
+                    break
             return Comparison([first, *witnesses.views], self._stale.behind)
 
     async def _next_round(self, previous: Comparison) -> Comparison:
         """Ask the same brokers again, and replace the stale ones with others that the best view lists."""
-        senders = {view.broker: view.address for view in previous.views if view.address}
-        current = {view.address for view in previous.current}
+        senders = [view.address for view in previous.views if view.address]
         with WitnessRound(self._read_witness, self._network) as witnesses:
-            witnesses.ask(senders)
-            witnesses.ask(self._choose(previous.best.brokers, current))
+            witnesses.ask(address for address in senders if address not in self._silent)
+            witnesses.ask(self._choose(previous.best.brokers, {view.address for view in previous.current}))
             await self._wait(witnesses, previous.best, needed=len(senders))
             # What a broker has reported remains evidence if it falls silent.
-            kept = (view for view in previous.views if view.broker in witnesses.silent)
-            views = {view.broker: view for view in (*witnesses.views, *kept)}
-        return Comparison([*views.values()] or previous.views, self._stale.behind)
+            views = [*witnesses.views, *(view for view in previous.views if view.address in self._silent)]
+        return Comparison(views or previous.views, self._stale.behind)
 
     async def _wait(self, witnesses: WitnessRound, view: BrokerView, *, needed: int) -> None:
         await witnesses.wait(needed=needed, required=self._required(view))
-        self._silent |= {broker: at for broker, at in witnesses.silent.items() if broker is not None}
-        self._skip(witnesses.silent.values())
-        for each in witnesses.views:
-            if each.broker is not None:
-                self._silent.pop(each.broker, None)
+        self._silent |= witnesses.silent
+        self._stale.overdue.add(witnesses.pending)
 
     def _is_settled(self, comparison: Comparison) -> bool:
         """Return whether asking again could show nothing new."""
-        asked = {*(view.address for view in comparison.views), *self._silent.values()}
-        if self._is_thorough and self._choose(comparison.best.brokers, asked):
+        if self._is_thorough and self._choose(
+            comparison.best.brokers, {view.address for view in comparison.views}
+        ):
             return False
-        known_stale = self._stale.behind
-        return not comparison.dissenting and all(view.address in known_stale for view in comparison.behind)
+        return all(view.address in self._stale.dissenting for view in comparison.dissenting) and all(
+            view.address in self._stale.behind for view in comparison.behind
+        )
 
     def _known_brokers(self) -> Mapping[int, Address]:
         """Return the brokers that can be asked a round trip before the first response lists them."""
@@ -143,61 +140,66 @@ class MetadataCheck:
             return {}
         if not self._pool.known():
             self._pool.learn(_brokers_named_at_verification(self._pool))
+        self._ids |= {address: broker for broker, address in self._pool.known().items()}
         return self._pool.known()
 
-    def _choose(
-        self, brokers: Mapping[int, Address], asked: Collection[Address | None]
-    ) -> dict[int, Address]:
+    def _choose(self, brokers: Mapping[int, Address], asked: Collection[Address | None]) -> list[Address]:
         """Return the witnesses to ask in addition. A stale broker is included only to see if it has caught up."""
-        addresses, behind = set(brokers.values()), self._stale.behind
+        addresses, behind = dict.fromkeys(brokers[id] for id in sorted(brokers)), self._stale.behind
         if len(addresses) == 1:
-            return {}
-        others = {id: at for id, at in sorted(brokers.items()) if at not in asked and id not in self._silent}
+            return []
+        others = [address for address in addresses if address not in asked and address not in self._silent]
         if self._is_thorough:
             return others
-        now = asyncio.get_running_loop().time()
-        others = {id: at for id, at in others.items() if self._stale.skipped_until.get(at, now) <= now}
-        counted = len(addresses.intersection(asked).difference(behind))
-        chosen = _spread([id for id, at in others.items() if at not in behind], _VIEWS - counted)
+        others = [address for address in others if address not in self._stale.overdue]
+        counted = sum(address in addresses and address not in behind for address in asked)
+        chosen = _spread([address for address in others if address not in behind], _VIEWS - counted)
         if self._turn is not None and chosen:
             chosen = [chosen[self._turn % len(chosen)]] if len(asked) == 1 else []
-        return {id: at for id, at in others.items() if id in chosen or at in behind}
+        return [address for address in others if address in chosen or address in behind]
 
-    def _required(self, view: BrokerView) -> set[int]:
+    def _unlisted_addresses(self, view: BrokerView) -> list[Address]:
+        """Return other addresses to try if a broker lists only itself, although the topics have more replicas."""
+        if self._pool is None or len(view.brokers) != 1:
+            return []
+        absent = view.replicas(self._requested).difference(view.brokers)
+        addresses = [*map(self._pool.address_of, absent), *self._pool._bootstrap] if absent else []
+        return [
+            each for each in addresses if each and each != view.address and each not in self._stale.overdue
+        ]
+
+    def _required(self, view: BrokerView) -> set[Address]:
         """Return the brokers that must respond. Whichever broker has taken over a partition is one of its replicas."""
-        topics = view.topics.values() if self._is_thorough else ()
-        return {broker for topic in topics for row in partitions(topic.table) for broker in row.replicas}
+        replicas = view.replicas(self._requested) if self._is_thorough else ()
+        return {view.brokers[broker] for broker in replicas if broker in view.brokers}
 
-    async def _read_witness(self, broker: int | None, address: Address) -> BrokerView:
-        node = broker if broker is not None and self._links.address_of(broker) == address else address
-        link = self._links.link(node, Lane.READ, timeout_s=self._timeout_s, is_urgent=self._is_thorough)
-        return BrokerView(await self._read(link), address, broker)
+    async def _read_witness(self, address: Address) -> BrokerView:
+        link = self._links.link(address, Lane.READ, timeout_s=self._timeout_s, is_urgent=self._is_thorough)
+        return self._view(await self._read(link), address)
 
     async def _read(self, link: Link) -> NamedMetadata:
         return await run_steps(MetadataDecoder().decode_named(await fetch_metadata(link, self._names)))
 
-    def _skip(self, addresses: Iterable[Address | None]) -> None:
-        until = asyncio.get_running_loop().time() + _SKIP_S
-        self._stale.skipped_until |= {address: until for address in addresses if address}
+    def _view(self, metadata: NamedMetadata, address: Address | None) -> BrokerView:
+        self._ids |= {Address(broker.host, broker.port): broker.id for broker in metadata.header.brokers}
+        return BrokerView(metadata, address, None if address is None else self._ids.get(address))
 
     def _update_pool(self, comparison: Comparison, confirmation: Confirmation) -> None:
         """Remember who is stale and who has caught up, and move the lanes to a broker that holds the best view."""
         best = confirmation.view
-        behind = {
-            view.address: StaleBroker(view.broker, next(iter(differing_topics(view, best)), None))
-            for view in confirmation.stale
-            if view.address
-        }
-        for address in behind.keys() - self._stale.behind.keys():
-            log.warning("%s serves stale metadata, so other brokers are used", address)
-        current = comparison.agreeing if confirmation.doubt() is None else ()
-        self._stale.update(behind, (view.address for view in current if view.address))
+        for view in confirmation.stale:
+            if view.address is not None:
+                self._stale.mark(view.address, view.broker, next(iter(differing_topics(view, best)), None))
+        if confirmation.doubt() is None:
+            self._stale.clear({view.address for view in comparison.agreeing})
+        self._stale.dissenting.add(view.address for view in comparison.dissenting if view.address)
         self._links.learn(best.brokers)
-        if not comparison.is_decisive:
-            return
-        if not any(doubt.is_dispute for doubt in confirmation.doubts.values()):
-            self._skip(view.address for view in comparison.dissenting)
-        if self._pool and best.address and (confirmation.stale or comparison.dissenting):
+        if (
+            self._pool
+            and best.address
+            and comparison.is_decisive
+            and (confirmation.stale or comparison.dissenting)
+        ):
             self._pool.choice._prefer(self._pool.endpoint(best.address))
 
 
@@ -236,7 +238,7 @@ def _has_moved(view: BrokerView, earlier: Sequence[BrokerView]) -> bool:
     return any(each.address == view.address and not agree(each, view) for each in earlier)
 
 
-def _spread(brokers: Sequence[int], count: int) -> list[int]:
+def _spread(brokers: Sequence[Address], count: int) -> list[Address]:
     """Pick brokers that are far apart in a sorted list, because neighbours often share a rack and its faults."""
     if count >= len(brokers):
         return list(brokers)

@@ -11,6 +11,7 @@ from ktui.adapters.client._doubt import Doubt
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.metadata.decoder import NamedMetadata
 from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.formats import name_brokers
 from ktui.frozen import frozen
@@ -38,6 +39,11 @@ class BrokerView:
     def topics(self) -> Mapping[str, TopicState]:
         errors = self.metadata.topic_errors
         return {topic.name: topic for topic in self.metadata.topics if not errors.get(topic.name)}
+
+    def replicas(self, names: Iterable[str]) -> set[int]:
+        """Return the brokers that hold replicas of these topics, whether or not they are live."""
+        tables = (self.topics[name].table for name in names if name in self.topics)
+        return {broker for table in tables for row in partitions(table) for broker in row.replicas}
 
     def lacks(self, name: str) -> bool:
         """Return whether the broker says that a topic does not exist, as opposed to refusing to describe it."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Collection, Mapping
+from collections.abc import Awaitable, Callable, Collection, Iterable
 from contextlib import suppress
 from typing import Final
 
@@ -21,14 +21,10 @@ _FURTHER_VIEW_WAIT_S: Final = 0.2
 class WitnessRound:
     """The requests of one comparison. Use it as a context manager, which cancels those that are still running."""
 
-    def __init__(
-        self, read: Callable[[int | None, Address], Awaitable[BrokerView]], network: NetworkMeter
-    ) -> None:
-        self.asked: dict[int | None, Address] = {}
-        """The addresses by broker ID, or under None if the ID is unknown."""
+    def __init__(self, read: Callable[[Address], Awaitable[BrokerView]], network: NetworkMeter) -> None:
         self._read = read
         self._network = network
-        self._tasks: dict[int | None, asyncio.Task[BrokerView | None]] = {}
+        self._tasks: dict[Address, asyncio.Task[BrokerView | None]] = {}
 
     def __enter__(self) -> WitnessRound:
         return self
@@ -38,51 +34,54 @@ class WitnessRound:
             task.cancel()
 
     @property
+    def asked(self) -> set[Address]:
+        return set(self._tasks)
+
+    @property
     def views(self) -> list[BrokerView]:
         """The responses so far, in the order of the requests."""
         return [view for task in self._tasks.values() if task.done() and (view := task.result())]
 
     @property
-    def silent(self) -> dict[int | None, Address]:
+    def pending(self) -> set[Address]:
+        return {address for address, task in self._tasks.items() if not task.done()}
+
+    @property
+    def silent(self) -> set[Address]:
         """The brokers that failed, or have not responded yet."""
-        responded = {view.broker for view in self.views}
-        return {broker: address for broker, address in self.asked.items() if broker not in responded}
+        return self.asked.difference(view.address for view in self.views)
 
-    def ask(self, brokers: Mapping[int, Address] | Mapping[int | None, Address]) -> None:
+    def ask(self, addresses: Iterable[Address]) -> None:
         """Send the request to those of the brokers that have not had it."""
-        for broker, address in brokers.items():
-            if broker not in self.asked and address not in self.asked.values():
-                self.asked[broker] = address
-                self._tasks[broker] = asyncio.create_task(self._try(broker, address))
+        for address in addresses:
+            if address not in self._tasks:
+                self._tasks[address] = asyncio.create_task(self._try(address))
 
-    async def wait(self, *, needed: int, required: Collection[int] = ()) -> None:
+    async def wait(self, *, needed: int, required: Collection[Address] = ()) -> None:
         """Wait for the `required` brokers until their requests time out, and for the others until they are overdue.
 
         The wait is shorter once `needed` brokers have responded.
         """
-        loop, network = asyncio.get_running_loop(), self._network
-        started_at = loop.time()
+        network, started_at = self._network, asyncio.get_running_loop().time()
 
         def deadline() -> float:
             # A broker that serves other requests is busy, not hung.
-            heard_at = [network.node(self.asked[broker]).heard_at for broker in self._pending()]
+            heard_at = [network.node(address).heard_at for address in self.pending]
             due_at = max((started_at, *heard_at)) + network.setup_s + network.round_trip_s()
             if len(self.views) >= needed:
                 return due_at + _FURTHER_VIEW_WAIT_S
-            return (loop.time() if network.is_logging_in else due_at) + _SECOND_VIEW_WAIT_S
+            turn_s = network.setup_s if network.is_logging_in else 0.0  # A login can wait for another one.
+            return due_at + turn_s + _SECOND_VIEW_WAIT_S
 
-        if awaited := [task for broker, task in self._tasks.items() if broker in required]:
+        if awaited := [task for address, task in self._tasks.items() if address in required]:
             await asyncio.wait(awaited)
         with suppress(TimeoutError):
-            while pending := self._pending():
+            while tasks := [self._tasks[address] for address in self.pending]:
                 async with sliding_timeout(deadline):
-                    await asyncio.wait(pending.values(), return_when=asyncio.FIRST_COMPLETED)
+                    await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
 
-    def _pending(self) -> dict[int | None, asyncio.Task[BrokerView | None]]:
-        return {broker: task for broker, task in self._tasks.items() if not task.done()}
-
-    async def _try(self, broker: int | None, address: Address) -> BrokerView | None:
+    async def _try(self, address: Address) -> BrokerView | None:
         try:
-            return await self._read(broker, address)
+            return await self._read(address)
         except AdapterError:
             return None

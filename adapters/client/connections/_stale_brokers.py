@@ -2,11 +2,34 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from typing import NamedTuple
+import logging
+import time
+from collections.abc import Collection, Iterable
+from typing import Final, NamedTuple
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NoResponseError
+
+log = logging.getLogger(__name__)
+
+_RECENT_S: Final = 10.0
+_FORGET_AFTER_S: Final = 600.0
+"""How long to keep a stale address that is no longer compared, such as an alias or a decommissioned broker."""
+
+
+class RecentAddresses:
+    """A set whose entries expire, so that a series of reads waits for the same broker only once."""
+
+    def __init__(self) -> None:
+        self._until: dict[object, float] = {}
+
+    def __contains__(self, address: object) -> bool:
+        return address in self._until and time.monotonic() < self._until[address]
+
+    def add(self, addresses: Iterable[Address]) -> None:
+        self._until = {address: until for address, until in self._until.items() if address in self}
+        for address in addresses:
+            self._until.setdefault(address, time.monotonic() + _RECENT_S)
 
 
 class StaleBroker(NamedTuple):
@@ -16,6 +39,7 @@ class StaleBroker(NamedTuple):
     """The broker ID, or None at an address that no broker advertises."""
     topic: str | None
     """A topic on which it is behind, or None if only its list of brokers showed that."""
+    seen_at: float
 
 
 class StaleBrokers:
@@ -27,8 +51,10 @@ class StaleBrokers:
         """The brokers that do not reach the quorum leader, even if they have missed nothing yet."""
         self.revision = 0
         """Increases for each new stale broker, so that all pools choose their endpoints again."""
-        self.skipped_until: dict[Address, float] = {}
-        """The loop time until which a broker is not worth waiting for as a witness."""
+        self.overdue = RecentAddresses()
+        """The witnesses that did not respond in time."""
+        self.dissenting = RecentAddresses()
+        """The brokers that kept differing from the others, without being provably behind."""
 
     @property
     def addresses(self) -> frozenset[Address]:
@@ -39,12 +65,18 @@ class StaleBrokers:
         self.revision += not addresses <= self.addresses
         self.cut_off = addresses
 
-    def update(self, behind: Mapping[Address, StaleBroker], current: Iterable[Address]) -> None:
-        """Record the result of a comparison."""
-        self.revision += not behind.keys() <= self.addresses
-        for address in current:
-            self.behind.pop(address, None)
-        self.behind.update(behind)
+    def mark(self, address: Address, broker: int | None, topic: str | None) -> None:
+        """Record that a broker has stayed behind."""
+        if address not in self.addresses:
+            log.warning("%s serves stale metadata, so other brokers are used", address)
+            self.revision += 1
+        self.behind[address] = StaleBroker(broker, topic, time.monotonic())
+
+    def clear(self, current: Collection[Address | None]) -> None:
+        """Remove the brokers that share a confirmed view, and those that have not been seen for a long time."""
+        for address, entry in list(self.behind.items()):
+            if address in current or time.monotonic() - entry.seen_at > _FORGET_AFTER_S:
+                del self.behind[address]
 
 
 def stale_broker_error(who: str) -> NoResponseError:

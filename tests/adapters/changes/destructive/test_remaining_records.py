@@ -172,12 +172,8 @@ DELETE_TOPIC: Final = {
         offsets={("orders", 0): 7},
     ),
     "dead replica": Row(DELETE, {at_start: faults.kill(3)}, DONE, {"orders": None}, {"orders": ORDERS}),
-    "only one live broker": Row(
-        DELETE,
-        {at_start: faults.together(faults.kill(1), faults.kill(3))},
-        DONE,
-        {"orders": None},
-        {"orders": ORDERS},
+    "the only live replica cannot know whether the others are back": Row(
+        DELETE, {at_start: faults.together(faults.kill(1), faults.kill(3))}, KEPT
     ),
     "stale leader": Row(
         DELETE, {at_start: STALE_LEADER}, DONE, {"orders": None}, {"orders": GROWN_ON_NEW_LEADER}

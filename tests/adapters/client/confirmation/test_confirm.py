@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import random
+from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.topic_checks import TopicMissingError, require_topic
 from ktui.adapters.changes.topic_spec import DeleteTopic
@@ -15,6 +17,9 @@ from ktui.adapters.client._doubt import Verdict
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.cluster_id import verified_pool
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, NoResponseError, RequestError
 from tests.support.clusters.log_cluster import FakePartition
 from tests.support.clusters.wired_cluster import ALIAS, WiredCluster
@@ -67,7 +72,8 @@ def test_description_is_current_through_any_bootstrap_server_while_two_brokers_a
 
     truth = [(log.leader, log.leader_epoch) for log in cluster.topics.get("t", ())]
     assert [(row.leader, row.leader_epoch) for row in (topic.partitions if topic else ())] == truth
-    assert topic is None or topic._doubt is None
+    has_no_witness = set(cluster.brokers) - set(cut) == {port % ALIAS}
+    assert topic is None or (topic._doubt is not None) == has_no_witness
     assert cluster.pool.known().keys() == set(cluster.brokers) - set(cut)
     assert {address.port % ALIAS for address in cluster.pool.choice._stale.addresses} <= set(cut)
 
@@ -191,3 +197,92 @@ def test_missing_topic_gets_a_note_only_without_a_second_broker(cluster, run, de
     with pytest.raises(TopicMissingError) as raised:
         run(cluster, lambda: require_topic(BrokerAdmin(cluster.pool), "absent"))
     assert ("stale" in str(raised.value)) is has_note
+
+
+@pytest.mark.parametrize(
+    ("ports", "result"), [((1,), (Verdict.UNCONFIRMED, set())), ((1, 2, 3), (None, {1}))]
+)
+def test_broker_that_lists_only_itself_does_not_confirm_a_replicated_topic(cluster, run, ports, result):
+    cluster.fence(2, 3)
+    cluster.freeze(1)
+    cluster.fenced = frozenset()
+    cluster.fence(1)
+
+    async def work():
+        cluster.pool.set_bootstrap([Address("127.0.0.1", port) for port in ports])
+        return await check(cluster)
+
+    assert run(cluster, work) == result
+
+
+@pytest.mark.parametrize(("frozen", "is_thorough"), [((1,), False), ((1, 2), True)])
+def test_higher_epochs_without_topic_ids_do_not_outrank_a_recreated_topic(cluster, run, frozen, is_thorough):
+    cluster.versions[ApiKey.METADATA] = VersionRange(4, 9)
+    cluster.move_leaders()
+    for broker in frozen:
+        cluster.freeze(broker)
+    cluster.create("t")
+    result = run(
+        cluster, lambda: MetadataCheck(cluster.pool, ["t"], timeout_s=10, is_thorough=is_thorough).run()
+    )
+    assert result.doubt("t").verdict is Verdict.DISPUTED
+
+
+def test_witnesses_that_refuse_connections_are_replaced(run):
+    cluster = WiredCluster(6)
+    cluster.create("t")
+    cluster.cut_off(1)
+    cluster.unreachable = {2, 6}
+    assert run(cluster, lambda: check(cluster)) == (None, {1})
+
+
+def test_stale_alias_is_forgotten_in_the_end(cluster, run):
+    async def work():
+        cluster.cut_off(1)
+        await check(cluster)
+        cluster.heal()
+        await asyncio.sleep(3_600)
+        await check(cluster)
+        return cluster.pool.choice._stale.addresses
+
+    assert run(cluster, work, 1 + ALIAS) == set()
+
+
+@pytest.mark.parametrize("fault", ["deleted", "denied"])
+def test_topic_that_a_witness_does_not_describe_stays_unconfirmed(cluster, run, fault):
+    cluster.freeze(1)
+    if fault == "deleted":
+        cluster.freeze(2)
+        cluster.topics.clear()
+    else:
+        cluster._describe = lambda name: {"name": name, "error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED}
+
+    async def work():
+        return [(await check(cluster))[0] for _ in range(2)]
+
+    assert run(cluster, work) == [Verdict.UNCONFIRMED] * 2
+
+
+@pytest.mark.parametrize("fault", ["reject", "hang"])
+def test_witnesses_that_fail_the_login_neither_stall_nor_lock_out_the_bootstrap_broker(cluster, run, fault):
+    sasl_authenticate, respond = 36, cluster.respond
+    cluster.versions |= {ApiKey.SASL_HANDSHAKE: VersionRange(1, 1), sasl_authenticate: VersionRange(0, 1)}
+    properties = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=u\nsasl.password=p"
+
+    async def with_sasl(broker, api, request, timeout_s):
+        if api == sasl_authenticate and broker != 1:
+            await asyncio.sleep(60 if fault == "hang" else 0.01)
+            return {"error_code": ErrorCode.SASL_AUTHENTICATION_FAILED}
+        if api in (ApiKey.SASL_HANDSHAKE, sasl_authenticate):
+            return {"mechanisms": ("PLAIN",)}
+        return await respond(broker, api, request, timeout_s)
+
+    async def work():
+        cluster.respond = with_sasl
+        cluster.pool = verified_pool(
+            replace(cluster.target, security=parse_security(properties, "client.properties"))
+        )
+        assert (await asyncio.wait_for(check(cluster), 2))[0] is Verdict.UNCONFIRMED
+        (await cluster.pool.open(1, timeout_s=10)).abort()
+
+    run(cluster, work)
