@@ -70,6 +70,10 @@ class BackupResult:
     _file_end: FileEnd | None = field(default=None, repr=False, compare=False)
     _leader_epochs: tuple[int, ...] = field(default=(), repr=False, compare=False)
     """The leader epoch of each partition when the backup began."""
+    _holes: tuple[int, ...] = field(default=(), repr=False, compare=False)
+    """The number of offsets in each partition that look compacted."""
+    _log_bytes: tuple[int, ...] = field(default=(), repr=False, compare=False)
+    """The size of the batches that each partition returned."""
 
     @property
     def is_complete(self) -> bool:
@@ -157,17 +161,20 @@ async def back_up_topic(
             download = Download(reader, ranges, writer, DeadLetterMasks(options.mask_rules))
             await download.run(BandwidthLimiter(options.bytes_per_s), retry.within_s, progress)
             await _check_same_topic(client, reader, download)
+            holes = tuple(account.compacted for account in download._offsets)
             trailer = download.trailer(
                 [
                     *_scope_notes(topic, options, groups),
                     *await _compaction_notes(reader, header),
-                    *_hole_notes(header, download._offsets.compacted),
+                    *_hole_notes(header, sum(holes)),
                 ]
             )
             path = _incomplete_path(options.path) if trailer.gaps else options.path
             file_bytes = await asyncio.to_thread(writer.finish, trailer, path)
             epochs = tuple(partition.leader_epoch for partition in topic.partitions)
-            return BackupResult(path, file_bytes, header, trailer, writer._file_end, epochs)
+            return BackupResult(
+                path, file_bytes, header, trailer, writer._file_end, epochs, holes, tuple(download._log_bytes)
+            )
     except OSError as error:
         raise ConfigError(f"Cannot write {options.path}: {error.strerror or error}.") from None
 

@@ -62,7 +62,9 @@ class Download:
         self._source_bytes = [0] * len(ranges)
         self._codec_bytes: Counter[int] = Counter({0: 0})
         self._gaps: list[Gap] = []
-        self._offsets = OffsetAccount()
+        self._offsets = [OffsetAccount()] * len(ranges)
+        self._log_bytes = [0] * len(ranges)
+        """The size of each partition's verified batches, including markers and aborted transactions."""
         self._first_records: dict[int, RecordMark] = {}
         """The first record that was copied from each partition."""
 
@@ -144,7 +146,8 @@ class Download:
             gaps.append(
                 Gap(partition, offsets.start, offsets.stop, "records lie outside their batch's offsets")
             )
-        self._offsets = self._offsets.plus(account)
+        self._offsets[partition] = self._offsets[partition].plus(account)
+        self._log_bytes[partition] += sum(batch.end - batch.start for batch in fetched.batches)
         self._gaps += sorted(gaps, key=lambda gap: gap.start)
         self._advance(partition, fetched.next_offset)
 

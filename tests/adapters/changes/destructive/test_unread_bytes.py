@@ -1,0 +1,62 @@
+"""The size of a log keeps a topic from being deleted when no fetch can tell its damage from compaction."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.changes import _unread_bytes
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from tests.adapters.changes.destructive import faults, scenario
+from tests.support.clusters.segment_cluster import SegmentCluster
+from tests.support.clusters.wired_cluster import WiredCluster
+from tests.support.virtual_time import run_virtual
+
+
+class SizedCluster(WiredCluster, SegmentCluster):
+    """Brokers that report the size of the segments of `audit`."""
+
+    overhead = 0
+    size_error = 0
+
+    async def respond(self, broker, api, request, timeout_s):
+        if api != ApiKey.DESCRIBE_LOG_DIRS:
+            return await super().respond(broker, api, request, timeout_s)
+        size = self.overhead + sum(len(one.data) for one in self.segments(self.topics["audit"][0]))
+        topics = [{"name": "audit", "partitions": [{"partition_index": 0, "partition_size": size}]}]
+        results = [] if self.size_error else [{"log_dir": "/data", "topics": topics}]
+        return {"error_code": self.size_error, "results": results}
+
+
+@pytest.mark.parametrize(
+    "case", ["small-damaged", "large-damaged", "compacted", "trimmed", "denied", "compatible"]
+)
+def test_only_unread_bytes_keep_a_topic_with_holes(case: str, tmp_path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(scenario, "WiredCluster", SizedCluster)
+    run = scenario.Scenario({})
+    cluster, (log,) = run.cluster, run.cluster.topics["audit"]
+    cluster.versions[ApiKey.DESCRIBE_LOG_DIRS] = VersionRange(1, 4)
+    scenario.append(log, range(300 if case == "large-damaged" else 3))
+    log.append_gap(1_000)
+    log.roll()
+    log.begin_transaction()
+    log.end_transaction(commit=False)
+    log.log_start = 3 if case == "trimmed" else 0
+    cluster.size_error = ErrorCode.CLUSTER_AUTHORIZATION_FAILED if case == "denied" else 0
+    if case == "compatible":
+        cluster.overhead = 100
+    else:
+        monkeypatch.setattr(_unread_bytes, "infer_release", lambda _: "4.4")
+    if is_damaged := case.endswith("damaged"):
+        faults.flip_bit(batch=0, byte=9, topic="audit")(cluster)
+
+    change = DeleteTopic("audit", backup_directory=scenario.BACKUPS)
+    outcome, message = run_virtual(run.run(change), monkeypatch)
+
+    assert outcome == (GuardName.BACKUP if is_damaged else OutcomeState.DONE), message
+    assert ("audit" in cluster.topics) == is_damaged
