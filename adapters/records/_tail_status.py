@@ -125,3 +125,4 @@ class PartitionPosition:
     offsets: OffsetAccount = OffsetAccount()
     is_start_compacted: bool = False
     """Whether compaction has removed the record at the requested start offset."""
+    has_structural_damage: bool = False

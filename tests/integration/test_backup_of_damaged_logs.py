@@ -64,9 +64,9 @@ def fill(real: Real, topic: str, key_prefixes: str, codec: str = "none") -> None
         assert writer.flush(SERVER_PATIENCE_S) == 0
 
 
-def tail(real: Real, topic: str, *options: str) -> tuple[list[int], dict]:
+def tail(real: Real, topic: str, *options: str, code: int = 0) -> tuple[list[int], dict]:
     ran = real.ktui("tail", topic, "--json", *options)
-    assert ran.returncode == 0, ran.stderr
+    assert ran.returncode == code, ran.stderr
     return [json.loads(line)["offset"] for line in ran.stdout.splitlines()], json.loads(ran.stderr)
 
 
@@ -84,7 +84,7 @@ def test_damage_is_a_gap_that_keeps_the_topic_from_being_deleted(
     with segment.open("r+b") as file:
         file.seek(position + byte)
         file.write(bytes(61) if mask == ZEROED else bytes([data[position + byte] ^ mask]))
-    offsets, summary = tail(real, topic)
+    offsets, summary = tail(real, topic, code=0 if case == "middle-control" else 2)
     assert offsets == [offset for offset in range(100) if offset not in lost]
     assert (summary["complete"], summary["offsets"]["unreadable"]) == (False, len(lost))
     refusal = real.refused(3, "topic", "delete", topic, "--backup", str(real.state), "--confirm", topic)

@@ -151,9 +151,13 @@ class Inspection:
             if earlier.batches and (yield from self._overlaps(served, earlier.batches[-1])):
                 self._misplaced.add(served.fingerprint(served.batches[0].start))
                 return (yield from self._recover(served.without(self._misplaced), DamageKind.OFFSET))
-        if (inside := (yield from self._look_inside(hole_end))) is not None:
-            return (yield from self._search(min(served, inside, key=self._resumes_at), _SKIPPED))
-        return compacted
+        if (inside := (yield from self._look_inside(hole_end))) is None:
+            return compacted
+        # Damage gives the same response every time. Storage that was merely slow does not.
+        if not served.size and (again := (yield Probe(offset))).size:
+            self._served = again
+            return (yield from self.run(is_exhausted=False))
+        return (yield from self._search(min(served, inside, key=self._resumes_at), _SKIPPED))
 
     def _look_inside(self, hole_end: int) -> Probing[Excerpt | None]:
         """Return any bytes that the index finds in a hole. A fetch from before it never crosses into a segment."""
@@ -183,9 +187,11 @@ class Inspection:
             wider = yield from self._widen(served, served.size, _UNKNOWN_END)
         else:
             wider = yield from self._read_from_before(_UNKNOWN_END)
-        if wider is not None and wider.first_from(self._offset):
-            return Finding(wider, wider.damage_at(self._offset) or cause)
-        return (yield from self._search(wider or served, cause))
+        best = wider or served
+        cause = best.damage_at(self._offset) or cause
+        return (
+            Finding(best, cause) if best.first_from(self._offset) else (yield from self._search(best, cause))
+        )
 
     def _read_from_before(self, hole_end: int) -> Probing[Excerpt | None]:
         """Return the log from an earlier batch up to the requested offset, or None if no such batch is near."""

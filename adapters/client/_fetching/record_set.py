@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
+from ktui.adapters.client.batches._verified import DamageKind
 from ktui.adapters.client.batches.record_batch import RecordBatch
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition
 from ktui.adapters.common.errors import ProtocolError
+
+OUTCOME_UNKNOWN: Final = "the marker of an earlier aborted transaction may be lost"
 
 
 class Damage(NamedTuple):
@@ -21,6 +24,11 @@ class Damage(NamedTuple):
     @property
     def reason(self) -> str:
         return f"corrupt on broker {self.broker}: {self.cause}"
+
+    @property
+    def is_structural(self) -> bool:
+        """Whether the sequence of batches is broken, and not just the contents of some."""
+        return self.cause not in (DamageKind.CHECKSUM, OUTCOME_UNKNOWN)
 
     def __str__(self) -> str:
         first, last = self.offsets[0], self.offsets[-1]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect
 from collections import Counter, defaultdict
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
@@ -15,7 +16,7 @@ from ktui.adapters.client._fetching.inspection import (
     Probe,
     Probing,
 )
-from ktui.adapters.client._fetching.record_set import Damage, RecordSet, offsets_of
+from ktui.adapters.client._fetching.record_set import OUTCOME_UNKNOWN, Damage, RecordSet, offsets_of
 from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
 from ktui.adapters.client.batches.record_batch import RecordBatch
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -31,7 +32,6 @@ _PROBE_CODES: Final = _INSPECTED_CODES | {ErrorCode.OFFSET_OUT_OF_RANGE, ErrorCo
 """The error codes that describe the log. Any other code fails the partition's fetch."""
 _SHARED_PROBE_BYTES: Final = 8 << 20
 _LARGE_BATCH_BYTES: Final = 1 << 20
-_OUTCOME_UNKNOWN: Final = "the marker of an earlier aborted transaction may be lost"
 
 Response = tuple[bytes, Mapping[TopicPartition, FetchedPartition]]
 
@@ -112,7 +112,7 @@ class FetchVerifier:
             doubtful = set(_after_lost_marker(excerpt, aborted)) - set(visible)
             batches = [batch for batch in batches if batch not in doubtful]
             lost += [
-                (offsets_of(batch), _OUTCOME_UNKNOWN) for batch in doubtful if batch.last_offset >= offset
+                (offsets_of(batch), OUTCOME_UNKNOWN) for batch in doubtful if batch.last_offset >= offset
             ]
         if batches and batches[0].last_offset < offset:
             batches = [batch for batch in batches if batch.last_offset >= offset]
@@ -141,17 +141,13 @@ def _after_lost_marker(excerpt: Excerpt, aborted: Sequence[tuple[int, int]]) -> 
 
     The damage may include the abort marker, and then they belong to a later transaction.
     """
+    transactions = sorted(aborted)
+    stops = [damage.stop_offset for damage in excerpt.damage if damage.stop_offset is not None]
     for batch in excerpt.batches:
-        starts = [
-            first
-            for producer, first in aborted
-            if producer == batch.producer_id and first <= batch.last_offset
-        ]
-        if (
-            starts
-            and not batch.is_control
-            and any(max(starts) < (damage.stop_offset or 0) <= batch.base_offset for damage in excerpt.damage)
-        ):
+        if batch.is_control or not (index := bisect(transactions, (batch.producer_id, batch.last_offset))):
+            continue
+        producer, first = transactions[index - 1]
+        if producer == batch.producer_id and bisect(stops, first) < bisect(stops, batch.base_offset):
             yield batch
 
 

@@ -16,7 +16,7 @@ from typing import Final, NamedTuple
 
 from crc32c import crc32c
 
-from ktui.adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, RecordBatch
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, RecordBatch, parse_batches
 from ktui.adapters.common.errors import AdapterError
 
 _HEADER: Final = struct.Struct(">qiibIhi8xqq6xi")
@@ -96,8 +96,10 @@ def read_batches(
         kind = _diagnose(data, position, end)
         if kind is DamageKind.LENGTH and not is_whole:
             break
-        kinds[position] = kind
-        position = _resume_position(data, position, end, batches[-1].last_offset if batches else 0, limit)
+        resumed = _resume_position(data, position, end, batches[-1].last_offset if batches else 0, limit)
+        if kind is DamageKind.CHECKSUM and _has_invalid_header(data, position, resumed):
+            kind = DamageKind.HEADER
+        kinds[position], position = kind, resumed
     ordered = _in_order(batches, offset, limit)
     is_damaged = kinds or len(ordered) < len(batches)
     damage = list(ranges_between(ordered, start, position, offset, kinds)) if is_damaged else []
@@ -168,6 +170,15 @@ def _diagnose(data: bytes, position: int, end: int) -> DamageKind:
     if has_unknown_magic or after < position + _MIN_LEGACY_BYTES:
         return DamageKind.HEADER
     return DamageKind.LENGTH if after > end else DamageKind.CHECKSUM
+
+
+def _has_invalid_header(data: bytes, start: int, end: int) -> bool:
+    """Return whether damage includes a header, as a zeroed block does that begins in the batch before it."""
+    try:
+        parse_batches(data, start, end)
+    except AdapterError:
+        return True
+    return False
 
 
 def _end_by_checksum(data: bytes, position: int, end: int) -> int | None:

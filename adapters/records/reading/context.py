@@ -201,6 +201,7 @@ class TailContext:
         for cursor in self.cursors.values():
             cursor.lost, cursor.damaged, cursor.was_truncated = 0, 0, False
             cursor._offsets, cursor._is_start_compacted = OffsetAccount(), False
+            cursor._has_structural_damage = False
 
     def reset_positions(self) -> None:
         """Discard in-flight work and clear every partition's position, so that start offsets are looked up again."""

@@ -105,6 +105,7 @@ class PartitionCursor:
     _offsets: OffsetAccount = field(default_factory=OffsetAccount)
     """The account of the offsets scanned since `start`."""
     _is_start_compacted: bool = False
+    _has_structural_damage: bool = False
     _read_in_epoch: int = NOTHING
     """The partition's leader epoch when the last batch was fetched."""
 
@@ -237,6 +238,7 @@ class PartitionCursor:
             self.seen,
             self._offsets,
             self._is_start_compacted,
+            self._has_structural_damage,
         )
 
 

@@ -472,6 +472,7 @@ class BrokerReader:
         context, spec = self._context, self._context.spec
         for damage in fetched.damage_before(cursor.stop):
             self._report_damage(cursor.partition, str(damage))
+            cursor._has_structural_damage |= damage.is_structural
         if spec.start == Offset(fetched.offset):
             cursor._is_start_compacted = account_for_offsets(fetched, fetched.offset + 1).compacted > 0
         if fetched.batches and fetched.batches[0].has_no_time and context.filter.has_time_range:

@@ -307,6 +307,8 @@ def _finish(engine: ActiveTail, *, as_json: bool, printed: Collection[str]) -> i
     _print_summary(view, stopped, as_json=as_json, printed=printed)
     if error is not None:
         return exit_code_for(error)
+    if any(place.has_structural_damage for topic in view.topics or (view,) for place in topic.places):
+        return ExitCode.NO_CONNECTION  # Scripts rely on the code of a malformed response.
     return ExitCode.REFUSED if stopped is StopReason.DELETED else ExitCode.DONE
 
 

@@ -7,8 +7,15 @@ import random
 import pytest
 
 from ktui.adapters.client._time_lookup.scan import Scan
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.compat.readers import fetched_records
+from ktui.adapters.records.reading.start import stream_tail
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
+from ktui.tui.cli.records.tail_runner import _finish
 from tests.adapters.client.fetching.whole_log_readers import READERS, TOPIC, Result, append, backed_up, stream
 from tests.support.clusters.log_cluster import NOW_MS, FakePartition
 from tests.support.clusters.segment_cluster import SegmentCluster
@@ -146,6 +153,36 @@ def test_a_read_that_starts_near_damage_loses_only_the_damaged_offsets(
     flip(cluster, log, 20, bit)
     gaps = set(range(max(start, 20), 30))
     assert run_virtual(stream(cluster, start=start), monkeypatch) == (END - start - len(gaps), gaps)
+
+
+@pytest.mark.parametrize(
+    ("skipped", "size", "code"), [(0, 0, 0), (100, 50, 0), (0, 61, 2), (100, 4096, 2), (0, 8, 2)]
+)
+@pytest.mark.parametrize("max_bytes", [1_500, 1 << 20])
+def test_tail_exits_2_if_a_header_is_zeroed(
+    max_bytes: int, skipped: int, size: int, code: int, monkeypatch
+) -> None:
+    cluster, log = filled()
+    cluster.max_bytes = max_bytes
+    segment, place = cluster.place_of(log, 20)
+    segment.data[place[skipped] : place[skipped] + size] = bytes(size)
+
+    async def run() -> int:
+        async with stream_tail(cluster, TailSpec(TOPIC, EARLIEST, follows=False)) as (running, chunks):
+            assert END - 1 in [record.offset async for chunk in chunks for record in chunk]
+        return _finish(running, as_json=True, printed=())
+
+    assert run_virtual(run(), monkeypatch) == code
+
+
+def test_fetched_records_raises_for_an_invalid_header(monkeypatch) -> None:
+    cluster, log = filled()
+    flip(cluster, log, 20, 8 * 8 + 7)
+    link, topic = cluster.pool.link(1, Lane.TAIL, timeout_s=5), FetchedTopic(TOPIC, cluster.topic(TOPIC).id)
+    with pytest.raises(ProtocolError, match="20 to 29"):
+        run_virtual(
+            fetched_records(link, topic, 0, 0, END, most_bytes=1 << 20, reads_committed=True), monkeypatch
+        )
 
 
 def test_a_scan_for_a_time_fails_only_if_damage_precedes_the_record(monkeypatch) -> None:

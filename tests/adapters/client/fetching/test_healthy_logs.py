@@ -160,3 +160,40 @@ def test_a_server_may_return_batches_from_before_the_requested_offset(name: str,
         append(log, 10)
     log.log_start = 25
     assert run_virtual(READERS[name](cluster), monkeypatch) == (35, set())
+
+
+class SlowStorageCluster(SegmentCluster):
+    """A server whose storage misses the deadline of one fetch, which then has neither records nor an error."""
+
+    def __init__(self, slow_fetch: int) -> None:
+        super().__init__()
+        self._countdown = slow_fetch
+
+    def _records(self, log, offset, limit, *, is_first):
+        self._countdown -= 1
+        return super()._records(log, offset, limit, is_first=is_first) if self._countdown else b""
+
+
+@pytest.mark.parametrize("name", ["stream", "tail", "backup"])
+@pytest.mark.parametrize("slow_fetch", [1, 2])
+def test_an_empty_response_at_the_start_of_a_segment_is_not_damage(
+    slow_fetch: int, name: str, monkeypatch
+) -> None:
+    cluster = SlowStorageCluster(slow_fetch)
+    (log,) = cluster.create(TOPIC)
+    for _ in range(2):
+        for _ in range(5):
+            append(log, 1)
+        log.roll()
+    assert run_virtual(READERS[name](cluster), monkeypatch) == (10, set())
+
+
+@pytest.mark.parametrize("slow_fetch", range(1, 9))
+def test_an_empty_probe_is_not_damage(slow_fetch: int, monkeypatch) -> None:
+    cluster = SlowStorageCluster(slow_fetch)
+    (log,) = cluster.create(TOPIC)
+    for _ in range(2):
+        for _ in range(10):
+            append(log, 1, bytes(5_000))
+        log.append_gap(10)
+    assert run_virtual(stream(cluster, start=15), monkeypatch) == (10, set())
