@@ -44,6 +44,7 @@ PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
     ProblemKind.BROKER_MISSING: 60,
     ProblemKind.BROKER_FENCED: 60,
     ProblemKind.BROKER_CUT_OFF: 60,
+    ProblemKind.DUPLICATE_ADDRESS: 60,
     ProblemKind.BROKER_FLAPPING: 60,
     ProblemKind.CONTROLLER_MISSING: 60,
     ProblemKind.CONNECTOR_FAILED: 60,
@@ -54,6 +55,8 @@ PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
     ProblemKind.MIRROR_STOPPED: 60,
     ProblemKind.BROKER_NOT_RESPONDING: 300,
     ProblemKind.BROKER_CATCHING_UP: 300,
+    ProblemKind.BROKER_ISOLATED: 300,
+    ProblemKind.ZOOKEEPER_SERVER_MISSING: 300,
     ProblemKind.UNDER_REPLICATED: 300,
     ProblemKind.DISK_FULL: 300,
     ProblemKind.INTERNAL_TOPIC_MISSING: 300,
@@ -88,6 +91,7 @@ PARTS: Final[Mapping[str, tuple[str, ...]]] = {
 _TOPIC_READS: Final = ("topics", "topic nodes", "some topics", NO_TOPICS_RETURNED[0], HIDDEN_TOPICS[0])
 """The `what` of the failures that leave the list of topics incomplete."""
 _BROKER_KINDS: Final = (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED)
+_OUT_OF_SYNC_KINDS: Final = (ProblemKind.BROKER_CATCHING_UP, ProblemKind.BROKER_ISOLATED)
 _EXPLAINS_GAP: Final[Mapping[str, tuple[ProblemKind, ...]]] = {
     "topics": (ProblemKind.ZOOKEEPER_UNREACHABLE,),
     "groups": _BROKER_KINDS,
@@ -106,12 +110,14 @@ _SAME_CAUSE: Final = {
     ProblemKind.BROKER_FENCED: ProblemKind.BROKER_MISSING,
     ProblemKind.BROKER_CUT_OFF: ProblemKind.BROKER_MISSING,
     ProblemKind.BROKER_FLAPPING: ProblemKind.BROKER_MISSING,
+    ProblemKind.BROKER_ISOLATED: ProblemKind.BROKER_CATCHING_UP,
     ProblemKind.TASK_FAILED: ProblemKind.CONNECTOR_FAILED,
 }
 """The kinds that count as the same cause as another kind.
 
 A broker that keeps crashing alternates between missing and fenced, and one that is cut off is fenced in the metadata
-of the others. Failed tasks have not recovered just because their connector failed.
+of the others. Failed tasks have not recovered just because their connector failed. An isolated broker looks
+like a lagging one until its own ISRs shrink.
 """
 _PARTITION_KINDS: Final[Mapping[str, PartitionClass]] = {
     ProblemKind.PARTITIONS_OFFLINE: PartitionClass.OFFLINE,
@@ -131,6 +137,8 @@ _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
     ProblemKind.MIRROR_STOPPED: _MARGIN_S,
     ProblemKind.INTERNAL_TOPIC_MISSING: _MARGIN_S,
     ProblemKind.CERTIFICATE_ENDS: _MARGIN_S,
+    ProblemKind.DUPLICATE_ADDRESS: _MARGIN_S,
+    ProblemKind.ZOOKEEPER_SERVER_MISSING: _MARGIN_S,
 }
 """How long a watcher that has just started needs to detect each of these kinds again."""
 
@@ -189,7 +197,7 @@ def _critical_pending_period_s(problem: Problem, flapping: Container[int | None]
     The warning for a broker that catches up takes minutes, and each drop of a flapping broker is too short to escalate.
     """
     is_drop = problem.kind in _BROKER_KINDS and problem.about.broker in flapping
-    if is_drop or problem.kind is ProblemKind.BROKER_CATCHING_UP:
+    if is_drop or problem.kind in _OUT_OF_SYNC_KINDS:
         return PENDING_PERIODS_S[ProblemKind.UNDER_MIN_ISR]
     return None
 
@@ -301,7 +309,7 @@ def _has_subject_recovered(kind: str, subject: str | None, snapshot: ClusterSnap
         return broker.state is not BrokerState.MISSING
     if kind == ProblemKind.BROKER_CUT_OFF and broker is not None and broker.state is BrokerState.UP:
         return snapshot.quorum is not None and is_fetching(snapshot.quorum, broker.id) is not False
-    if kind == ProblemKind.BROKER_CATCHING_UP and broker is not None:
+    if kind in _OUT_OF_SYNC_KINDS and broker is not None:
         # The replicas of a broker that is down or silent are listed under another problem.
         is_running = broker.state is BrokerState.UP and broker.silent_since is None
         return broker.id not in snapshot.shares or (is_running and not snapshot.topics.health.unjudged)

@@ -189,12 +189,20 @@ VERSIONS: Final = "broker versions"
 _CUT_OFF: Final = "current metadata"
 """The `what` of the failure reported when a broker responds, but does not reach the quorum. Its `where` is the broker.
 """
+_ZOOKEEPER_ROUTE: Final = "route to ZooKeeper"
+"""The `what` of the failure that accompanies `NO_ZOOKEEPER` if a broker has shown that ZooKeeper works."""
+_ZOOKEEPER_SERVER: Final = "ZooKeeper server"
+"""The `what` of the failure reported when a voter of a working ensemble does not serve. Its `where` is the address."""
+_SHARED_ADDRESS: Final = "shared address"
+"""The `what` of the warning that several brokers advertise one address. Its `where` is that address."""
 THROTTLE: Final = "throttle"
 """The `what` of the warning that a reassignment left a throttle behind. Its `where` is the broker."""
 INTERNAL_TOPIC: Final = "internal topic"
 """The `what` of the failure reported when a missing internal topic cannot be created. Its `where` is the topic."""
 CERTIFICATE: Final = "certificate"
 """The `what` of the warning that a certificate expires soon."""
+_LISTED_AS_PROBLEMS: Final = (INTERNAL_TOPIC, THROTTLE, _ZOOKEEPER_ROUTE, _ZOOKEEPER_SERVER, _SHARED_ADDRESS)
+"""The `what` of the failures that the problem list shows, and that leave no data unread."""
 OWN_CERTIFICATE: Final = "of this client"
 """The `where` of a warning about the client certificate. Other certificate warnings use the broker's address."""
 
@@ -215,7 +223,7 @@ class ReadFailure:
     until: float | None = None
     """For a warning, the time when the failure will begin."""
     is_urgent: bool = False
-    """Whether `until` is near."""
+    """Whether `until` is near, or a warning without a time needs action."""
     kind: FailureKind | None = None
     """The cause, or None if there is only the text, as in older recordings."""
 
@@ -394,9 +402,19 @@ class ClusterSnapshot:
     def is_metadata_frozen(self) -> bool:
         """Return whether there is no controller or no ZooKeeper, so that no leader or ISR can change."""
         return self.has_no_controller or (
-            self.mode is not Mode.KRAFT
-            and any((fault.what, fault.where) == NO_ZOOKEEPER and fault.blocks for fault in self.faults)
+            self._zookeeper_fault is not None and not self._brokers_reach_zookeeper
         )
+
+    @property
+    def _zookeeper_fault(self) -> ReadFailure | None:
+        """Return the failure if the cluster needs ZooKeeper, and ktui cannot reach it."""
+        found = (fault for fault in self.faults if (fault.what, fault.where) == NO_ZOOKEEPER and fault.blocks)
+        return None if self.mode is Mode.KRAFT else next(found, None)
+
+    @property
+    def _brokers_reach_zookeeper(self) -> bool:
+        """Return whether a broker has shown that only ktui is cut off from ZooKeeper."""
+        return any(fault.what == _ZOOKEEPER_ROUTE for fault in self.faults)
 
     @property
     def listener_fault(self) -> ReadFailure | None:

@@ -302,7 +302,7 @@ class LiveCluster(Generic[Maker]):
         """Restore temporary log levels and close every connection. Closing takes well under a second."""
         if "log_level_timers" in vars(self):
             await self.log_level_timers.finish()
-        await self.pool.close()
+        await asyncio.gather(self.pool.close(), self.poll._zookeeper_witness.close())
         if self.controllers is not self.pool:
             await self.controllers.close()
 
@@ -370,6 +370,7 @@ def make_cluster(
     )
     if zookeeper is not None:
         pool.guard.read_registrations = zookeeper.registrations
+        poll._add_zookeeper_checks(zookeeper)
     log = _create_metadata_log_source(poll) if target.live_log else None
     sources: list[ClusterSource] = [source for source in (log, zookeeper, poll) if source is not None]
     return LiveCluster(target, pool, controllers, poll, pictures, zookeeper, sources, with_log_dirs)

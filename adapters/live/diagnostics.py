@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Sequence
 from dataclasses import replace
 from functools import partial
 from time import perf_counter
@@ -34,6 +34,7 @@ from ktui.adapters.common.errors import (
     ConnectStep,
     FailureKind,
 )
+from ktui.adapters.polling._shared_addresses import SharedAddress, find_shared_addresses
 from ktui.adapters.polling.releases import infer_release
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -74,11 +75,13 @@ class ConnectionCheck:
     also_at: Address | None = None
     """A working bootstrap address, if the cluster has only this broker and the address must therefore lead to it."""
     kind: FailureKind | None = None
+    shared: SharedAddress | None = None
+    """Set if other brokers advertise this address too, and it is not known to lead to this broker."""
 
     @property
     def is_ok(self) -> bool:
-        """Return whether every step succeeded and the address leads to the expected cluster."""
-        return self.failed is None and self.mismatch is None
+        """Return whether every step succeeded and the address leads to the expected cluster and broker."""
+        return self.failed is None and self.mismatch is None and not (self.shared and self.shared.reached)
 
     @property
     def is_advertised(self) -> bool:
@@ -154,22 +157,34 @@ async def diagnose_cluster(
         yield ClusterPermissionsCheck(
             description.cluster_id, len(description.brokers), description.operations
         )
-        advertised: Mapping[str, Address] = {
-            f"broker {broker.id}": Address(broker.host, broker.port)
-            for broker in sorted(description.brokers, key=lambda broker: broker.id)
-        }
-        also_at = next(check.address for check in checks if check.is_ok) if len(advertised) == 1 else None
-        for check in await asyncio.gather(
-            *(
-                check_connection(what, address, security, timeout_s=target.timeout_s, opener=opener)
-                for what, address in advertised.items()
-            )
-        ):
+        also_at = (
+            next(check.address for check in checks if check.is_ok) if len(description.brokers) == 1 else None
+        )
+        for check in await _check_advertised(description, pool, opener, target.timeout_s):
             yield _with_mismatch(replace(check, also_at=also_at), identity)
         for check in await _check_controllers(target, pool, identity):
             yield check
     finally:
         await pool.close()
+
+
+async def _check_advertised(
+    description: ClusterDescription, pool: BrokerPool, opener: ConnectionOpener, timeout_s: float
+) -> list[ConnectionCheck]:
+    """Test each broker's advertised address, and whether one that active brokers share leads to all of them."""
+    addresses = dict(sorted((broker.id, Address(broker.host, broker.port)) for broker in description.brokers))
+    checks = await asyncio.gather(
+        *(
+            check_connection(f"broker {broker}", address, opener.security, timeout_s=timeout_s, opener=opener)
+            for broker, address in addresses.items()
+        )
+    )
+    by_broker = dict(zip(addresses, checks, strict=True))
+    active = (each.id for each in description.brokers if by_broker[each.id].is_ok and not each.is_fenced)
+    for shared in await find_shared_addresses(pool, {broker: addresses[broker] for broker in active}):
+        for broker in set(shared.brokers).difference(shared.reached):
+            by_broker[broker] = replace(by_broker[broker], shared=shared)
+    return list(by_broker.values())
 
 
 def _with_mismatch(check: ConnectionCheck, identity: ClusterIdentity) -> ConnectionCheck:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncIterator, Iterable, Mapping
+from collections.abc import AsyncIterator, Container, Iterable, Mapping
 from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
@@ -75,6 +75,7 @@ class OpenCluster:
         self._confirmation: Confirmation | None = None
         """What other brokers made of the metadata in the first snapshot."""
         self._needs_confirmation = not cluster.poll.state.scope.follows_changes
+        self._is_cross_checked = False
         self._running = asyncio.create_task(cluster.run(with_connectors=with_connectors))
 
     @property
@@ -170,27 +171,50 @@ class OpenCluster:
     async def with_reachability(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Return the snapshot corrected by direct connection attempts to the brokers.
 
-        A fault is added if no advertised address is reachable. Brokers that refuse connections are marked as
-        missing, because the cluster takes seconds to notice that. Those that fail two requests are marked as silent.
+        A fault is added if no advertised address is reachable. Brokers that fail two requests are marked as silent.
+        One that refuses connections may refuse only ktui, so it counts as missing only if the metadata is frozen.
         """
         if (fault := await self._listener_fault()) is not None:
             return (
                 snapshot if snapshot.listener_fault else replace(snapshot, faults=(fault, *snapshot.faults))
             )
         snapshot = await self._with_cut_off_brokers(snapshot)
+        snapshot = await self._with_cross_checks(snapshot)
         refusing = await self._cluster.poll.kind.find_refusing_brokers()
+        dead = refusing if refusing and await self._is_metadata_frozen(snapshot) else frozenset()
         # Without a quorum, the broker poller marks dead brokers too, and they are then no longer probed above.
-        refusing |= _missing_brokers(self.newest()) - _missing_brokers(snapshot)
-        failed = {fault.broker for fault in snapshot.faults if fault.what == VERSIONS} - refusing
+        dead |= _missing_brokers(self.newest()) - _missing_brokers(snapshot)
+        failed = {fault.broker for fault in snapshot.faults if fault.what == VERSIONS} - dead
         suspects = [broker.id for broker in snapshot.brokers if broker.id in failed]
         silent = await self._cluster.poll.liveness.confirm(suspects) if suspects else {}
-        corrected = _with_probe_results(snapshot, refusing, silent)
+        corrected = _with_probe_results(snapshot, dead, silent)
         if corrected.topics.health.unjudged and await self._load_min_isr(corrected):
             newest = self.newest()
             topics = newest.reported_topics or newest.topics
             served = ServedTopics().follow(topics, _missing_brokers(corrected))
             return replace(corrected, topics=served, reported_topics=topics)
         return corrected
+
+    async def _with_cross_checks(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+        """Add the faults that only a comparison of nodes reveals."""
+        poll = self._cluster.poll
+        if self._is_cross_checked and poll.state.scope.follows_changes:
+            return snapshot  # The pollers keep checking by themselves.
+        self._is_cross_checked = True
+        await poll._cross_check()
+        return self._with_newest_faults(snapshot, {poller.what for poller in poll._cross_checks})
+
+    def _with_newest_faults(self, snapshot: ClusterSnapshot, subjects: Container[str]) -> ClusterSnapshot:
+        """Return the snapshot with its faults about these subjects brought up to date."""
+        others = (fault for fault in snapshot.faults if fault.what not in subjects)
+        found = (fault for fault in self.newest().faults if fault.what in subjects)
+        return replace(snapshot, faults=(*others, *found))
+
+    async def _is_metadata_frozen(self, snapshot: ClusterSnapshot) -> bool:
+        """Return whether the cluster cannot notice a dead broker. Without ZooKeeper's address, ask a broker."""
+        if snapshot.is_metadata_frozen or self.zookeeper is not None:
+            return snapshot.is_metadata_frozen
+        return await self._cluster.poll._zookeeper_witness.is_zookeeper_working() is False
 
     async def _load_min_isr(self, snapshot: ClusterSnapshot) -> bool:
         """Read min.insync.replicas for topics that Kafka still reports as in sync, although a broker is dead.
@@ -231,9 +255,7 @@ class OpenCluster:
     async def with_internal_topics(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add a fault for each internal topic that is missing and cannot be created."""
         await self._cluster.poll.internal_topics.check()
-        others = (fault for fault in snapshot.faults if fault.what != INTERNAL_TOPIC)
-        found = (fault for fault in self.newest().faults if fault.what == INTERNAL_TOPIC)
-        return replace(snapshot, faults=(*others, *found))
+        return self._with_newest_faults(snapshot, {INTERNAL_TOPIC})
 
     async def _listener_fault(self) -> ReadFailure | None:
         """Wait for the check of the advertised addresses, and return its failure, or None if there is none.
@@ -379,18 +401,18 @@ def _missing_brokers(snapshot: ClusterSnapshot) -> frozenset[int]:
 
 
 def _with_probe_results(
-    snapshot: ClusterSnapshot, refusing: frozenset[int], silent: Mapping[int, float]
+    snapshot: ClusterSnapshot, dead: frozenset[int], silent: Mapping[int, float]
 ) -> ClusterSnapshot:
-    """Return the snapshot with the `refusing` brokers missing and out of all partitions, and the `silent` marked."""
-    if not refusing and not silent:
+    """Return the snapshot with the `dead` brokers missing and out of all partitions, and the `silent` marked."""
+    if not dead and not silent:
         return snapshot
     brokers = (
         replace(broker, state=BrokerState.MISSING)
-        if broker.id in refusing
+        if broker.id in dead
         else replace(broker, silent_since=silent.get(broker.id))
         for broker in snapshot.brokers
     )
-    topics = ServedTopics().follow(snapshot.topics, refusing)
+    topics = ServedTopics().follow(snapshot.topics, dead)
     reported = snapshot.reported_topics or snapshot.topics
     return without_down_controller(
         replace(snapshot, brokers=tuple(brokers), topics=topics, reported_topics=reported)

@@ -16,6 +16,8 @@ from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.polling._cut_off import CutOffPoller
+from ktui.adapters.polling._shared_addresses import SharedAddressPoller
+from ktui.adapters.polling._zookeeper_witness import ZooKeeperWitnessPoller
 from ktui.adapters.polling.advertised import AdvertisedPoller
 from ktui.adapters.polling.brokers import BrokersPoller
 from ktui.adapters.polling.certificates import CertificatesPoller
@@ -42,6 +44,7 @@ if TYPE_CHECKING:
     from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
     from ktui.adapters.rates.sampling.poller import RatesPoller
     from ktui.adapters.rates.snapshot import RatesSnapshot
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 FindBrokers = Callable[[], Awaitable[tuple[Address, ...]]]
 """A function that finds bootstrap addresses when none were given."""
@@ -154,6 +157,27 @@ class PollSource:
             self.topics.hidden.listings_read = self.log_dirs.first_round
         self._pollers += [self.cut_off, self.controller.roles] if self.state.scope.follows_changes else []
         self._pollers += [DefaultsPoller(self.state)] if self.state.target.live_log else []
+        self._cross_checks: list[Poller] = []
+        self._zookeeper_witness = ZooKeeperWitnessPoller(self.state, self._snapshot)
+        self._add_cross_check(SharedAddressPoller(self.state))
+
+    def _add_cross_check(self, poller: Poller) -> None:
+        """Add a poller that compares nodes. A command that reads once runs it only through `_cross_check`."""
+        self._cross_checks.append(poller)
+        if self.state.scope.follows_changes and self.state.scope.has_health:
+            self._pollers.append(poller)
+
+    def _add_zookeeper_checks(self, zookeeper: ZooKeeperSource) -> None:
+        """Add the checks that need ZooKeeper's address. Call this before `run`."""
+        from ktui.adapters.live._ensemble_poller import EnsemblePoller
+
+        self._add_cross_check(self._zookeeper_witness)
+        if len(zookeeper._ensemble.addresses) > 1:
+            self._add_cross_check(EnsemblePoller(self.state, zookeeper))
+
+    async def _cross_check(self) -> None:
+        """Run the pollers that compare nodes once. They report their results as faults."""
+        await asyncio.gather(*(poller.poll() for poller in self._cross_checks))
 
     def on_names(self, fresh: Collection[str], removed: Collection[str], short: Collection[str]) -> None:
         """Pass changed topic names to the settings poller, and poll the brokers at once if more topics are

@@ -21,6 +21,7 @@ from ktui.adapters.cluster.problems._flapping import FlappingBrokers
 from ktui.adapters.cluster.problems._replaced_disks import ReplacedDisks
 from ktui.adapters.cluster.problems.brokers import (
     _check_cut_off_brokers,
+    _check_shared_addresses,
     _mark_if_zookeeper_suspected,
     check_cluster_mismatch,
     check_cluster_unreachable,
@@ -67,6 +68,7 @@ CLUSTER_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]
     check_cluster_mismatch,
     check_down_brokers,
     _check_cut_off_brokers,
+    _check_shared_addresses,
     check_log_directories,
     check_internal_topics,
     check_leftover_throttles,
@@ -124,7 +126,9 @@ class ProblemDetector:
         is_same = len(self._last_inputs) == len(inputs) and all(map(is_, self._last_inputs, inputs))
         if is_same and now < self.changes_at:
             return self._tracker.view
-        if not self._last_inputs or self._last_inputs[0] is not snapshot:
+        if now >= self._catching_up.progress.expires_at:
+            self._checked_snapshot = None
+        if self._checked_snapshot is not snapshot:
             self._check_snapshot(snapshot, now)
         self._last_inputs, self.changes_at = inputs, connector_problems.next_escalation_time(connectors, now)
         found = [problem for check in TIME_DEPENDENT_CHECKS for problem in check(snapshot)]
@@ -139,7 +143,7 @@ class ProblemDetector:
         found = self._disks.add_to(found, snapshot, now, self.unclean.keep_s)
         found = self._flapping.add_to(found, snapshot, now)
         expiries = (self.unclean.changes_at, self._disks.changes_at, self._flapping.changes_at)
-        self.changes_at = min(self.changes_at, *expiries)
+        self.changes_at = min(self.changes_at, self._catching_up.progress.expires_at, *expiries)
         found += self._transactions.current(transactions, self.limits)
         found += self._groups.detect(groups, snapshot, connector_problems.problem_keys_by_group(connectors))
         gaps = [*_unchecked_parts(snapshot)]

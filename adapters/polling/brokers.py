@@ -162,7 +162,11 @@ class BrokersPoller(Poller):
         if state.mode is Mode.KRAFT:
             return state.has_no_quorum
         is_unverified = state.target.zookeeper is None and self.where in state.fault_locations(MIN_ISR)
-        return self._snapshot().is_metadata_frozen or (is_unverified and bool(state.silent or self._dead))
+        snapshot = self._snapshot()
+        is_frozen = snapshot.has_no_controller or (
+            snapshot.is_metadata_frozen and not state.may_zookeeper_work
+        )
+        return is_frozen or (is_unverified and bool(state.silent or self._dead))
 
     def _replacement_cluster_id(self) -> str | None:
         """Return the id of the cluster that has taken over a bootstrap address, unless the user expects an id.

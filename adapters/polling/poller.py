@@ -98,6 +98,8 @@ class PollState:
     """The active brokers that do not respond, each with the time of its first failed request."""
     rests: bool = False
     """Whether to poll less often for what is neither visible nor changing. Only a console knows what is visible."""
+    may_zookeeper_work: bool = False
+    """Whether ktui's own failure to reach ZooKeeper is no evidence: a broker reaches it, or is yet to be asked."""
 
     def __post_init__(self) -> None:
         if self.target.traffic_bytes_per_s is not None:

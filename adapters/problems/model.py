@@ -32,6 +32,8 @@ class ProblemKind(StrEnum):
     BROKER_MISSING = "broker-missing"
     BROKER_FENCED = "broker-fenced"
     BROKER_CUT_OFF = "broker-cut-off"
+    BROKER_ISOLATED = "broker-isolated"
+    DUPLICATE_ADDRESS = "duplicate-address"
     BROKER_NOT_RESPONDING = "broker-not-responding"
     BROKER_DISK_REPLACED = "broker-disk-replaced"
     BROKER_FLAPPING = "broker-flapping"
@@ -47,6 +49,7 @@ class ProblemKind(StrEnum):
     CONNECTOR_FAILED = "connector-failed"
     TASK_FAILED = "task-failed"
     CONTROLLER_MISSING = "controller-missing"
+    ZOOKEEPER_SERVER_MISSING = "zookeeper-server-missing"
     BROKER_CATCHING_UP = "broker-catching-up"
     UNDER_REPLICATED = "under-replicated"
     SLOW_BROKER = "slow-broker"
@@ -101,6 +104,8 @@ class ProblemSubject:
     directory_id: str | None = None
     """The directory ID that a node had before its disk was replaced."""
     new_directory_id: str | None = None
+    peers: tuple[int, ...] = ()
+    """The brokers with which an isolated broker does not replicate."""
 
 
 @frozen
@@ -209,6 +214,10 @@ class SuggestedAction(StrEnum):
     """Run `ktui quorum add`."""
     CHECK_MIRROR = "check-mirror"
     """Run `ktui mirror status`."""
+    CHECK_NETWORK = "check-network"
+    """Check the network path between nodes that are running."""
+    FIX_ADDRESS = "fix-address"
+    """Give each broker its own address in `advertised.listeners`."""
 
 
 @method_aliases(colours="affects_health")
@@ -241,7 +250,7 @@ class Problem:
     replication_factor: int = 2
     """The replication factor that `SuggestedAction.REASSIGN` suggests."""
     failure: FailureKind | None = None
-    """Why the cluster is unreachable. For `SuggestedAction.AUTHENTICATE`, this is the kind of credentials.
+    """Why the cluster or broker is unreachable. For `SuggestedAction.AUTHENTICATE`, this is the kind of credentials.
 
     With `blocked_by`, it is the failure that makes ktui suspect a blocker that it cannot confirm.
     """

@@ -51,7 +51,8 @@ def recovery_steps(problems: Iterable[Problem]) -> list[RecoveryStep]:
     voters: set[int] = set()
     for problem in (each for kind in CONTROL_PLANE_KINDS for each in listed if each.kind is kind):
         if problem.next is not SuggestedAction.START:
-            steps += [] if problem.explained_by else [(problem,)]
+            is_down = problem.next is not SuggestedAction.CHECK_NETWORK
+            steps += [(problem,)] if is_down and not problem.explained_by else []
         elif problem.about.controllers and broker_ids.issuperset(problem.about.controllers):
             voters.update(problem.about.controllers)  # combined nodes, which return with their brokers
         else:

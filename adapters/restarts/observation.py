@@ -25,7 +25,11 @@ _PARTITION_PROBLEMS: Final = (
     ProblemKind.UNDER_MIN_ISR,
     ProblemKind.UNDER_REPLICATED,
 )
-_OUT_OF_SYNC_KINDS: Final = (ProblemKind.UNDER_REPLICATED, ProblemKind.BROKER_CATCHING_UP)
+_OUT_OF_SYNC_KINDS: Final = (
+    ProblemKind.UNDER_REPLICATED,
+    ProblemKind.BROKER_CATCHING_UP,
+    ProblemKind.BROKER_ISOLATED,
+)
 
 
 def count_displaced_leaders(topics: TopicMap) -> Mapping[int, int]:

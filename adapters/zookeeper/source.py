@@ -15,12 +15,14 @@ from ktui.adapters.cluster.events import Gap, SourceName
 from ktui.adapters.cluster.model import NO_ZOOKEEPER, ZOOKEEPER_NOT_RESPONDING
 from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.zookeeper._ensemble_health import count_voters
 from ktui.adapters.zookeeper.acl_branch import AclBranch
 from ktui.adapters.zookeeper.branch_follower import BranchFollower
 from ktui.adapters.zookeeper.cluster_lookup import read_registrations
 from ktui.adapters.zookeeper.config_branch import ConfigBranch
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.protocol import OpenSession, SessionState, ZkSession
+from ktui.adapters.zookeeper.connection.reads import ZNodeReader
 from ktui.adapters.zookeeper.connection.server_status import ServerStatus, read_server_statuses
 from ktui.adapters.zookeeper.connection.session import KazooSession
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
@@ -113,6 +115,16 @@ class ZooKeeperSource:
     async def server_statuses(self) -> list[ServerStatus]:
         """Query the state of each server in the connect string."""
         return await read_server_statuses(self._ensemble, self._config)
+
+    async def _count_voters(self) -> int | None:
+        """Return the number of voters in the ensemble, or None if its configuration cannot be read."""
+        if not isinstance(self._session, ZNodeReader):
+            return None
+        try:
+            async with asyncio.timeout(RESPONSE_TIMEOUT_S):
+                return count_voters(await self._session._read_ensemble_config())
+        except (AdapterError, TimeoutError):
+            return None
 
     # -- ports.Source -----------------------------------------------------------------------------------
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common.errors import FailureKind
-from ktui.adapters.common.formats import and_more, counted, plural
+from ktui.adapters.common.formats import and_more, counted, name_brokers, plural
 from ktui.adapters.common.formats import join_with_conjunction as join_with_conjunction
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.problems.model import (
@@ -65,6 +65,8 @@ def fit_problem_title(problem: Problem, width: int, among: tuple[str, ...] = ())
     """
     title, about = problem_title(problem), problem.about
     excess = text_width(title) - width
+    if excess > 0 and about.peers:
+        return f"broker {about.broker} is not replicating"
     name = about.topic or about.group or about.connector
     if excess <= 0 or name is None:
         return title
@@ -159,7 +161,20 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
         f"wrong cluster at {safe(problem.about.place or 'an address')}"
     ),
     ProblemKind.NO_CONTROLLER: lambda problem: "no active controller",
-    ProblemKind.ZOOKEEPER_UNREACHABLE: lambda problem: "ZooKeeper is not responding",
+    ProblemKind.ZOOKEEPER_UNREACHABLE: lambda problem: (
+        "ktui cannot reach ZooKeeper"
+        if problem.next is SuggestedAction.CHECK_NETWORK
+        else "ZooKeeper is not responding"
+    ),
+    ProblemKind.ZOOKEEPER_SERVER_MISSING: lambda problem: (
+        f"ZooKeeper {safe(problem.about.place or 'server')} is unavailable"
+    ),
+    ProblemKind.DUPLICATE_ADDRESS: lambda problem: (
+        f"brokers share {safe(problem.about.place or 'an address')}"
+    ),
+    ProblemKind.BROKER_ISOLATED: lambda problem: (
+        f"broker {problem.about.broker} is not replicating with {name_brokers(problem.about.peers)}"
+    ),
     ProblemKind.BROKER_MISSING: _broker_title("is missing"),
     ProblemKind.BROKER_FENCED: _broker_title("is fenced"),
     ProblemKind.BROKER_CUT_OFF: _broker_title("cannot reach the quorum"),
@@ -286,6 +301,26 @@ def _partition_phrases(effect: ProblemImpact) -> Iterator[str]:
         yield phrase
 
 
+_FIXED_STEPS: Final = {
+    SuggestedAction.CHECK_QUORUM_ACCESS: NextStep("check its quorum access"),
+    SuggestedAction.FREE_SPACE: NextStep("balance disks", "balance"),
+    SuggestedAction.RENEW: NextStep("renew certificate"),
+    SuggestedAction.WAIT: NextStep("wait"),
+    SuggestedAction.WHY: NextStep("diagnose", "why-here"),
+    SuggestedAction.DIAGNOSE_BROKER: NextStep("diagnose", "open"),
+    SuggestedAction.RESTART: NextStep("restart", "restart-connector"),
+    SuggestedAction.ELECT: NextStep("elect leaders", "elect"),
+    SuggestedAction.CLEAR_THROTTLE: NextStep("remove throttle", "clear-throttle"),
+    SuggestedAction.ABORT: NextStep("abort", "abort-transaction"),
+    SuggestedAction.CHECK_UPGRADE: NextStep("check upgrade", "open"),
+    SuggestedAction.CHECK_MIRROR: NextStep("check MirrorMaker", "open"),
+    SuggestedAction.ADD_BROKERS: NextStep("add brokers or lower the RF"),
+    SuggestedAction.CHECK_LISTENERS: NextStep("check advertised.listeners"),
+    SuggestedAction.FIX_ADDRESS: NextStep("check advertised.listeners"),
+}
+"""The next steps whose words do not depend on the problem."""
+
+
 def next_step(problem: Problem) -> NextStep:
     """Return the single recommended action for a problem."""
     about = problem.about
@@ -294,46 +329,20 @@ def next_step(problem: Problem) -> NextStep:
             return NextStep(f"check broker {about.broker}")
         case SuggestedAction.START | SuggestedAction.RESTART_BROKER:
             return NextStep(_describe_start(problem))
-        case SuggestedAction.CHECK_QUORUM_ACCESS:
-            return NextStep("check its quorum access")
+        case SuggestedAction.CHECK_NETWORK:
+            return NextStep("check -z, or use --via" if about.broker is None else "check its network")
         case SuggestedAction.REPLACE_VOTER:
             return NextStep(f"replace voter {about.controller}")
         case SuggestedAction.ADD_VOTER:
             return NextStep(f"add voter {about.controller}")
-        case SuggestedAction.FREE_SPACE:
-            return NextStep("balance disks", "balance")
-        case SuggestedAction.RENEW:
-            return NextStep("renew certificate")
-        case SuggestedAction.WAIT:
-            return NextStep("wait")
-        case SuggestedAction.WHY:
-            return NextStep("diagnose", "why-here")
-        case SuggestedAction.DIAGNOSE_BROKER:
-            return NextStep("diagnose", "open")
-        case SuggestedAction.RESTART:
-            return NextStep("restart", "restart-connector")
-        case SuggestedAction.ELECT:
-            return NextStep("elect leaders", "elect")
         case SuggestedAction.REASSIGN:
             return NextStep("add replicas" if about.topic else "reassign", "move")
         case SuggestedAction.UNREGISTER:
             return NextStep(f"start it, or unregister {about.broker}", "unregister")
-        case SuggestedAction.CLEAR_THROTTLE:
-            return NextStep("remove throttle", "clear-throttle")
-        case SuggestedAction.ABORT:
-            return NextStep("abort", "abort-transaction")
-        case SuggestedAction.CHECK_UPGRADE:
-            return NextStep("check upgrade", "open")
-        case SuggestedAction.CHECK_MIRROR:
-            return NextStep("check MirrorMaker", "open")
-        case SuggestedAction.ADD_BROKERS:
-            return NextStep("add brokers or lower the RF")
         case SuggestedAction.AUTHENTICATE:
             return NextStep(_AUTHENTICATION_STEPS.get(problem.failure, "check the credentials"))
-        case SuggestedAction.CHECK_LISTENERS:
-            return NextStep("check advertised.listeners")
         case _:
-            return NextStep("inspect", "open")
+            return _FIXED_STEPS.get(problem.next) or NextStep("inspect", "open")
 
 
 def _describe_start(problem: Problem) -> str:
@@ -375,6 +384,8 @@ def _component_to_start(problem: Problem) -> str:
         return f"broker {about.broker}"
     if about.connector is not None:
         return "its worker"
+    if problem.kind is ProblemKind.ZOOKEEPER_SERVER_MISSING:
+        return "that server"
     if problem.kind is ProblemKind.CONTROLLER_MISSING:
         return _controller_label(problem)
     if problem.kind is ProblemKind.NO_CONTROLLER:

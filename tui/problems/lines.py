@@ -117,12 +117,13 @@ def next_step_line(
     steps = recovery_steps(among)
     listed = [each for step in steps for each in step]
     # A broker that still talks to a hung controller cannot rejoin an ISR, so that node comes first.
-    is_stuck = problem.kind is ProblemKind.BROKER_CATCHING_UP and problem.next is SuggestedAction.LOOK
+    is_stuck = problem.kind is ProblemKind.BROKER_CATCHING_UP and problem.effect.refuse_writes
     if problem in listed or (steps and (is_stuck or problem.kind is ProblemKind.NO_CONTROLLER)):
         base = (base[0], TextRun(describe_recovery(steps, width - cell_width(base[:1]))))
     if (
         problem.next is not SuggestedAction.START
         or problem.about.controller is not None
+        or problem.kind is ProblemKind.ZOOKEEPER_SERVER_MISSING
         or problem.start_first is not None
     ):
         return base
@@ -181,6 +182,8 @@ def impact_lines(
                 TextRun(label, Tone.TITLE),
                 TextRun(next((text for text in texts if len(text) <= available), texts[-1])),
             )
+    elif problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE and problem.next is SuggestedAction.CHECK_NETWORK:
+        yield (TextRun("The brokers still reach ZooKeeper, so only ktui is affected."),)
     elif impact := describe_effect(problem.effect):
         yield (TextRun(impact),)
     if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE and problem.reason:

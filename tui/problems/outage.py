@@ -85,6 +85,8 @@ def _summarize(snapshot: ClusterSnapshot, times: TimeFormatter) -> OutageSummary
     if (unreachable_problem := next(check_cluster_unreachable(snapshot), None)) is not None:
         return _broker_outage(snapshot, unreachable_problem)
     for problem in check_controllers(snapshot):
+        if problem.next is SuggestedAction.CHECK_NETWORK:
+            continue  # Only ktui is affected.
         if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE and not snapshot.brokers_loaded:
             return _discovery_outage()
         if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE:

@@ -120,10 +120,12 @@ _PROBLEMS: Final = (
     ProblemKind.LOG_DIRECTORY_FAILED, ProblemKind.DISK_FULL, ProblemKind.CERTIFICATE_ENDS,
     ProblemKind.INTERNAL_TOPIC_MISSING, ProblemKind.CLUSTER_MISMATCH, ProblemKind.BROKER_NOT_RESPONDING,
     ProblemKind.SLOW_BROKER, ProblemKind.BROKER_CUT_OFF, ProblemKind.BROKER_DISK_REPLACED,
-    ProblemKind.BROKER_FLAPPING, ProblemKind.BROKER_CATCHING_UP,
+    ProblemKind.BROKER_FLAPPING, ProblemKind.BROKER_CATCHING_UP, ProblemKind.BROKER_ISOLATED,
+    ProblemKind.DUPLICATE_ADDRESS,
 )  # fmt: skip
 _QUORUM_PROBLEMS: Final = (
     ProblemKind.NO_CONTROLLER, ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemKind.CONTROLLER_MISSING,
+    ProblemKind.ZOOKEEPER_SERVER_MISSING,
 )  # fmt: skip
 _OPEN_BROKER: Final = CommandLocation("brokers", "Open a broker")
 

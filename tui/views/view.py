@@ -14,7 +14,7 @@ from textual.containers import Vertical
 from textual.widget import Widget
 from textual.worker import Worker, WorkerState
 
-from ktui.adapters.cluster.model import _CUT_OFF, INTERNAL_TOPIC, THROTTLE, ReadFailure
+from ktui.adapters.cluster.model import _CUT_OFF, _LISTED_AS_PROBLEMS, ReadFailure
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.aliases import method_aliases
@@ -345,7 +345,7 @@ class View(Vertical):
             fault
             for fault in snapshot.faults
             if fault.what not in expected
-            and fault.what not in (INTERNAL_TOPIC, THROTTLE, _CUT_OFF)
+            and fault.what not in (*_LISTED_AS_PROBLEMS, _CUT_OFF)
             and (self.LISTS_UNSUPPORTED or not fault.is_unsupported)
         ]
 

@@ -1,27 +1,31 @@
-"""Attributes the out-of-sync replicas of several topics to the running broker that holds them."""
+"""Attributes the out-of-sync replicas of several topics to the running broker that is lagging or isolated."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.problems._catch_up_progress import CatchUpProgress
+from ktui.adapters.cluster.problems._replication_links import Isolation, find_isolated_brokers
 from ktui.adapters.cluster.problems.brokers import (
     CLUSTER_UNREACHABLE_KEY,
     _only_unavailable_topic,
     summarize_deficits,
 )
+from ktui.adapters.cluster.problems.node_states import _cut_off_since
 from ktui.adapters.cluster.problems.partitions import _problems_with_deficits
 from ktui.adapters.cluster.problems.replica_deficits import (
     UNWRITABLE_CLASSES,
     DeficitCounts,
     ReplicaDeficit,
     count_deficits,
+    partition_deficits,
 )
 from ktui.adapters.cluster.problems.storage import failed_directories
 from ktui.adapters.common.formats import counted, join_with_conjunction, plural
@@ -42,6 +46,8 @@ ESTABLISHED_AFTER_S: Final = 20.0
 
 No alert fires earlier. Each switch between the broker and a topic would restart the alert's pending period.
 """
+_COMMON_END: Final = "check its network, inter-broker listener and load, and do not restart its peers"
+_EITHER_END: Final = "either broker, or the network between them, may be at fault"
 
 
 class _LaggingTopic(NamedTuple):
@@ -71,28 +77,47 @@ class CatchUpProblems:
         """When each broker was first seen out of sync, even in a single topic."""
         self._running: dict[int, float | None] = {}
         """The brokers that are reported as catching up, each with the start time if it is known."""
+        self.progress = CatchUpProgress()
 
     def check(self, snapshot: ClusterSnapshot, limits: ProblemLimits, now: float) -> Iterator[Problem]:
         """Yield a problem for each unhealthy topic, and one for each broker that explains several of them."""
         topics = [_LaggingTopic(*found) for found in _problems_with_deficits(snapshot, limits)]
         followers = _healthy_brokers(snapshot) if topics else set()
         lagging = [topic for topic in topics if topic.is_explained_by(followers)]
-        leader = _isolated_leader(snapshot, lagging)
-        lagging = [topic for topic in lagging if leader is None and not limits.ignores(topic.problem)]
+        behind = followers & set().union(*(topic.brokers for topic in lagging))
+        self.progress.follow(snapshot, behind, (topic.problem.about for topic in lagging), now)
+        lagging = [topic for topic in lagging if not limits.ignores(topic.problem)]
+        isolated = _isolated_brokers(snapshot, followers, behind)
+        problems = {topic.problem.key: topic.problem for topic in topics}
+        problems |= {topic.problem.key: self._topic_problem(topic) for topic in lagging}
+        for broker, isolation in isolated.items():
+            own, lagging = _split_by_isolation(snapshot, lagging, broker, isolation)
+            problems |= {
+                each.key: each for each in _isolation_problems(snapshot, broker, isolation, own, lagging)
+            }
         suspects = self._select_brokers(lagging, now) & followers
-        explained = {topic.problem.key: topic for topic in lagging if topic.is_explained_by(suspects)}
+        explained = [topic for topic in lagging if topic.is_explained_by(suspects)]
         before, self._running = self._running, {}
         for broker in sorted(suspects):
-            if own := [topic for topic in explained.values() if broker in topic.brokers]:
+            if own := [topic for topic in explained if broker in topic.brokers]:
                 self._running[broker] = before[broker] if broker in before else _earliest_start(own)
-                yield _broker_problem(snapshot, broker, own, self._running[broker])
-        for topic in topics:
-            if topic.problem.key in explained:
-                yield _with_causes(topic, suspects)
-            elif topic.is_explained_by(followers):
-                yield replace(topic.problem, reason=_topic_reason(topic, leader))
-            else:
-                yield topic.problem
+                yield self._with_advice(
+                    _broker_problem(snapshot, broker, own, self._running[broker]), {broker}
+                )
+        for topic in explained:
+            problems[topic.problem.key] = _with_causes(problems[topic.problem.key], topic.deficits, suspects)
+        yield from problems.values()
+
+    def _topic_problem(self, topic: _LaggingTopic) -> Problem:
+        """Return a topic's problem with the brokers that are out of sync as its reason."""
+        names = [str(broker) for broker in sorted(topic.brokers)]
+        reason = f"out of sync on {plural(len(names), 'broker')} {join_with_conjunction(names, 'and')}"
+        return self._with_advice(replace(topic.problem, reason=reason), topic.brokers)
+
+    def _with_advice(self, problem: Problem, brokers: set[int]) -> Problem:
+        """Advise waiting if no writes are rejected, and all these brokers are making progress."""
+        can_wait = problem.severity is Severity.AMBER and brokers <= self.progress.brokers
+        return replace(problem, next=SuggestedAction.WAIT) if can_wait else problem
 
     def _select_brokers(self, lagging: Sequence[_LaggingTopic], now: float) -> set[int]:
         """Return the brokers that lag in several topics, or that did so and have lagged long enough to alert."""
@@ -114,25 +139,65 @@ def _healthy_brokers(snapshot: ClusterSnapshot) -> set[int]:
     return set(up).difference(failed_directories(snapshot))
 
 
-def _isolated_leader(snapshot: ClusterSnapshot, lagging: Sequence[_LaggingTopic]) -> int | None:
-    """Return the leader that has lost all its followers, if these are several and mostly in sync elsewhere.
+def _isolated_brokers(
+    snapshot: ClusterSnapshot, running: set[int], behind: set[int]
+) -> Mapping[int, Isolation]:
+    """Return the isolated brokers. A single broker that lags, as after each restart, needs no look at the links."""
+    cut_off = {broker for broker in behind if _cut_off_since(snapshot, broker) is not None}
+    return find_isolated_brokers(snapshot.topics, running, cut_off) if cut_off or len(behind) > 1 else {}
 
-    Such a leader is the fault, so blaming each follower would send the operator to the wrong brokers.
-    """
-    shares = [
-        snapshot.shares.get(broker, EMPTY_SHARE) for broker in set().union(*(t.brokers for t in lagging))
-    ]
-    if len(shares) < 2 or any(2 * share.in_sync <= share.replicas for share in shares):
-        return None
-    if any(deficit.in_sync != 1 for topic in lagging for deficit in topic.deficits):
-        return None
-    leaders = {
-        partition_at(topic.table, index).leader
-        for problem, _ in lagging
-        if (topic := snapshot.topics.get(problem.about.topic or "")) is not None
-        for index in problem.about.partitions
-    }
-    return leaders.pop() if len(leaders) == 1 else None
+
+def _split_by_isolation(
+    snapshot: ClusterSnapshot, topics: Sequence[_LaggingTopic], broker: int, isolation: Isolation
+) -> tuple[list[_LaggingTopic], list[_LaggingTopic]]:
+    """Return the topics with the deficits that an isolated broker explains, and those with the other deficits."""
+    own, rest, peers = [], [], set(isolation.peers)
+    for problem, deficits in topics:
+        explained = Counter({deficit: count for deficit, count in deficits.items() if broker in deficit.out})
+        if (topic := snapshot.topics.get(problem.about.topic or "")) is None:  # the unlisted topics
+            explained.update(
+                {deficit: count for deficit, count in deficits.items() if peers >= set(deficit.out)}
+            )
+        else:
+            leaders = column(topic.table, Column.LEADER)
+            led = (deficit for index, deficit in partition_deficits(topic) if leaders[index] == broker)
+            explained.update(deficit for deficit in led if deficit in deficits and peers & set(deficit.out))
+        if explained:
+            own.append(_LaggingTopic(problem, explained))
+        if others := Counter(deficits) - explained:
+            rest.append(_LaggingTopic(problem, others))
+    return own, rest
+
+
+def _isolation_problems(
+    snapshot: ClusterSnapshot,
+    broker: int,
+    isolation: Isolation,
+    own: Sequence[_LaggingTopic],
+    rest: Sequence[_LaggingTopic],
+) -> Iterator[Problem]:
+    """Yield the problem of an isolated broker, and those of the topics whose worst partitions it explains."""
+    if not own or (len(own) < MIN_TOPICS and not isolation.is_mutual):
+        reason = f"no follower keeps up with the leader, broker {broker}"
+        yield from (replace(topic.problem, reason=reason) for topic in own)
+        return
+    deficits = sum((Counter(topic.deficits) for topic in own), Counter[ReplicaDeficit]())
+    effect = summarize_deficits(deficits)
+    cause = Problem(
+        ProblemKind.BROKER_ISOLATED,
+        ProblemSubject(broker=broker, peers=isolation.peers),
+        Severity.RED if effect.refuse_writes else Severity.AMBER,
+        _earliest_start(own),
+        replace(effect, topic=_only_unavailable_topic(snapshot.topics, deficits)),
+        SuggestedAction.CHECK_NETWORK,
+        _COMMON_END if len(isolation.peers) > 1 else _EITHER_END,
+        (CLUSTER_UNREACHABLE_KEY,),
+    )
+    yield cause
+    blocked = {problem.key for problem, others in rest if summarize_deficits(others).refuse_writes}
+    for problem, _ in own:
+        if problem.key not in blocked:
+            yield replace(problem, may_follow_from=(*problem.may_follow_from, cause.key))
 
 
 def _earliest_start(topics: Sequence[_LaggingTopic]) -> float | None:
@@ -164,26 +229,18 @@ def _broker_problem(
         Severity.RED if effect.refuse_writes else Severity.AMBER,
         since,
         replace(effect, count=out_of_sync, topic=_only_unavailable_topic(snapshot.topics, deficits)),
-        SuggestedAction.LOOK if effect.refuse_writes else SuggestedAction.WAIT,
+        SuggestedAction.LOOK,
         f"{out_of_sync:,} of {counted(replicas, 'replica')} out of sync",
         (CLUSTER_UNREACHABLE_KEY,),
     )
 
 
-def _with_causes(topic: _LaggingTopic, brokers: Collection[int]) -> Problem:
+def _with_causes(problem: Problem, deficits: DeficitCounts, brokers: Collection[int]) -> Problem:
     """Return a topic's problem with its brokers as possible causes.
 
     If some partitions reject writes, only their brokers qualify, because a cause takes on that severity.
     """
-    worst = [deficit for deficit in topic.deficits if deficit.which in UNWRITABLE_CLASSES] or topic.deficits
+    worst = [deficit for deficit in deficits if deficit.which in UNWRITABLE_CLASSES] or deficits
     causes = sorted({broker for deficit in worst for broker in deficit.out if broker in brokers})
     keys = (problem_key(ProblemKind.BROKER_CATCHING_UP, ProblemSubject(broker=broker)) for broker in causes)
-    return replace(topic.problem, may_follow_from=(*topic.problem.may_follow_from, *keys))
-
-
-def _topic_reason(topic: _LaggingTopic, isolated_leader: int | None) -> str:
-    """Name the brokers behind a topic that stays a problem of its own."""
-    if isolated_leader is not None:
-        return f"no follower keeps up with the leader, broker {isolated_leader}"
-    names = [str(broker) for broker in sorted(topic.brokers)]
-    return f"out of sync on {plural(len(names), 'broker')} {join_with_conjunction(names, 'and')}"
+    return replace(problem, reason=None, may_follow_from=(*problem.may_follow_from, *keys))

@@ -11,8 +11,10 @@ from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import (
+    _SHARED_ADDRESS,
     CLUSTER_MISMATCH,
     NO_BROKER,
+    VERSIONS,
     Broker,
     BrokerState,
     ClusterSnapshot,
@@ -72,6 +74,11 @@ _UNREGISTERED: Final = "it fetches the metadata log, but a broker registers only
 _NO_QUORUM_ACCESS: Final = (
     "its metadata is stale; check controller.quorum.bootstrap.servers or controller.quorum.voters, and its "
     "network path to the controllers"
+)
+_SILENT: Final = "still registered, but hung, stopped or cut off from this machine"
+_REFUSING: Final = (
+    "still registered, but refuses connections from this machine; if it is running, check advertised.listeners or "
+    "use --via"
 )
 CLUSTER_UNREACHABLE_KEY: Final = problem_key(ProblemKind.CLUSTER_UNREACHABLE, ProblemSubject())
 
@@ -238,6 +245,11 @@ def _check_cut_off_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a warning for each active broker that does not respond. Other clients may still reach it."""
+    refusing = {
+        fault.broker
+        for fault in snapshot.faults
+        if fault.what == VERSIONS and fault.kind is FailureKind.REFUSED
+    }
     for broker in snapshot.brokers:
         health = broker_health(snapshot, broker)
         if health.condition is NodeCondition.NOT_RESPONDING and health.since is not None:
@@ -248,10 +260,25 @@ def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
                 health.since,
                 ProblemImpact(may_stall=snapshot.shares.get(broker.id, EMPTY_SHARE).in_sync),
                 SuggestedAction.CHECK_BROKER,
-                "still registered, but hung, stopped or cut off from this machine",
+                _REFUSING if broker.id in refusing else _SILENT,
                 (CLUSTER_UNREACHABLE_KEY,),
                 # Without a version, the broker has never responded, and may have hung before ktui connected.
                 is_at_least=broker.version is None,
+                failure=FailureKind.REFUSED if broker.id in refusing else None,
+            )
+
+
+def _check_shared_addresses(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+    """Yield a problem for each address that several brokers advertise. It is a note if it may be a gateway."""
+    for fault in snapshot.faults:
+        if fault.what == _SHARED_ADDRESS:
+            yield Problem(
+                ProblemKind.DUPLICATE_ADDRESS,
+                ProblemSubject(place=fault.where),
+                Severity.RED if fault.is_urgent else Severity.NOTE,
+                next=SuggestedAction.FIX_ADDRESS if fault.is_urgent else SuggestedAction.LOOK,
+                reason=fault.reason,
+                may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
             )
 
 

@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import (
-    NO_ZOOKEEPER,
+    _ZOOKEEPER_SERVER,
     ZOOKEEPER_NOT_RESPONDING,
     BrokerState,
     ClusterSnapshot,
@@ -41,12 +41,13 @@ def check_controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield the problems with ZooKeeper, the active controller and the voters of the KRaft quorum."""
     if snapshot.mode is not Mode.KRAFT:
         yield from _check_zookeeper(snapshot)
+        yield from _check_zookeeper_servers(snapshot)
     if not snapshot.has_no_controller and not _is_every_node_silent(snapshot):
         yield from _check_voters(snapshot)
         yield from _check_non_voters(snapshot)
     elif snapshot.mode is Mode.ZOOKEEPER:
         reason = snapshot.controller_reason
-        causes = (ZOOKEEPER_UNREACHABLE_KEY, CLUSTER_UNREACHABLE_KEY)
+        causes = (*_zookeeper_outage_keys(snapshot), CLUSTER_UNREACHABLE_KEY)
         yield Problem(
             ProblemKind.NO_CONTROLLER, ProblemSubject(), Severity.RED, reason=reason, may_follow_from=causes
         )
@@ -64,18 +65,36 @@ def _is_every_node_silent(snapshot: ClusterSnapshot) -> bool:
 
 
 def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
-    """Yield a problem if ZooKeeper is unreachable."""
-    has_responded = SourceName.ZOOKEEPER in snapshot.sources
+    """Yield a problem if ZooKeeper is unreachable. It is only a warning if the brokers still reach it."""
+    if (fault := snapshot._zookeeper_fault) is None:
+        return
+    kind, about = ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemSubject()
+    since = fault.since if SourceName.ZOOKEEPER in snapshot.sources else None
+    reason = fault.reason.removeprefix(ZOOKEEPER_NOT_RESPONDING).removeprefix(_RECORDED_PREFIX)
+    if snapshot._brokers_reach_zookeeper:
+        yield Problem(kind, about, Severity.AMBER, since, next=SuggestedAction.CHECK_NETWORK, reason=reason)
+    else:
+        effect = ProblemImpact(stalled=count_stalled(snapshot))
+        yield Problem(kind, about, Severity.RED, since, effect, SuggestedAction.START, reason)
+
+
+def _zookeeper_outage_keys(snapshot: ClusterSnapshot) -> tuple[str, ...]:
+    """Return ZooKeeper's problem as a possible cause, unless it affects only ktui."""
+    return () if snapshot._brokers_reach_zookeeper else (ZOOKEEPER_UNREACHABLE_KEY,)
+
+
+def _check_zookeeper_servers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+    """Yield a problem for each voter that does not serve. It is a warning if the next failure loses the majority."""
     for fault in snapshot.faults:
-        if (fault.what, fault.where) == NO_ZOOKEEPER and fault.blocks:
+        if fault.what == _ZOOKEEPER_SERVER:
             yield Problem(
-                ProblemKind.ZOOKEEPER_UNREACHABLE,
-                ProblemSubject(),
-                Severity.RED,
-                fault.since if has_responded else None,
-                ProblemImpact(stalled=count_stalled(snapshot)),
+                ProblemKind.ZOOKEEPER_SERVER_MISSING,
+                ProblemSubject(place=fault.where),
+                Severity.AMBER if fault.is_urgent else Severity.NOTE,
                 next=SuggestedAction.START,
-                reason=fault.reason.removeprefix(ZOOKEEPER_NOT_RESPONDING).removeprefix(_RECORDED_PREFIX),
+                reason=fault.reason,
+                may_follow_from=(ZOOKEEPER_UNREACHABLE_KEY,),
+                may_be_running=True,
             )
 
 

@@ -10,7 +10,7 @@ from typing import Final
 from weakref import WeakKeyDictionary
 
 from ktui.adapters.cluster.deletions import find_deletion_blockers
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import _SHARED_ADDRESS, BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import Column, column, joined_columns
 from ktui.adapters.cluster.problems.brokers import DOWN_BROKER_KINDS, down_broker_keys
 from ktui.adapters.cluster.problems.partitions import MAX_LISTED_TOPICS
@@ -163,6 +163,8 @@ def check_preferred_leaders(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
     Nothing is reported while a broker is down, because its leaderships are then expected to be elsewhere.
     """
+    if any(fault.what == _SHARED_ADDRESS and fault.is_urgent for fault in snapshot.faults):
+        return  # An election would give partitions to a broker that no client can reach.
     count = snapshot.topics.health.not_preferred_leader
     if count and not any(broker.state in DOWN_BROKER_KINDS for broker in snapshot.brokers):
         yield _note(

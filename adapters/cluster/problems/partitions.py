@@ -24,17 +24,13 @@ from ktui.adapters.cluster.problems.replica_deficits import (
 from ktui.adapters.cluster.problems.storage import failed_directories
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
-from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 
 MAX_LISTED_TOPICS: Final = 50
 """The maximum number of topics that get their own problem. The rest are combined into one."""
 MAX_LISTED_PARTITIONS: Final = 20
 """The maximum number of partitions listed for a topic."""
-_ACTIONS: Final = {
-    ProblemKind.PARTITIONS_OFFLINE: SuggestedAction.LOOK,
-    ProblemKind.UNDER_MIN_ISR: SuggestedAction.LOOK,
-    ProblemKind.UNDER_REPLICATED: SuggestedAction.WAIT,
-}
+_KINDS: Final = (ProblemKind.PARTITIONS_OFFLINE, ProblemKind.UNDER_MIN_ISR, ProblemKind.UNDER_REPLICATED)
 
 
 def check_unhealthy_partitions(
@@ -59,7 +55,7 @@ def _problems_with_deficits(
     }
     if not remaining:
         return
-    failed_dirs, has_selective_ignores = failed_directories(snapshot), limits.ignores_selectively(*_ACTIONS)
+    failed_dirs, has_selective_ignores = failed_directories(snapshot), limits.ignores_selectively(*_KINDS)
     reported: Counter[ReplicaDeficit] = Counter()
     rows = 0
     for topic, affected in _affected_topics(snapshot, is_unexplained):
@@ -115,7 +111,6 @@ def _build_problem(
         severity,
         since,
         effect,
-        _ACTIONS[kind],
         may_follow_from=(CLUSTER_UNREACHABLE_KEY, *causes),
     )
 

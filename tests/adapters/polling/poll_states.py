@@ -14,7 +14,10 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import ClusterEvent, SourceState
 from ktui.adapters.cluster.model import Broker, BrokerState, Mode
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from ktui.adapters.polling.poller import PollState
+from ktui.adapters.problems.model import Problem
 
 
 @dataclass(frozen=True)
@@ -60,6 +63,9 @@ class EmittedEvents(list[ClusterEvent]):
 
     def last(self, kind: type[ClusterEvent]) -> ClusterEvent:
         return next(event for event in reversed(self) if isinstance(event, kind))
+
+    def problems(self) -> tuple[Problem, ...]:
+        return ProblemDetector().check(SnapshotReducer().apply(self), now=0.0).problems
 
     def reasons(self, what: str) -> list[str | None]:
         return [event.reason for event in self if isinstance(event, SourceState) and event.what == what]

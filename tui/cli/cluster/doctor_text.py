@@ -157,6 +157,12 @@ def _connection_lines(attempt: ConnectionCheck, is_coloured: bool) -> Iterator[s
         )
         yield f"  {'':<10} hint: {advice}"
         return
+    if (shared := attempt.shared) is not None:
+        tone = Tone.WARN if attempt.is_ok else Tone.BAD
+        yield f"{prefix}: {steps}, but {colourise(shared.reason, tone, is_coloured=is_coloured)}"
+        if not attempt.is_ok:
+            yield f"  {'':<10} hint: give {attempt.what} its own address in advertised.listeners"
+        return
     if attempt.is_ok:
         release = f", {release_label(attempt.release)}" if attempt.release else ""
         mode = f", {MODE_LABELS[attempt.mode]}" if attempt.mode is not Mode.UNKNOWN else ""

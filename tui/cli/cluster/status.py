@@ -98,8 +98,8 @@ def status(
     Lists problems, worst first, followed by the mode, controller, brokers and partitions.
 
     Exits 0 if the cluster is healthy. Exits 1 if partitions are offline or under min ISR, there is no active
-    controller, a broker is missing, or a connector has failed (with --kafka-connect). Problems that the profile
-    ignores and missing brokers without replicas do not count.
+    controller, a broker is missing, refuses connections or advertises another's address, or a connector has failed
+    (with --kafka-connect). Problems that the profile ignores and missing brokers without replicas do not count.
 
     Exits 2 if ktui cannot connect, no broker is reachable at its advertised address, or the check times out.
 

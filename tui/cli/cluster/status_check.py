@@ -130,6 +130,8 @@ def health_exit_code(snapshot: ClusterSnapshot, wrong: ProblemsSnapshot | None =
         return ExitCode.NO_CONNECTION
     if any(map(_fails_health_check, wrong.problems)) or _is_controller_unreported(snapshot):
         return ExitCode.UNHEALTHY
+    if any(_refuses_clients(snapshot, each) for each in wrong.of(ProblemKind.BROKER_NOT_RESPONDING)):
+        return ExitCode.UNHEALTHY
     return ExitCode.NO_CONNECTION if snapshot.is_partial or snapshot.is_unanswered else ExitCode.DONE
 
 
@@ -151,11 +153,21 @@ def _fails_health_check(problem: Problem) -> bool:
         ProblemKind.NO_CONTROLLER,
         ProblemKind.BROKER_MISSING,
         ProblemKind.BROKER_CUT_OFF,
+        ProblemKind.DUPLICATE_ADDRESS,
         ProblemKind.CONNECTOR_FAILED,
         ProblemKind.TASK_FAILED,
     )
     stops_clients = problem.effect.offline > 0 or problem.effect.refuse_writes > 0
     return problem.affects_health and (problem.kind in fatal or stops_clients)
+
+
+def _refuses_clients(snapshot: ClusterSnapshot, problem: Problem) -> bool:
+    """Return whether a registered broker refuses connections, and may hold replicas."""
+    from ktui.adapters.cluster.problems.brokers import _is_drained
+    from ktui.adapters.common.errors import FailureKind
+
+    broker = problem.about.broker
+    return problem.failure is FailureKind.REFUSED and broker is not None and not _is_drained(snapshot, broker)
 
 
 def _is_controller_unreported(snapshot: ClusterSnapshot) -> bool:

@@ -10,8 +10,8 @@ from ktui.adapters.cluster._partition_states import State, lasting_stalls, parti
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import (
+    _LISTED_AS_PROBLEMS,
     CERTIFICATE,
-    INTERNAL_TOPIC,
     THROTTLE,
     Broker,
     BrokerState,
@@ -62,7 +62,7 @@ def status_lines(snapshot: ClusterSnapshot, *, limit: int | None, is_replay: boo
     not_read = [
         fault
         for fault in snapshot.faults
-        if fault.what not in (CERTIFICATE, THROTTLE, INTERNAL_TOPIC) and not fault.is_unsupported
+        if fault.what not in (CERTIFICATE, *_LISTED_AS_PROBLEMS) and not fault.is_unsupported
     ]
     if unsupported := unsupported_names(snapshot.faults):
         lines += ["", unsupported_note(unsupported)]

@@ -8,6 +8,7 @@ from typing import Final
 from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState
+from ktui.adapters.cluster.problems._witnesses import witnesses_of
 from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
@@ -40,6 +41,7 @@ MAX_LARGEST_TOPICS: Final = 100
 _BAR_WIDTH: Final = 24
 INDENT: Final = 3
 _INDENT: Final = TextRun(" " * INDENT)
+_SEEN: Final = {True: TextRun("yes"), False: TextRun("no", Tone.WARN), None: TextRun("unknown", Tone.MUTED)}
 
 
 class BrokerDetails:
@@ -73,7 +75,7 @@ class BrokerDetails:
         impact = (
             (yield from self._outage_impact_lines(state, width)) if broker.state is not BrokerState.UP else ()
         )
-        header = (heading(title, width), *impact)
+        header = (heading(title, width), *_witness_lines(broker, state), *impact)
         if len(header) >= height:  # A scrollbar would cut off the end of every line.
             return header[:height]
         if not is_unhealthy and broker.state is BrokerState.UP:
@@ -125,6 +127,18 @@ class BrokerDetails:
         if effects:
             lines.append((_INDENT, TextRun(f"since then: {effects}", Tone.MUTED)))
         return (*lines, ()) if lines else ()
+
+
+def _witness_lines(broker: Broker, state: ConsoleState) -> Iterator[Line]:
+    """Yield a line that says who sees a broker that is not missing, unless nobody has lost contact with it."""
+    seen = witnesses_of(state.snapshot, broker, state.problems.problems)
+    if broker.state is not BrokerState.MISSING and False in seen:
+        yield (
+            _INDENT,
+            TextRun("seen by ktui: ", Tone.MUTED), _SEEN[seen.ktui],
+            TextRun("   by the controller: ", Tone.MUTED), _SEEN[seen.controller],
+            TextRun("   by its peers: ", Tone.MUTED), _SEEN[seen.peers],
+        )  # fmt: skip
 
 
 def _heading_runs(broker: Broker, state: ConsoleState) -> Iterator[TextRun]:

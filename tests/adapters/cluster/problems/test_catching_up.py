@@ -71,7 +71,13 @@ def test_persistently_lagging_broker_is_reported_until_all_its_replicas_are_in_s
 def test_leader_is_blamed_if_all_its_followers_are_out_of_sync() -> None:
     problems = check(cluster(with_isr("a", (1,)), with_isr("b", (1,)), topic("healthy", 6)))
 
-    assert counted(problems) == ["red under-min-isr:a", "red under-min-isr:b"]
+    assert counted(problems) == ["red broker-isolated:1"]
+
+
+def test_single_topic_whose_leader_has_lost_its_followers_names_the_leader() -> None:
+    problems = check(cluster(with_isr("a", (1,)), topic("healthy", 6)))
+
+    assert counted(problems) == ["red under-min-isr:a"]
     assert "leader, broker 1" in (problems.by_key["under-min-isr:a"].reason or "")
 
 

@@ -8,14 +8,11 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from types import SimpleNamespace
-from typing import Any
-from unittest.mock import AsyncMock
 
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import (
-    BrokerState,
     ClusterSnapshot,
     DiskSizes,
     LogDirUsage,
@@ -24,7 +21,6 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.live import oneshot
-from ktui.adapters.live.oneshot import OpenCluster
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cli.cluster import status_groups
@@ -72,24 +68,9 @@ def test_status_says_how_many_problems_were_omitted_from_a_long_list() -> None:
     assert lines[-2] == "  and 10 more (use --all to list them)"
 
 
-async def test_partition_is_reported_as_offline_if_its_only_broker_refuses_connections() -> None:
-    """The metadata still lists the broker as a leader and in sync."""
-
-    async def refusing() -> frozenset[int]:
-        return frozenset({2})
-
-    async def no_fault() -> None:
-        """The other brokers are reachable."""
-
-    poll = SimpleNamespace(kind=SimpleNamespace(find_refusing_brokers=refusing))
-    fake: Any = SimpleNamespace(_cluster=SimpleNamespace(poll=poll), _listener_fault=no_fault, newest=small)
-    fake._with_cut_off_brokers = AsyncMock(side_effect=lambda snapshot: snapshot)
-    seen = await OpenCluster.with_reachability(
-        fake, kraft([topic("a", [partition(0, (2,)), partition(1, (1, 2, 3))])])
-    )
-    assert [broker.state for broker in seen.brokers] == [BrokerState.UP, BrokerState.MISSING, BrokerState.UP]
-    (problem,) = ProblemDetector().check(seen, now=NOW).counted_problems
-    assert (problem.key, problem.effect.offline, problem.effect.partitions) == ("broker-missing:2", 1, 2)
+def test_failed_log_directory_is_named() -> None:
+    lost = DiskSizes(1, {}, {1: (LogDirUsage("/data/second", "KafkaStorageException", None, None),)})
+    assert "/data/second" in lines_of(replace(small(), sizes=lost))[2]
 
 
 @pytest.fixture

@@ -38,14 +38,18 @@ async def status_of(server: Foreign, capsys: pytest.CaptureFixture[str]) -> tupl
     return code, document, capsys.readouterr().out
 
 
-async def test_broker_that_refuses_connections_is_reported_missing_while_still_in_the_metadata(
+async def test_broker_that_refuses_connections_fails_the_check_but_takes_no_partition_offline(
     closed_port: int, capsys: pytest.CaptureFixture[str]
 ) -> None:
     with refusing(INVALID_REQUEST, elsewhere={2: closed_port}) as server:
         code, document, text = await status_of(server, capsys)
         server.elsewhere.clear()
         healthy, _, _ = await status_of(server, capsys)
-    assert [broker["state"] for broker in document["brokers"]] == ["up", "missing", "up"]
+    assert [each["key"] for each in document["wrong"] if each["severity"] != "note"] == [
+        "broker-not-responding:2"
+    ]
+    assert (document["counts"]["offline"], document["counts"]["under_replicated"]) == (0, 0)
+    assert "--via" in text
     assert "2 of 3 up" in text
     assert "connection refused" in text
     assert (code, healthy) == (ExitCode.UNHEALTHY, ExitCode.DONE)

@@ -26,6 +26,24 @@ def target() -> Iterator[ConnectionConfig]:
             yield ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)
 
 
+@pytest.fixture
+def no_controller(monkeypatch: pytest.MonkeyPatch) -> None:
+    read = OpenCluster.snapshot
+
+    async def without_controller(cluster: OpenCluster) -> object:
+        return replace(await read(cluster), has_no_controller=True)
+
+    monkeypatch.setattr(OpenCluster, "snapshot", without_controller)
+
+
+async def test_no_partition_is_unavailable_while_a_controller_could_replace_the_broker(
+    target: ConnectionConfig, capsys: pytest.CaptureFixture[str]
+) -> None:
+    await list_topics(target, TopicListOptions(unavailable=True, as_json=True))
+    assert json.loads(capsys.readouterr().out)["problems"] == []
+
+
+@pytest.mark.usefixtures("no_controller")
 async def test_topic_list_and_describe_report_the_same_offline_partitions_as_status(
     target: ConnectionConfig, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -46,15 +64,10 @@ async def test_topic_list_and_describe_report_the_same_offline_partitions_as_sta
     assert described["partitions"][index]["offline_replicas"] == [2]
 
 
+@pytest.mark.usefixtures("no_controller")
 async def test_topic_list_warns_of_frozen_metadata_when_there_is_no_controller(
-    target: ConnectionConfig, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+    target: ConnectionConfig, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    read = OpenCluster.snapshot
-
-    async def without_controller(cluster: OpenCluster) -> object:
-        return replace(await read(cluster), has_no_controller=True)
-
-    monkeypatch.setattr(OpenCluster, "snapshot", without_controller)
     await list_topics(target, TopicListOptions())
     assert "metadata is frozen" in capsys.readouterr().err
 

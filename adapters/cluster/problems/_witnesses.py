@@ -1,0 +1,48 @@
+"""Decides whether ktui, the controller and its peers each see a broker. In a network partition they disagree."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.problems._quorum_replicas import is_fetching
+from ktui.adapters.cluster.problems.node_states import NodeCondition, _cut_off_since, broker_health
+from ktui.adapters.problems.model import Problem
+
+
+class Witnesses(NamedTuple):
+    """Whether each party is in contact with a broker, or None if that is unknown."""
+
+    ktui: bool | None
+    controller: bool | None
+    peers: bool | None
+
+
+def witnesses_of(snapshot: ClusterSnapshot, broker: Broker, problems: Iterable[Problem]) -> Witnesses:
+    """Return who sees a broker. Its registration and its ISRs are no evidence while they cannot change."""
+    condition = broker_health(snapshot, broker).condition
+    if condition is NodeCondition.UNKNOWN:
+        return Witnesses(None, None, None)
+    responds = condition not in (
+        NodeCondition.NOT_RESPONDING,
+        NodeCondition.UNREACHABLE,
+        NodeCondition.MISSING,
+    )
+    if snapshot.is_metadata_frozen or snapshot.is_unanswered:
+        return Witnesses(responds, None, None)
+    is_isolated = any(each.about.broker == broker.id and each.about.peers for each in problems)
+    share = snapshot.shares.get(broker.id, EMPTY_SHARE)
+    follows = share.in_sync > share.leaders and condition is not NodeCondition.CUT_OFF
+    return Witnesses(
+        responds, _is_seen_by_controller(snapshot, broker), False if is_isolated else follows or None
+    )
+
+
+def _is_seen_by_controller(snapshot: ClusterSnapshot, broker: Broker) -> bool:
+    if _cut_off_since(snapshot, broker.id) is not None:
+        return False
+    fetches = None if snapshot.quorum is None else is_fetching(snapshot.quorum, broker.id)
+    is_active = broker.state in (BrokerState.UP, BrokerState.SHUTTING_DOWN)
+    return is_active if fetches is None or snapshot.mode is not Mode.KRAFT else fetches

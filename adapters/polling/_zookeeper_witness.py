@@ -1,0 +1,91 @@
+"""Asks a broker whether ZooKeeper works, when ktui cannot reach ZooKeeper itself.
+
+A ZooKeeper-mode broker reads topic configs from ZooKeeper on every request. In a real outage that blocks one of its
+handler threads, so the request always goes to the same broker, whose guard allows only one to be unanswered.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from itertools import islice
+from typing import Final
+
+from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.cluster.model import _ZOOKEEPER_ROUTE, MIN_ISR, VERSIONS, ClusterSnapshot, Mode
+from ktui.adapters.common.errors import AdapterError, NoResponseError, RequestWithheldError
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+
+_PERIOD_S: Final = 1.0
+_RECHECK_S: Final = 5.0
+_MAX_TOPICS: Final = 20
+"""The number of topics per request. The principal may lack the permission on some of them."""
+_LOCATION: Final = "this machine"
+
+
+class ZooKeeperWitnessPoller(Poller):
+    """A poller that reports if only ktui is cut off from ZooKeeper. It sends nothing while ZooKeeper responds."""
+
+    what = _ZOOKEEPER_ROUTE
+    is_vital = True
+
+    def __init__(self, state: PollState, snapshot: Callable[[], ClusterSnapshot]) -> None:
+        super().__init__(state)
+        self._snapshot = snapshot
+        self._pool: BrokerPool | None = None
+        self._has_verdict = False
+        state.may_zookeeper_work = True
+
+    def period_s(self) -> float:
+        return _RECHECK_S if self._has_verdict else _PERIOD_S
+
+    async def poll(self) -> None:
+        snapshot = self._snapshot()
+        is_needed = snapshot._zookeeper_fault is not None and snapshot.is_loaded
+        is_working = await self.is_zookeeper_working() if is_needed else None
+        if is_working:
+            self.state.set_fault(self.what, _LOCATION, "only the brokers reach ZooKeeper")
+        else:
+            self.state.clear_fault(self.what, _LOCATION)
+        self._has_verdict = is_working is not None
+        self.state.may_zookeeper_work = not is_needed or bool(is_working)
+
+    async def is_zookeeper_working(self) -> bool | None:
+        """Return whether a broker can read from ZooKeeper, or None if no broker or topic is suitable for the test."""
+        snapshot = self._snapshot()
+        names = [topic.name for topic in islice(snapshot.topics, _MAX_TOPICS)]
+        if self.state.mode is Mode.KRAFT or not names or (broker := self._witness(snapshot)) is None:
+            return None
+        link = (await self._own_pool()).link(broker, Lane.BULK, timeout_s=QUICK_TIMEOUT_S)
+        is_connected = False
+        try:
+            if not is_zookeeper_broker(await link.versions()):
+                return None
+            is_connected = True
+            configs, _ = await fetch_topic_settings(link, names, (MIN_ISR,))
+        except AdapterError as error:
+            is_blocked = is_connected and isinstance(error, NoResponseError | RequestWithheldError)
+            return False if is_blocked else None
+        return True if configs else None  # A broker refuses a forbidden topic without reading ZooKeeper.
+
+    def _witness(self, snapshot: ClusterSnapshot) -> int | None:
+        """Return the broker to ask: the controller, whose session elects leaders, or else another that responds."""
+        failing = {fault.broker for fault in snapshot.faults if fault.what == VERSIONS}
+        responding = set(self.state.up).difference(failing, self.state.silent)
+        controller = self.state.controller_id
+        return controller if controller in responding else min(responding, default=None)
+
+    async def _own_pool(self) -> BrokerPool:
+        """Return a pool whose guard does not require ktui's own ZooKeeper session, but shares the brokers' slots."""
+        if self._pool is None or self._pool.identity is not self.state.pool.identity:
+            await self.close()
+            self._pool = self.state.pool.sibling()
+            self._pool.guard.read_registrations = None
+        self._pool.learn(self.state.pool.known())
+        return self._pool
+
+    async def close(self) -> None:
+        if self._pool is not None:
+            await self._pool.close()

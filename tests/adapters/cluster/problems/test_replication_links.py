@@ -1,0 +1,137 @@
+"""Which broker is blamed for broken replication links, and when waiting is good advice."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Callable, Sequence
+from itertools import permutations
+
+import pytest
+
+from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes
+from ktui.adapters.cluster.problems._catch_up_progress import VALID_S
+from ktui.adapters.cluster.problems._witnesses import witnesses_of
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import SuggestedAction
+from tests.support.broker_faults import cluster, counted, with_isr
+from tests.tui.builders import NOW, broker, partition, topic
+
+
+def network(
+    is_broken: Callable[[int, int], bool],
+    *,
+    size: int = 3,
+    topics: int = 2,
+    restarted: Sequence[int] = (),
+    **fields: object,
+) -> ClusterSnapshot:
+    """Return a cluster with every placement of three replicas. A restarted broker leads and follows nothing."""
+    ids, rows = range(1, size + 1), []
+    for index, replicas in enumerate(permutations(ids, 3)):
+        leader, *followers = (each for each in replicas if each not in restarted)
+        isr = (leader, *(each for each in followers if not is_broken(leader, each)))
+        rows.append(partition(index, replicas, isr, leader=leader))
+    made = (topic(f"t{number}", rows, settings=TopicSettings(min_isr=2)) for number in range(topics))
+    return cluster(*made, brokers=tuple(map(broker, ids)), **fields)
+
+
+def causes(snapshot: ClusterSnapshot) -> dict[str, tuple[int, ...]]:
+    return {
+        each.key: each.about.peers for each in ProblemDetector().check(snapshot, now=NOW).counted_problems
+    }
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_broker_that_loses_several_peers_is_the_only_cause(seed: int) -> None:
+    rng = random.Random(seed)
+    size = rng.randint(3, 6)
+    victim, *peers = rng.sample(range(1, size + 1), rng.randint(3, size))
+    cut = [{victim, peer} for peer in peers]
+
+    snapshot = network(lambda *link: set(link) in cut, size=size, topics=rng.choice((1, 2, 60)))
+
+    assert causes(snapshot) == {f"broker-isolated:{victim}": tuple(sorted(peers))}
+    (problem,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
+    assert problem.effect.partitions == snapshot.topics.health.troubled
+    assert problem.next is SuggestedAction.CHECK_NETWORK
+
+
+@pytest.mark.parametrize(
+    ("is_broken", "expected"),
+    [
+        (lambda leader, follower: leader == 2, {"broker-isolated:2"}),
+        (lambda leader, follower: follower == 2, {"broker-catching-up:2"}),
+        (lambda *link: set(link) == {2, 3}, {"broker-isolated:2"}),
+        (lambda *link: 2 in link or 4 in link, {"broker-isolated:2", "broker-isolated:4"}),
+        (lambda *link: 2 in link or link[1] == 4, {"broker-isolated:2", "broker-catching-up:4"}),
+    ],
+    ids=["inbound", "outbound", "one-link", "two-brokers", "and-a-slow-follower"],
+)
+def test_fewest_brokers_are_blamed(is_broken: Callable[[int, int], bool], expected: set[str]) -> None:
+    assert causes(network(is_broken, size=5)).keys() == expected
+
+
+@pytest.mark.parametrize("size", [3, 5])
+@pytest.mark.parametrize("restarted", [(2,), (2, 3)])
+def test_leader_is_not_blamed_for_followers_that_have_restarted(
+    size: int, restarted: tuple[int, ...]
+) -> None:
+    snapshot = network(lambda *link: False, size=size, restarted=restarted)
+
+    assert causes(snapshot).keys() == {f"broker-catching-up:{each}" for each in restarted}
+
+
+def test_two_slow_followers_that_also_lead_are_not_isolated() -> None:
+    snapshot = network(lambda leader, follower: follower != 1)
+
+    assert causes(snapshot).keys() == {"broker-catching-up:2", "broker-catching-up:3"}
+
+
+def test_only_the_peers_of_an_isolated_broker_do_not_see_it() -> None:
+    snapshot = network(lambda *link: 1 in link)
+    problems = ProblemDetector().check(snapshot, now=NOW)
+
+    assert counted(problems) == ["red broker-isolated:1"]
+    seen = [witnesses_of(snapshot, each, problems.problems) for each in snapshot.brokers]
+    assert seen == [(True, True, False), (True, True, True), (True, True, True)]
+
+
+def may_wait(*steps: tuple[float, ClusterSnapshot]) -> list[bool]:
+    detector = ProblemDetector()
+    worst = (detector.check(snapshot, now=NOW + at).counted_problems[0] for at, snapshot in steps)
+    return [problem.next is SuggestedAction.WAIT for problem in worst]
+
+
+def lagging(count: int, total: int = 5) -> ClusterSnapshot:
+    return cluster(*(with_isr(f"t{each}", (1, 2) if each < count else (1, 2, 3)) for each in range(total)))
+
+
+def test_waiting_is_advised_only_while_replicas_keep_rejoining() -> None:
+    stuck = lagging(3)
+
+    assert may_wait((0, lagging(4)), (1, stuck), (2, stuck), (1 + VALID_S, stuck)) == [
+        False,
+        True,
+        True,
+        False,
+    ]
+    assert may_wait((0, lagging(4)), (1, lagging(3)), (2, lagging(4))) == [False, True, False]
+
+
+def test_created_and_deleted_topics_are_not_progress() -> None:
+    assert not any(may_wait((0, lagging(4, 4)), (1, lagging(3, 3)), (2, lagging(3, 5))))
+
+
+@pytest.mark.parametrize(
+    ("leader", "follower", "expected"),
+    [(1_100, 600, True), (2_000, 600, False), (500, 100, False)],
+    ids=["closing-in", "falling-behind", "retention"],
+)
+def test_growing_replica_is_progress_only_if_it_closes_in(leader: int, follower: int, expected: bool) -> None:
+    def sized(leader: int, follower: int) -> ClusterSnapshot:
+        return cluster(
+            with_isr("a", (1, 2)), sizes=DiskSizes(replicas={1: {"a": {0: leader}}, 3: {"a": {0: follower}}})
+        )
+
+    assert may_wait((0, sized(1_000, 100)), (30, sized(leader, follower))) == [False, expected]

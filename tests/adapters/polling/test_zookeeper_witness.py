@@ -1,0 +1,63 @@
+"""A broker's evidence about a ZooKeeper that ktui cannot reach."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from unittest.mock import AsyncMock, Mock
+
+import pytest
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.events import SourceName, SourceState, Stamp
+from ktui.adapters.cluster.model import NO_ZOOKEEPER, ClusterSnapshot, Mode
+from ktui.adapters.common.errors import NoResponseError, RequestWithheldError
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.polling import _zookeeper_witness
+from ktui.adapters.polling._zookeeper_witness import ZooKeeperWitnessPoller
+from ktui.adapters.problems.recovery import recovery_steps
+from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.text.times import TimeFormatter
+from tests.adapters.polling.poll_states import state
+from tests.tui.builders import NOW, kraft, topic
+
+CONFIGS = ({"orders": object()}, {})
+
+
+@pytest.mark.parametrize(
+    ("responses", "is_down"),
+    [
+        pytest.param([CONFIGS], False, id="working"),
+        pytest.param(
+            [CONFIGS, NoResponseError("timed out"), RequestWithheldError("busy")], True, id="fails-later"
+        ),
+        pytest.param([NoResponseError("timed out"), CONFIGS], False, id="returns"),
+        pytest.param([({}, {"orders": object()})], True, id="denied"),
+    ],
+)
+async def test_unreachable_zookeeper_is_not_an_outage_while_the_controller_reads_from_it(
+    responses: list[object], is_down: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_zookeeper_witness, "fetch_topic_settings", AsyncMock(side_effect=responses))
+    polled, events = state(Mode.ZOOKEEPER)
+    pool = polled.pool = Mock()
+    pool.sibling.return_value, polled.controller_id = pool, 2
+    pool.link.return_value.versions = AsyncMock(return_value={ApiKey.LEADER_AND_ISR: None})
+
+    def snapshot() -> ClusterSnapshot:
+        return replace(
+            kraft([topic("orders", 1)]), mode=Mode.ZOOKEEPER, faults=SnapshotReducer().apply(events).faults
+        )
+
+    poller = ZooKeeperWitnessPoller(polled, snapshot)
+    await poller.poll()
+    pool.link.assert_not_called()
+    events.append(SourceState(Stamp(SourceName.ZOOKEEPER, NOW), *NO_ZOOKEEPER, "refused", blocks=True))
+    for _ in responses:
+        await poller.poll()
+
+    assert {call.args[0] for call in pool.link.call_args_list} == {2}
+    assert [problem.severity for problem in events.problems()] == ["red" if is_down else "amber"]
+    assert snapshot().is_metadata_frozen is is_down
+    assert polled.may_zookeeper_work is not is_down
+    assert bool(recovery_steps(events.problems())) is is_down
+    assert bool(summarize_outage(snapshot(), TimeFormatter())) is is_down
