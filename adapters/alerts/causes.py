@@ -16,6 +16,7 @@ from ktui.adapters.cluster.model import (
     NO_TOPICS_RETURNED,
     BrokerState,
     ClusterSnapshot,
+    Mode,
 )
 from ktui.adapters.cluster.problems import _flapping
 from ktui.adapters.cluster.problems._quorum_replicas import is_fetching
@@ -308,6 +309,8 @@ def _has_subject_recovered(kind: str, subject: str | None, snapshot: ClusterSnap
     if kind == ProblemKind.BROKER_NOT_RESPONDING and broker is not None:
         return broker.state is not BrokerState.MISSING
     if kind == ProblemKind.BROKER_CUT_OFF and broker is not None and broker.state is BrokerState.UP:
+        if snapshot.mode is Mode.ZOOKEEPER:
+            return snapshot.controller is not None and broker.silent_since is None
         return snapshot.quorum is not None and is_fetching(snapshot.quorum, broker.id) is not False
     if kind in _OUT_OF_SYNC_KINDS and broker is not None:
         # The replicas of a broker that is down or silent are listed under another problem.

@@ -15,6 +15,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.cluster.model import (
+    _CUT_OFF,
     INTERNAL_TOPIC,
     VERSIONS,
     BrokerState,
@@ -123,14 +124,23 @@ class OpenCluster:
             reread=self._poll_again,
             timeout_s=self.target.timeout_s,
         )
-        return snapshot
+        if self._confirmation is None or not self.poll_state.scope.has_health:
+            return snapshot
+        if await self._cluster.poll._stale_views.follow(self._confirmation):
+            return await self._poll_again()
+        return self._with_newest_faults(snapshot, {_CUT_OFF})
 
     async def _poll_again(self) -> ClusterSnapshot:
         """Replace the topics and brokers that a stale broker has reported, once the pool avoids that broker."""
-        with suppress(AdapterError):
-            await self._cluster.poll.topics.poll()
-            await self._cluster.poll.brokers.poll()
-        return await self._complete_snapshot()
+        try:
+            async with network_timeout(self.target.timeout_s + GRACE_S, self.pool.network):
+                await self._cluster.poll._read_again()
+        except TimeoutError:
+            return self._mark_partial(self.newest())
+        snapshot = await self._complete_snapshot()
+        # The differences from the stale view were found just now, but may be much older.
+        brokers = tuple(replace(broker, since=None) for broker in snapshot.brokers)
+        return replace(snapshot, brokers=brokers, problem_since={})
 
     async def _complete_snapshot(self) -> ClusterSnapshot:
         has_timed_out = False
@@ -178,8 +188,9 @@ class OpenCluster:
             return (
                 snapshot if snapshot.listener_fault else replace(snapshot, faults=(fault, *snapshot.faults))
             )
-        snapshot = await self._with_cut_off_brokers(snapshot)
-        snapshot = await self._with_cross_checks(snapshot)
+        if not self._is_cross_checked:
+            snapshot = await self._with_cross_checks(await self._with_cut_off_brokers(snapshot))
+            self._is_cross_checked = self.poll_state.scope.follows_changes  # The pollers then keep checking.
         refusing = await self._cluster.poll.kind.find_refusing_brokers()
         dead = refusing if refusing and await self._is_metadata_frozen(snapshot) else frozenset()
         # Without a quorum, the broker poller marks dead brokers too, and they are then no longer probed above.
@@ -198,9 +209,6 @@ class OpenCluster:
     async def _with_cross_checks(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add the faults that only a comparison of nodes reveals."""
         poll = self._cluster.poll
-        if self._is_cross_checked and poll.state.scope.follows_changes:
-            return snapshot  # The pollers keep checking by themselves.
-        self._is_cross_checked = True
         await poll._cross_check()
         return self._with_newest_faults(snapshot, {poller.what for poller in poll._cross_checks})
 
@@ -231,12 +239,14 @@ class OpenCluster:
         return True
 
     async def _with_cut_off_brokers(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
-        """Check for brokers that do not reach the quorum. If there is one, the snapshot may be its stale view."""
+        """Check for brokers that have lost the controller. If there is one, the snapshot may be its stale view."""
         poll = self._cluster.poll
-        if poll.state.scope.follows_changes:
-            return snapshot  # The pollers keep checking by themselves.
+        if self._confirmation is None:
+            with suppress(AdapterError):
+                await poll._stale_views.check()
         await poll.cut_off.poll()
-        if not poll.state.fault_locations(poll.cut_off.what):
+        known = {fault.where for fault in snapshot.faults if fault.what == _CUT_OFF and self._confirmation}
+        if known.issuperset(poll.state.fault_locations(_CUT_OFF)):
             return snapshot
         return await self._poll_again()
 

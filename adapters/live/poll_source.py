@@ -17,6 +17,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.polling._cut_off import CutOffPoller
 from ktui.adapters.polling._shared_addresses import SharedAddressPoller
+from ktui.adapters.polling._stale_views import StaleViewPoller
 from ktui.adapters.polling._zookeeper_witness import ZooKeeperWitnessPoller
 from ktui.adapters.polling.advertised import AdvertisedPoller
 from ktui.adapters.polling.brokers import BrokersPoller
@@ -155,11 +156,24 @@ class PollSource:
             self._pollers += [self.throttles, self.log_dirs if with_log_dirs else self.disks]
         if with_log_dirs and counts_hidden:
             self.topics.hidden.listings_read = self.log_dirs.first_round
-        self._pollers += [self.cut_off, self.controller.roles] if self.state.scope.follows_changes else []
+        self._stale_views = StaleViewPoller(
+            self.state, self._snapshot, self.cut_off, self._hurry_after_stale_view
+        )
+        if self.state.scope.follows_changes:
+            self._pollers += [self.cut_off, self._stale_views, self.controller.roles]
         self._pollers += [DefaultsPoller(self.state)] if self.state.target.live_log else []
         self._cross_checks: list[Poller] = []
         self._zookeeper_witness = ZooKeeperWitnessPoller(self.state, self._snapshot)
         self._add_cross_check(SharedAddressPoller(self.state))
+
+    def _hurry_after_stale_view(self) -> None:
+        for poller in (self.brokers, self.controller, self.topics):
+            poller.hurry()
+
+    async def _read_again(self) -> None:
+        """Repeat the reads that a stale broker may have served. The reassignments need the controller first."""
+        for pollers in ((self.brokers, self.controller, self.topics), (self.moving,)):
+            await asyncio.gather(*(poller._poll_again() for poller in pollers if poller in self._pollers))
 
     def _add_cross_check(self, poller: Poller) -> None:
         """Add a poller that compares nodes. A command that reads once runs it only through `_cross_check`."""

@@ -55,9 +55,8 @@ class MetadataLogSource:
     def __init__(self, poll_state: PollState) -> None:
         self._poll_state = poll_state
         self._controllers = ControllerDirectory(poll_state)
-        self._follower = LogFollower(
-            poll_state, QuorumLeaderClient(poll_state.controllers, self._controllers)
-        )
+        self._leader = QuorumLeaderClient(poll_state.controllers, self._controllers)
+        self._follower = LogFollower(poll_state, self._leader)
         self._sink: EventSink = lambda events: None
         self._last_response_at: float | None = None
         self._logged_failures: set[object] = set()
@@ -107,6 +106,9 @@ class MetadataLogSource:
         if self._must_report_all:
             self._must_report_all = False
             self._follower.reset()
+        # Before Kafka 3.7, a leader that is cut off keeps serving its log. It does reject a newer epoch.
+        if self._leader.address is not None:
+            self._leader.epoch = max(self._leader.epoch, self._poll_state.quorum_epoch)
         if self._follower.must_load:
             await self._follower.load(self._emit)
             asyncio.get_running_loop().call_later(GC_FREEZE_DELAY_S, freeze_loaded_objects)

@@ -24,7 +24,7 @@ CONFIRM_S: Final = 8.0
 """The time that a broker gets to find the leader. After a failover, that takes a few fetch timeouts of 2 s."""
 RECHECK_S: Final = 30.0
 """The time before a broker is tested again, if the leader does not list it although it reaches the leader."""
-_REASON: Final = "the broker does not reach the quorum leader, so its metadata is stale"
+_REASON: Final = "the broker has lost contact with the controller, so its metadata is stale"
 
 
 class CutOffPoller(Poller):
@@ -39,6 +39,7 @@ class CutOffPoller(Poller):
         self._quorum_observed = asyncio.Event()
         self._is_checking = asyncio.Lock()
         self._cut_off: set[int] = set()
+        self._stale: set[int] = set()
         self._connected_at: dict[int, float] = {}
 
     def period_s(self) -> float:
@@ -51,13 +52,26 @@ class CutOffPoller(Poller):
         if self._cut_off:
             self._report(self._cut_off & self._suspects())
 
+    def set_stale(self, brokers: set[int]) -> None:
+        """Report these brokers too, which a comparison with other brokers has shown to be stale."""
+        if brokers != self._stale:
+            self._stale = brokers
+            self._report(self._cut_off)
+
+    @property
+    def are_all_fetching(self) -> bool:
+        """Return whether the leader hears from every active broker, which proves that none of them is stale."""
+        if (quorum := self._quorum) is None or self.state.mode is not Mode.KRAFT:
+            return False
+        return all(broker == quorum.leader_id or is_fetching(quorum, broker) for broker in self.state.up)
+
     async def poll(self) -> None:
         """Test the brokers that do not fetch. This takes `CONFIRM_S` only if one does not reach the leader."""
         async with self._is_checking:
             now = time.monotonic()
             self._connected_at = {each: at for each, at in self._connected_at.items() if now - at < RECHECK_S}
             await asyncio.gather(
-                *map(self._check, self._suspects() - self._cut_off - self._connected_at.keys())
+                *map(self._check, self._suspects() - self._cut_off - self._stale - self._connected_at.keys())
             )
 
     def _suspects(self) -> set[int]:
@@ -112,8 +126,9 @@ class CutOffPoller(Poller):
         return None
 
     def _report(self, brokers: set[int]) -> None:
-        """Set a fault for each of these brokers only, and read the cluster's metadata from other brokers."""
+        """Set a fault for these and the stale brokers only, and read the cluster's metadata from other brokers."""
         self._cut_off, pool = brokers, self.state.pool
+        brokers = brokers | self._stale
         self.state.clear_faults_except(self.what, [broker_location(broker) for broker in brokers])
         for broker in sorted(brokers):
             self.state.set_fault(self.what, broker_location(broker), _REASON)

@@ -16,6 +16,7 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.requests.describe_cluster import read_controller_cluster_id
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
@@ -23,6 +24,7 @@ from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_me
 from ktui.adapters.cluster.compatible import NO_MODE_REPORTED
 from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, QuorumObserved
 from ktui.adapters.cluster.model import Controller, Mode
+from ktui.adapters.cluster.problems._quorum_replicas import has_lost_majority
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -304,6 +306,28 @@ class ControllerPoller(Poller):
         return [*dict.fromkeys(controllers), *(up[shift:] + up[:shift])[:MAX_BROKERS_QUERIED]]
 
     async def _describe_quorum(self, node: QuorumTarget) -> QuorumResponse:
+        """Describe the quorum through a node. Raises RequestError if its leader has been replaced.
+
+        Before Kafka 3.7, a leader that is cut off from the other voters never resigns.
+        """
+        response = await self._send(node)
+        if has_lost_majority(response.quorum):
+            others = (other for other in self._next_candidates() if other != node)
+            if (
+                max(await asyncio.gather(*map(self._epoch_at, others)), default=-1)
+                > response.quorum.leader_epoch
+            ):
+                raise _outdated_epoch_error()
+        return response
+
+    async def _epoch_at(self, node: QuorumTarget) -> int:
+        """Return the leader epoch that a node reports, or -1 if it does not do so promptly."""
+        with suppress(AdapterError, TimeoutError):
+            async with network_timeout(DIRECT_TIMEOUT_S, self.state.pool.network):
+                return (await self._send(node)).quorum.leader_epoch
+        return -1
+
+    async def _send(self, node: QuorumTarget) -> QuorumResponse:
         """Send DescribeQuorum directly to a controller's address, or to a broker that forwards it."""
         if isinstance(node, Address):
             return await self._describe_directly(node)
@@ -336,10 +360,11 @@ class ControllerPoller(Poller):
         """
         last = self._last if self._last_cluster_id == self.state.cluster_id else None
         if last is not None and response.quorum.leader_epoch < last.quorum.leader_epoch:
-            raise RequestError(74, "FENCED_LEADER_EPOCH", "the response has an outdated leader epoch")
+            raise _outdated_epoch_error()
         self._last, self._last_cluster_id, self._preferred_node = response, self.state.cluster_id, node
         self.state.has_no_quorum = self._is_quorum_lost = False
         self.state.has_majority = self._leaderless_since = None
+        self.state.quorum_epoch = response.quorum.leader_epoch
         self._on_quorum(response)
         self._responded_at = time.monotonic()
         self._errors.clear()
@@ -394,6 +419,7 @@ class ControllerPoller(Poller):
     def _report_unknown_controller(self) -> None:
         """Report that the controller and the quorum are unknown, with the reason."""
         stamp = self.state.stamp()
+        self.state.quorum_epoch = 0
         cause, kind, reason = self._unknown_reason()
         is_absent = self.state.has_no_quorum = cause is _UnknownCause.NO_LEADER
         if cause is not _UnknownCause.NO_ACCESS:
@@ -461,3 +487,7 @@ class ControllerPoller(Poller):
         for task in self._pending.values():
             task.cancel()
         self._pending.clear()
+
+
+def _outdated_epoch_error() -> RequestError:
+    return RequestError(74, "FENCED_LEADER_EPOCH", "the response has an outdated leader epoch")

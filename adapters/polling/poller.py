@@ -98,6 +98,8 @@ class PollState:
     """The active brokers that do not respond, each with the time of its first failed request."""
     rests: bool = False
     """Whether to poll less often for what is neither visible nor changing. Only a console knows what is visible."""
+    quorum_epoch: int = 0
+    """The epoch of the quorum's leader, or 0 while no leader is known."""
     may_zookeeper_work: bool = False
     """Whether ktui's own failure to reach ZooKeeper is no evidence: a broker reaches it, or is yet to be asked."""
 
@@ -217,6 +219,7 @@ class Poller(ABC):
         self.state = state
         self.first_round = asyncio.Event()
         self._hurry = asyncio.Event()
+        self._next_poll_done = asyncio.Event()
 
     @abstractmethod
     def period_s(self) -> float:
@@ -241,6 +244,11 @@ class Poller(ABC):
         """Poll again now instead of waiting for the interval."""
         self._hurry.set()
 
+    async def _poll_again(self) -> None:
+        """Have `run` start another poll now, and wait until that has succeeded or failed."""
+        self._hurry.set()
+        await self._next_poll_done.wait()
+
     def on_failure(self, error: AdapterError) -> None:
         """Report a failed poll as a fault."""
         self.state.set_fault(self.what, self.where, str(error), kind=error.kind)
@@ -251,8 +259,10 @@ class Poller(ABC):
         while True:
             started = time.monotonic()
             self._hurry.clear()
+            done, self._next_poll_done = self._next_poll_done, asyncio.Event()
             if self.is_covered:
                 self.on_covered()
+                done.set()
                 await self._sleep_unless_hurried(self.period_s())
                 continue
             try:
@@ -267,7 +277,10 @@ class Poller(ABC):
                 self.state.clear_fault(self.what, self.where)
                 if not self.repeats:
                     self.first_round.set()
+                    done.set()
                     await self._hurry.wait()
+            finally:
+                done.set()
             self.first_round.set()
             if not self.is_vital:
                 await asyncio.sleep(self.state.must_wait_s())

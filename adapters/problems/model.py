@@ -216,6 +216,8 @@ class SuggestedAction(StrEnum):
     """Run `ktui mirror status`."""
     CHECK_NETWORK = "check-network"
     """Check the network path between nodes that are running."""
+    CHECK_CONTROLLER_ACCESS = "check-controller-access"
+    """Restore a ZooKeeper-mode broker's network path to ZooKeeper and the controller."""
     FIX_ADDRESS = "fix-address"
     """Give each broker its own address in `advertised.listeners`."""
 

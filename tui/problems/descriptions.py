@@ -223,6 +223,7 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
 _TITLES_BY_ACTION: Final[Mapping[SuggestedAction, Callable[[Problem], str]]] = {
     SuggestedAction.RESTART_BROKER: _broker_title("runs unregistered"),
     SuggestedAction.CHECK_QUORUM_ACCESS: _TITLES[ProblemKind.BROKER_CUT_OFF],
+    SuggestedAction.CHECK_CONTROLLER_ACCESS: _broker_title("serves stale metadata"),
     SuggestedAction.REPLACE_VOTER: lambda problem: f"{_controller_label(problem)} has a new disk",
     SuggestedAction.ADD_VOTER: lambda problem: f"{_controller_label(problem)} is not a voter",
 }
@@ -303,6 +304,7 @@ def _partition_phrases(effect: ProblemImpact) -> Iterator[str]:
 
 _FIXED_STEPS: Final = {
     SuggestedAction.CHECK_QUORUM_ACCESS: NextStep("check its quorum access"),
+    SuggestedAction.CHECK_CONTROLLER_ACCESS: NextStep("check its network"),
     SuggestedAction.FREE_SPACE: NextStep("balance disks", "balance"),
     SuggestedAction.RENEW: NextStep("renew certificate"),
     SuggestedAction.WAIT: NextStep("wait"),

@@ -54,6 +54,12 @@ def is_fetching(quorum: Quorum, node: int) -> bool | None:
     return newest.fetch_age_s <= MAX_FETCH_AGE_S
 
 
+def has_lost_majority(quorum: Quorum) -> bool:
+    """Return whether so many voters have stopped fetching that they could have elected another leader."""
+    followers = (voter for voter in quorum.voters if voter.id != quorum.leader_id)
+    return 2 * sum(is_fetching(quorum, voter.id) is False for voter in followers) > len(quorum.voters)
+
+
 def with_combined_observers(quorum: Quorum, combined: Collection[tuple[int, str | None]]) -> Quorum:
     """Return the quorum with the observers that have these node IDs and directory IDs marked as combined nodes."""
     if not combined:

@@ -30,6 +30,7 @@ def witnesses_of(snapshot: ClusterSnapshot, broker: Broker, problems: Iterable[P
         NodeCondition.UNREACHABLE,
         NodeCondition.MISSING,
     )
+    responds |= broker.state is BrokerState.MISSING and _cut_off_since(snapshot, broker.id) is not None
     if snapshot.is_metadata_frozen or snapshot.is_unanswered:
         return Witnesses(responds, None, None)
     is_isolated = any(each.about.broker == broker.id and each.about.peers for each in problems)

@@ -75,6 +75,10 @@ _NO_QUORUM_ACCESS: Final = (
     "its metadata is stale; check controller.quorum.bootstrap.servers or controller.quorum.voters, and its "
     "network path to the controllers"
 )
+_DROPPED: Final = "it responds, but the controller has dropped it; check its network path to ZooKeeper"
+_UNINFORMED: Final = (
+    "it is registered, but misses the controller's updates; check the network path between them"
+)
 _SILENT: Final = "still registered, but hung, stopped or cut off from this machine"
 _REFUSING: Final = (
     "still registered, but refuses connections from this machine; if it is running, check advertised.listeners or "
@@ -184,8 +188,12 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         reason = None if first is None else _STALE_WARNING if first else _MAYBE_STALE_WARNING
         if first and _has_start_order_cycle(broker.id, order):
             first, reason = (), _ALL_STALE_WARNING
-        if action is SuggestedAction.LOOK and _cut_off_since(snapshot, broker.id) is not None:
-            action, reason = SuggestedAction.CHECK_QUORUM_ACCESS, _NO_QUORUM_ACCESS
+        if (
+            severity is not Severity.NOTE
+            and _cut_off_since(snapshot, broker.id) is not None
+            and first is None
+        ):
+            action, reason = _advice_for_stale(snapshot, broker)
         yield Problem(
             DOWN_BROKER_KINDS[broker.state],
             ProblemSubject(broker=broker.id),
@@ -199,9 +207,23 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         )
 
 
+def _advice_for_stale(snapshot: ClusterSnapshot, broker: Broker) -> tuple[SuggestedAction, str]:
+    """Return the next step and the reason for a broker that responds with stale metadata."""
+    if snapshot.mode is Mode.KRAFT:
+        return SuggestedAction.CHECK_QUORUM_ACCESS, _NO_QUORUM_ACCESS
+    return (
+        SuggestedAction.CHECK_CONTROLLER_ACCESS,
+        _UNINFORMED if broker.state is BrokerState.UP else _DROPPED,
+    )
+
+
 def _mark_if_zookeeper_suspected(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
     """Mark a missing broker as blocked if ZooKeeper may be down and ktui cannot query it directly."""
-    if problem.kind is not ProblemKind.BROKER_MISSING or not _is_zookeeper_suspected(snapshot):
+    is_stopped = (
+        problem.kind is ProblemKind.BROKER_MISSING
+        and problem.next is not SuggestedAction.CHECK_CONTROLLER_ACCESS
+    )
+    if not is_stopped or not _is_zookeeper_suspected(snapshot):
         return problem
     return replace(
         problem, blocked_by=ProblemKind.ZOOKEEPER_UNREACHABLE, failure=FailureKind.ZOOKEEPER_SUSPECTED
@@ -224,21 +246,24 @@ def mark_if_starting(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
 
 
 def _check_cut_off_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
-    """Yield a problem for each broker that is cut off from the quorum, but still listed as active.
+    """Yield a problem for each broker that is cut off from the controller, but still listed as active.
 
     It is critical, because the metadata is then stale and hides what the controller did to the broker's partitions.
     """
     for broker in snapshot.brokers:
         health = broker_health(snapshot, broker)
         if health.condition is NodeCondition.CUT_OFF:
+            action, reason = _advice_for_stale(snapshot, broker)
+            ends = (broker.id,) if snapshot.controller is None else (broker.id, snapshot.controller.id)
+            isolated = (problem_key(ProblemKind.BROKER_ISOLATED, ProblemSubject(broker=end)) for end in ends)
             yield Problem(
                 ProblemKind.BROKER_CUT_OFF,
                 ProblemSubject(broker=broker.id),
                 Severity.RED,
                 health.since,
-                next=SuggestedAction.CHECK_QUORUM_ACCESS,
-                reason=_NO_QUORUM_ACCESS,
-                may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
+                next=action,
+                reason=reason,
+                may_follow_from=(CLUSTER_UNREACHABLE_KEY, *isolated),
                 is_at_least=True,
             )
 

@@ -40,7 +40,7 @@ class NodeCondition(StrEnum):
     NOT_RESPONDING = "not-responding"
     """The cluster lists the broker as active, but it does not respond to ktui."""
     CUT_OFF = "cut-off"
-    """The broker responds and its stale metadata lists it as active, but it does not reach the quorum."""
+    """The broker responds and is listed as active, but it has lost contact with the controller."""
     FENCED = "fenced"
     SHUTTING_DOWN = "shutting-down"
     MISSING = "missing"
@@ -84,7 +84,7 @@ def broker_health(snapshot: ClusterSnapshot, broker: Broker) -> NodeHealth:
 
 
 def _cut_off_since(snapshot: ClusterSnapshot, broker: int) -> float | None:
-    """Return when ktui found that a running broker does not reach the quorum, or None if it has not."""
+    """Return when ktui found that a running broker has lost the controller, or None if it has not."""
     faults = (fault for fault in snapshot.faults if fault.what == _CUT_OFF and fault.broker == broker)
     return next((fault.since for fault in faults), None)
 

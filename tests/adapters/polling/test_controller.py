@@ -25,6 +25,7 @@ from ktui.adapters.polling import controller as module
 from ktui.adapters.polling.controller import ControllerPoller
 from tests.adapters.polling.poll_states import EmittedEvents, UnconnectedLink, state
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster
+from tests.support.broker_faults import replica
 from tests.support.patience import PATIENCE_S
 
 Node = int | Address | None
@@ -379,3 +380,21 @@ async def test_local_network_outage_is_not_reported_as_a_leaderless_quorum(quoru
     quorum_nodes.responses = dict.fromkeys((1, 2, 3), NoResponseError("silent"))
     await ControllerPoller(poll_state).poll()
     assert (controller(events), poll_state.has_no_quorum) == (module.NO_NODE_RESPONDING, False)
+
+
+@pytest.mark.parametrize("has_successor", [True, False])
+async def test_leader_without_a_majority_is_believed_only_until_another_has_a_newer_epoch(
+    quorum_nodes: QuorumNodes, has_successor: bool
+) -> None:
+    shared, events = state()
+    poller = ControllerPoller(shared)
+    quorum_nodes.responses = dict.fromkeys((1, 2, 3, *ADDRESSES.values()), quorum_response(102, 7))
+    await poller.poll()
+    voters = (replica(101, age_s=40), replica(102), replica(103, age_s=40))
+    quorum_nodes.responses = dict.fromkeys(
+        quorum_nodes.responses, QuorumResponse(Quorum(102, 7, 10, voters, ()), {})
+    )
+    if has_successor:
+        quorum_nodes.responses[ADDRESSES[103]] = quorum_response(103, 8)
+    await poller.poll()
+    assert controller(events) == ((103, 8) if has_successor else (102, 7))

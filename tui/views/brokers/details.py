@@ -130,9 +130,9 @@ class BrokerDetails:
 
 
 def _witness_lines(broker: Broker, state: ConsoleState) -> Iterator[Line]:
-    """Yield a line that says who sees a broker that is not missing, unless nobody has lost contact with it."""
+    """Yield a line that says who sees a broker, if it may be running and someone has lost contact with it."""
     seen = witnesses_of(state.snapshot, broker, state.problems.problems)
-    if broker.state is not BrokerState.MISSING and False in seen:
+    if (seen.ktui or broker.state is not BrokerState.MISSING) and False in seen:
         yield (
             _INDENT,
             TextRun("seen by ktui: ", Tone.MUTED), _SEEN[seen.ktui],

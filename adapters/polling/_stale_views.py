@@ -1,0 +1,104 @@
+"""Finds brokers that respond with stale metadata, so that no result depends on the bootstrap broker.
+
+The client's `MetadataCheck` compares who each broker lists, and moves the pool away from one that the controller has
+dropped. A ZooKeeper-mode broker can also stay registered and miss the controller's updates (`_missed_updates.py`).
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from itertools import count
+from typing import Final
+
+from ktui.adapters.client._confirmation.comparison import Comparison
+from ktui.adapters.client._confirmation.confirm import MetadataCheck
+from ktui.adapters.client._confirmation.model import BrokerView, Confirmation
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.polling._cut_off import CutOffPoller
+from ktui.adapters.polling._missed_updates import MissedUpdates, read_view
+from ktui.adapters.polling.poller import BEAT_S, QUICK_TIMEOUT_S, Poller, PollState
+
+_PERIOD_S: Final = 5.0
+
+
+class StaleViewPoller(Poller):
+    """A poller that compares brokers, unless the quorum leader reports that all of them fetch the metadata log."""
+
+    what = "metadata comparison"
+    is_vital = True
+
+    def __init__(
+        self,
+        state: PollState,
+        snapshot: Callable[[], ClusterSnapshot],
+        cut_off: CutOffPoller,
+        on_stale: Callable[[], None],
+    ) -> None:
+        """Create the poller. `on_stale` is called when a stale broker may have supplied the current data."""
+        super().__init__(state)
+        self._snapshot, self._cut_off, self._on_stale = snapshot, cut_off, on_stale
+        self._is_following = asyncio.Lock()
+        self._has_checked = False
+        self._missed_updates = MissedUpdates(state)
+        self._turns = count()
+        self._suspects: set[int] = set()
+        self._stale: set[int] = set()
+
+    def period_s(self) -> float:
+        return _PERIOD_S if self._has_checked else BEAT_S
+
+    def on_failure(self, error: AdapterError) -> None:
+        """Keep the last result. `BrokersPoller` reports it if the usual broker fails."""
+
+    async def poll(self) -> None:
+        if self._snapshot().is_loaded:
+            turn = next(self._turns) if self._has_checked else None
+            self._has_checked = True
+            await self.check(turn)
+
+    async def check(self, turn: int | None = None) -> None:
+        """Compare the brokers if one may be stale. A routine check passes its `turn`. Raises AdapterError."""
+        if self._is_needed():
+            confirmation = await MetadataCheck(self.state.pool, timeout_s=QUICK_TIMEOUT_S, turn=turn).run()
+            if await self.follow(confirmation, is_routine=turn is not None) or confirmation.is_corrected:
+                self._on_stale()
+
+    async def follow(self, confirmation: Confirmation, *, is_routine: bool = False) -> bool:
+        """Report the stale brokers, and return whether there is a new one that the confirmation could not reveal."""
+        async with self._is_following:
+            dropped, uninformed = await asyncio.gather(
+                self._find_dropped(confirmation),
+                self._missed_updates.find(confirmation.view, self._snapshot()),
+            )
+            has_news = not uninformed <= self._stale
+            # A broker that is shutting down can be behind for its last moments.
+            self._stale = uninformed | (dropped & self._suspects if is_routine else dropped)
+            self._suspects = dropped
+            self._cut_off.set_stale(self._stale)
+        return has_news
+
+    def _is_needed(self) -> bool:
+        if self._suspects or self._stale or self.state.pool.choice._stale.behind or self._inactive_brokers():
+            return True
+        is_kafka = self.state.mode is not Mode.UNKNOWN
+        return is_kafka and len(self.state.brokers) > 1 and not self._cut_off.are_all_fetching
+
+    def _inactive_brokers(self) -> list[int]:
+        return [broker.id for broker in self._snapshot().brokers if broker.state is not BrokerState.UP]
+
+    async def _find_dropped(self, confirmation: Confirmation) -> set[int]:
+        """Return the brokers that list themselves as active, although the current metadata omits them."""
+        pool, current = self.state.pool, confirmation.view
+        addresses: set[Address] = {at for view in confirmation.stale for at in view.brokers.values()}
+        known = [pool.address_of(each) for each in {*self._inactive_brokers(), *self.state.brokers}]
+        addresses.update(filter(None, known), self.state.target.bootstrap_servers if None in known else ())
+        unlisted = addresses.difference(current.brokers.values())
+        views = filter(None, await asyncio.gather(*(read_view(pool, address) for address in unlisted)))
+        return {view.broker for view in views if view.broker is not None and _is_behind(view, current)}
+
+
+def _is_behind(view: BrokerView, current: BrokerView) -> bool:
+    return view in Comparison([current, view]).behind

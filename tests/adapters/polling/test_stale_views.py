@@ -1,0 +1,127 @@
+"""Which brokers are named as stale, on a ZooKeeper-mode cluster whose controller is broker 2."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from itertools import chain, repeat
+from types import SimpleNamespace
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+
+from ktui.adapters.client._confirmation.model import BrokerView, Confirmation
+from ktui.adapters.cluster.events import TopicState
+from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ClusterSnapshot, Mode, ReadFailure
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.polling import _missed_updates, _stale_views
+from ktui.adapters.polling._cut_off import CutOffPoller
+from ktui.adapters.polling._stale_views import StaleViewPoller
+from ktui.adapters.problems.model import SuggestedAction
+from tests.adapters.polling.poll_states import state
+from tests.support.broker_faults import cluster, counted
+from tests.tui.builders import NOW, partition, topic
+
+ALL = (1, 2, 3)
+ADDRESSES = {broker: Address("host", broker) for broker in ALL}
+
+
+def orders(isr: Sequence[int], *, first_leader: int = 1) -> Any:
+    return topic(
+        "orders", [partition(0, ALL, ALL, leader=first_leader), partition(1, (2, 3, 1), isr, leader=2)]
+    )
+
+
+def view(
+    sender: int, listed: Sequence[int] = ALL, isr: Sequence[int] = (2, 3), controller: int = 2
+) -> BrokerView:
+    brokers = [SimpleNamespace(id=each, host="host", port=each) for each in listed]
+    metadata: Any = SimpleNamespace(
+        header=SimpleNamespace(brokers=brokers, controller_id=controller),
+        topics=[TopicState("orders", None, False, orders(isr).table)],
+        topic_errors={},
+    )
+    return BrokerView(metadata, ADDRESSES[sender], sender if sender in listed else None)
+
+
+async def stale_after_each_check(
+    monkeypatch: pytest.MonkeyPatch,
+    snapshot: ClusterSnapshot,
+    current: BrokerView,
+    views: list[BrokerView | None],
+) -> list[bool]:
+    """Run three routine checks. Broker 1 responds with `views` in turn, and then repeats the last."""
+    responses = chain(views, repeat(views[-1]))
+
+    async def read_view(_: object, address: Address, names: object = ()) -> BrokerView | None:
+        return next(responses) if address == ADDRESSES[1] else current
+
+    for module in (_missed_updates, _stale_views):
+        monkeypatch.setattr(module, "read_view", read_view)
+    monkeypatch.setattr(_missed_updates, "CONFIRM_S", 0)
+    polled, _ = state(Mode.ZOOKEEPER)
+    polled.pool.learn(ADDRESSES)
+    polled.pool.choice = Mock()
+    poller, results = StaleViewPoller(polled, lambda: snapshot, CutOffPoller(polled), lambda: None), []
+    for _ in range(3):
+        await poller.follow(Confirmation(current, {}), is_routine=True)
+        assert set(polled.fault_locations(_CUT_OFF)) <= {"broker 1"}
+        results.append(bool(polled.fault_locations(_CUT_OFF)))
+    return results
+
+
+@pytest.mark.parametrize(
+    ("views", "expected"),
+    [
+        pytest.param([view(1)], [False, True, True], id="cut-off"),
+        pytest.param([view(1, controller=1)], [False, True, True], id="former-controller"),
+        pytest.param([view(1), view(1), None], [False, True, False], id="cut-off-then-stopped"),
+        pytest.param([view(1), None, view(1, ())], [False] * 3, id="restarting"),
+    ],
+)
+async def test_dropped_broker_is_stale_while_it_keeps_listing_itself(
+    views: list[BrokerView | None], expected: list[bool], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    snapshot = cluster(orders((2, 3)), states={1: BrokerState.MISSING})
+
+    assert await stale_after_each_check(monkeypatch, snapshot, view(2, (2, 3)), views) == expected
+
+
+@pytest.mark.parametrize(
+    ("views", "first_leader", "expected"),
+    [
+        pytest.param([view(1, isr=ALL)], 1, [True] * 3, id="cut-off"),
+        pytest.param([*[view(1, isr=ALL)] * 3, view(1)], 1, [True, True, False], id="healed"),
+        pytest.param([view(1, isr=ALL), view(1)], 1, [False] * 3, id="update-in-flight"),
+        pytest.param([view(1, isr=ALL), view(1, isr=(2,)), view(1)], 1, [False] * 3, id="slow-but-moving"),
+        pytest.param([view(1, isr=(3, 2))], 1, [False] * 3, id="other-order"),
+        pytest.param([view(1, isr=ALL)], 2, [False] * 3, id="just-restarted"),
+    ],
+)
+async def test_registered_broker_is_stale_while_its_isrs_stay_different_from_the_controllers(
+    views: list[BrokerView | None], first_leader: int, expected: list[bool], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    snapshot = cluster(orders((2, 3), first_leader=first_leader))
+
+    assert await stale_after_each_check(monkeypatch, snapshot, view(2), views) == expected
+
+
+@pytest.mark.parametrize(
+    ("states", "cause", "action"),
+    [
+        ({}, "red broker-isolated:1", SuggestedAction.CHECK_NETWORK),
+        ({1: BrokerState.MISSING}, "amber broker-missing:1", SuggestedAction.CHECK_CONTROLLER_ACCESS),
+    ],
+)
+def test_stale_broker_is_one_problem_whose_advice_is_not_to_start_it_or_to_wait(
+    states: dict[int, BrokerState], cause: str, action: SuggestedAction
+) -> None:
+    faults = (ReadFailure(_CUT_OFF, "broker 1", "stale", NOW),)
+    snapshot = replace(
+        cluster(orders((2, 3)), states=states), mode=Mode.ZOOKEEPER, quorum=None, faults=faults
+    )
+    problems = ProblemDetector().check(snapshot, now=NOW)
+
+    assert (counted(problems), problems.counted_problems[0].next) == ([cause], action)
