@@ -67,6 +67,8 @@ class CutOffPoller(Poller):
 
     async def poll(self) -> None:
         """Test the brokers that do not fetch. This takes `CONFIRM_S` only if one does not reach the leader."""
+        if self._suspects() <= self._stale:
+            return  # A test that is still running could show nothing new.
         async with self._is_checking:
             now = time.monotonic()
             self._connected_at = {each: at for each, at in self._connected_at.items() if now - at < RECHECK_S}

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from itertools import permutations
 from typing import Final
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, QuorumReplica
@@ -52,3 +53,21 @@ def replaced_voter() -> ClusterSnapshot:
 
 def counted(problems: ProblemsSnapshot) -> list[str]:
     return [f"{problem.severity} {problem.key}" for problem in problems.counted_problems]
+
+
+def network(
+    is_broken: Callable[[int, int], bool],
+    *,
+    size: int = 3,
+    topics: int = 2,
+    restarted: Sequence[int] = (),
+    **fields: object,
+) -> ClusterSnapshot:
+    """Return a cluster with every placement of three replicas. A restarted broker leads and follows nothing."""
+    ids, rows = range(1, size + 1), []
+    for index, replicas in enumerate(permutations(ids, 3)):
+        leader, *followers = (each for each in replicas if each not in restarted)
+        isr = (leader, *(each for each in followers if not is_broken(leader, each)))
+        rows.append(partition(index, replicas, isr, leader=leader))
+    made = (topic(f"t{number}", rows, settings=TopicSettings(min_isr=2)) for number in range(topics))
+    return cluster(*made, brokers=tuple(map(broker, ids)), **fields)

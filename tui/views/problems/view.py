@@ -201,7 +201,9 @@ class ProblemsView(DetailedTableView):
         problem, state, width = self._selected_problem, self.state, self.size.width
         if problem is not None:
             impact = NO_IMPACT
-            if (broker := problem.about.broker) is not None and problem.effect.partitions:
+            # The scan finds a broker's own lagging replicas, but an isolated one does most harm as a leader.
+            broker = None if problem.about.peers else problem.about.broker
+            if broker is not None and problem.effect.partitions:
                 if self._impact_scan[0] != broker:
                     self._impact_scan = (broker, ImpactScanner(broker))
                 impact = yield from self._impact_scan[1].find(state.snapshot.topics)

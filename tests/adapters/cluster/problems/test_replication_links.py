@@ -3,37 +3,17 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Callable, Sequence
-from itertools import permutations
+from collections.abc import Callable
 
 import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes
 from ktui.adapters.cluster.problems._catch_up_progress import VALID_S
 from ktui.adapters.cluster.problems._witnesses import witnesses_of
-from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import SuggestedAction
-from tests.support.broker_faults import cluster, counted, with_isr
-from tests.tui.builders import NOW, broker, partition, topic
-
-
-def network(
-    is_broken: Callable[[int, int], bool],
-    *,
-    size: int = 3,
-    topics: int = 2,
-    restarted: Sequence[int] = (),
-    **fields: object,
-) -> ClusterSnapshot:
-    """Return a cluster with every placement of three replicas. A restarted broker leads and follows nothing."""
-    ids, rows = range(1, size + 1), []
-    for index, replicas in enumerate(permutations(ids, 3)):
-        leader, *followers = (each for each in replicas if each not in restarted)
-        isr = (leader, *(each for each in followers if not is_broken(leader, each)))
-        rows.append(partition(index, replicas, isr, leader=leader))
-    made = (topic(f"t{number}", rows, settings=TopicSettings(min_isr=2)) for number in range(topics))
-    return cluster(*made, brokers=tuple(map(broker, ids)), **fields)
+from tests.support.broker_faults import cluster, counted, network, with_isr
+from tests.tui.builders import NOW
 
 
 def causes(snapshot: ClusterSnapshot) -> dict[str, tuple[int, ...]]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ReadFailure
-from tests.support.broker_faults import cluster, with_isr
+from tests.support.broker_faults import cluster, network, with_isr
 from tests.tui.builders import NOW
 from tests.tui.harness import console
 
@@ -26,3 +26,12 @@ async def test_problems_screen_says_which_config_to_check_if_a_broker_cannot_rea
         await ui.press("5")
         assert "controller.quorum.bootstrap.servers" in ui.text
         assert _CUT_OFF not in ui.text
+
+
+async def test_details_of_an_isolated_broker_include_the_partitions_that_it_leads_and_who_sees_it() -> None:
+    async with console(network(lambda *link: 1 in link)) as ui:
+        await ui.press("5")
+        assert "4 partitions under min ISR" in ui.text
+        assert "no clients yet" not in ui.text
+        await ui.press("2")
+        assert "by the controller: yes   by its peers: no" in ui.text
