@@ -54,7 +54,8 @@ class StaleViewPoller(Poller):
         """Keep the last result. `BrokersPoller` reports it if the usual broker fails."""
 
     async def poll(self) -> None:
-        if self._snapshot().is_loaded:
+        snapshot = self._snapshot()
+        if snapshot.is_loaded and (snapshot.controller or snapshot.controller_reason):
             turn = next(self._turns) if self._has_checked else None
             self._has_checked = True
             await self.check(turn)

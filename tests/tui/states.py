@@ -26,6 +26,7 @@ from ktui.adapters.connectors.model import (
     ConnectorTask,
 )
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.recordings.player import Player
@@ -88,6 +89,7 @@ class State:
     settings: Mapping[str, object] = field(default_factory=dict)
     now: float = NOW
     sizes: Sequence[tuple[int, int]] = ((80, 24), (120, 40), (200, 60))
+    limits: ProblemLimits = NO_LIMITS
 
 
 def _at(*screens: ScreenName) -> tuple[Location, ...]:
@@ -295,7 +297,7 @@ def empty_cluster() -> State:
 def many_long_names() -> State:
     """Return a cluster with a thousand topics with 200-character names, some of them under-replicated."""
     names = [f"{at:04d}.{LONG}"[:200] for at in range(1_000)]
-    # A leader without followers keeps the topics as problems of their own, whose titles have the long names.
+    # Ignoring the isolated leader keeps the topics as problems of their own, whose titles have the long names.
     alone = (partition(at, (1, 2, 3), (1,)) for at in range(3))
     model, short = topic("model", 3), topic("short", alone, settings=replace(SETTINGS, min_isr=1))
     topics = [replace(short if at % 100 == 7 else model, name=name) for at, name in enumerate(names)]
@@ -310,7 +312,9 @@ def many_long_names() -> State:
         Location(ScreenName.TOPIC, names[7]),
         Location(ScreenName.GROUP, LONG[:120]),
     )
-    return State(snapshot, places, _moving(*names[:3]), groups)
+    return State(
+        snapshot, places, _moving(*names[:3]), groups, limits=ProblemLimits(ignore=("broker-isolated",))
+    )
 
 
 def foreign_names() -> State:

@@ -53,7 +53,7 @@ async def test_rendered_screens_match_their_snapshots(
 async def publish(shown: Console, state: State) -> None:
     """Publish the state through the feed and advance the clock."""
     feed = shown.feed
-    feed.clocks.passed = state.now - NOW
+    feed.clocks.passed, feed._problems.limits = state.now - NOW, state.limits
     feed.publish(
         state.snapshot,
         rates=state.rates,

@@ -177,8 +177,8 @@ def _isolation_problems(
     rest: Sequence[_LaggingTopic],
 ) -> Iterator[Problem]:
     """Yield the problem of an isolated broker, and those of the topics whose worst partitions it explains."""
+    reason = None if isolation.is_mutual else f"no follower keeps up with the leader, broker {broker}"
     if not own or (len(own) < MIN_TOPICS and not isolation.is_mutual):
-        reason = f"no follower keeps up with the leader, broker {broker}"
         yield from (replace(topic.problem, reason=reason) for topic in own)
         return
     deficits = sum((Counter(topic.deficits) for topic in own), Counter[ReplicaDeficit]())
@@ -197,7 +197,7 @@ def _isolation_problems(
     blocked = {problem.key for problem, others in rest if summarize_deficits(others).refuse_writes}
     for problem, _ in own:
         if problem.key not in blocked:
-            yield replace(problem, may_follow_from=(*problem.may_follow_from, cause.key))
+            yield replace(problem, reason=reason, may_follow_from=(*problem.may_follow_from, cause.key))
 
 
 def _earliest_start(topics: Sequence[_LaggingTopic]) -> float | None:

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.problems._quorum_replicas import is_fetching
 from ktui.adapters.cluster.problems.node_states import NodeCondition, _cut_off_since, broker_health
 from ktui.adapters.problems.model import Problem
@@ -44,6 +44,5 @@ def witnesses_of(snapshot: ClusterSnapshot, broker: Broker, problems: Iterable[P
 def _is_seen_by_controller(snapshot: ClusterSnapshot, broker: Broker) -> bool:
     if _cut_off_since(snapshot, broker.id) is not None:
         return False
-    fetches = None if snapshot.quorum is None else is_fetching(snapshot.quorum, broker.id)
     is_active = broker.state in (BrokerState.UP, BrokerState.SHUTTING_DOWN)
-    return is_active if fetches is None or snapshot.mode is not Mode.KRAFT else fetches
+    return is_active or (snapshot.quorum is not None and bool(is_fetching(snapshot.quorum, broker.id)))

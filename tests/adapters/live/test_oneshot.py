@@ -26,6 +26,7 @@ from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.oneshot import OpenCluster, require_topics
 from ktui.adapters.live.poll_source import PollSource
 from ktui.adapters.live.state_publisher import StatePublisher
+from ktui.adapters.polling.scope import LIVE
 from tests.adapters.cluster.clusters import state
 from tests.adapters.polling.poll_states import NowherePool
 from tests.support.patience import PATIENCE_S
@@ -76,7 +77,7 @@ async def test_cluster_snapshot_waits_for_zookeeper_to_report_the_controller() -
 
     async def nothing() -> None: ...
 
-    state = SimpleNamespace(is_kind_told=True, log=SimpleNamespace(is_pending=False))
+    state = SimpleNamespace(is_kind_told=True, log=SimpleNamespace(is_pending=False), scope=LIVE)
     settings = SimpleNamespace(has_failed=False)
     poll = SimpleNamespace(first_round=nothing, last_error=lambda: None, state=state, settings=settings)
     poll.controller = SimpleNamespace(foreign={})

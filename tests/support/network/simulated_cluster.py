@@ -168,7 +168,11 @@ def _topic_partitions(request: Any, broker: int) -> Values:
 
 
 def _quorum(request: Any, broker: int) -> Values:
-    partition = {"leader_id": 9, "leader_epoch": 1, "current_voters": [{"replica_id": 9}]}
+    leader, *observers = (
+        {"replica_id": node, "last_fetch_timestamp": 1_000, "last_caught_up_timestamp": 1_000}
+        for node in (9, 1, 2, 3)
+    )
+    partition = {"leader_id": 9, "leader_epoch": 1, "current_voters": [leader], "observers": observers}
     return {"topics": [{"topic_name": "__cluster_metadata", "partitions": [partition]}]}
 
 
