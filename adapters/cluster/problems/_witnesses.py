@@ -35,7 +35,7 @@ def witnesses_of(snapshot: ClusterSnapshot, broker: Broker, problems: Iterable[P
         return Witnesses(responds, None, None)
     is_isolated = any(each.about.broker == broker.id and each.about.peers for each in problems)
     share = snapshot.shares.get(broker.id, EMPTY_SHARE)
-    follows = share.in_sync > share.leaders and condition is not NodeCondition.CUT_OFF
+    follows = share.in_sync > share.leaders and condition not in (NodeCondition.CUT_OFF, NodeCondition.FENCED)
     return Witnesses(
         responds, _is_seen_by_controller(snapshot, broker), False if is_isolated else follows or None
     )
