@@ -185,6 +185,7 @@ class PollSource:
         """Add the checks that need ZooKeeper's address. Call this before `run`."""
         from ktui.adapters.live._ensemble_poller import EnsemblePoller
 
+        self._zookeeper_witness.reports_no_quorum = zookeeper._reports_no_quorum
         self._add_cross_check(self._zookeeper_witness)
         if len(zookeeper._ensemble.addresses) > 1:
             self._add_cross_check(EnsemblePoller(self.state, zookeeper))

@@ -6,22 +6,31 @@ handler threads, so the request always goes to the same broker, whose guard allo
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from itertools import islice
 from typing import Final
 
 from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
 from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.cluster.model import _ZOOKEEPER_ROUTE, MIN_ISR, VERSIONS, ClusterSnapshot, Mode
-from ktui.adapters.common.errors import AdapterError, NoResponseError, RequestWithheldError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    NoResponseError,
+    RequestWithheldError,
+)
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 _PERIOD_S: Final = 1.0
 _RECHECK_S: Final = 5.0
 _MAX_TOPICS: Final = 20
 """The number of topics per request. The principal may lack the permission on some of them."""
+_IO_THREADS: Final = "num.io.threads"
+_MIN_IO_THREADS: Final = 4
+"""The guard's limit is per machine, so a few operators could block all threads of a broker that has fewer."""
 _LOCATION: Final = "this machine"
 
 
@@ -35,11 +44,13 @@ class ZooKeeperWitnessPoller(Poller):
         super().__init__(state)
         self._snapshot = snapshot
         self._pool: BrokerPool | None = None
-        self._has_verdict = False
+        self._was_needed = False
+        self.reports_no_quorum: Callable[[], Awaitable[bool]] | None = None
+        """Asks the ZooKeeper servers themselves. If they confirm the outage, no broker's thread is put at risk."""
         state.may_zookeeper_work = True
 
     def period_s(self) -> float:
-        return _RECHECK_S if self._has_verdict else _PERIOD_S
+        return _RECHECK_S if self._was_needed else _PERIOD_S
 
     async def poll(self) -> None:
         snapshot = self._snapshot()
@@ -49,7 +60,7 @@ class ZooKeeperWitnessPoller(Poller):
             self.state.set_fault(self.what, _LOCATION, "only the brokers reach ZooKeeper")
         else:
             self.state.clear_fault(self.what, _LOCATION)
-        self._has_verdict = is_working is not None
+        self._was_needed = is_needed
         self.state.may_zookeeper_work = not is_needed or bool(is_working)
 
     async def is_zookeeper_working(self) -> bool | None:
@@ -58,10 +69,15 @@ class ZooKeeperWitnessPoller(Poller):
         names = [topic.name for topic in islice(snapshot.topics, _MAX_TOPICS)]
         if self.state.mode is Mode.KRAFT or not names or (broker := self._witness(snapshot)) is None:
             return None
+        if self.reports_no_quorum is not None and await self.reports_no_quorum():
+            return False
         link = (await self._own_pool()).link(broker, Lane.BULK, timeout_s=QUICK_TIMEOUT_S)
         is_connected = False
         try:
             if not is_zookeeper_broker(await link.versions()):
+                return None
+            # Without ZooKeeper's address, the topic configs are read through the brokers in any case.
+            if self.state.target.zookeeper is not None and not await _can_spare_a_thread(link, broker):
                 return None
             is_connected = True
             configs, _ = await fetch_topic_settings(link, names, (MIN_ISR,))
@@ -89,3 +105,9 @@ class ZooKeeperWitnessPoller(Poller):
     async def close(self) -> None:
         if self._pool is not None:
             await self._pool.close()
+
+
+async def _can_spare_a_thread(link: Link, broker: int) -> bool:
+    """Return whether a broker is known to have enough handler threads. It serves its own configs from memory."""
+    threads = (await describe_broker_configs(link, broker, keys=(_IO_THREADS,))).get(_IO_THREADS)
+    return threads is not None and int(threads.value or 0) >= _MIN_IO_THREADS

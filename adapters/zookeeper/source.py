@@ -23,7 +23,7 @@ from ktui.adapters.zookeeper.config_branch import ConfigBranch
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.protocol import OpenSession, SessionState, ZkSession
 from ktui.adapters.zookeeper.connection.reads import ZNodeReader
-from ktui.adapters.zookeeper.connection.server_status import ServerStatus, read_server_statuses
+from ktui.adapters.zookeeper.connection.server_status import _NO_QUORUM, ServerStatus, read_server_statuses
 from ktui.adapters.zookeeper.connection.session import KazooSession
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.adapters.zookeeper.decode import CONTROLLER, DELETE_TOPICS, MIGRATION, parse_controller
@@ -115,6 +115,13 @@ class ZooKeeperSource:
     async def server_statuses(self) -> list[ServerStatus]:
         """Query the state of each server in the connect string."""
         return await read_server_statuses(self._ensemble, self._config)
+
+    async def _reports_no_quorum(self) -> bool:
+        """Return whether a server says that it has no quorum, and none serves."""
+        servers = await self.server_statuses() if len(self._ensemble.addresses) > 1 else []
+        return any(each.detail == _NO_QUORUM for each in servers) and not any(
+            each.is_serving for each in servers
+        )
 
     async def _count_voters(self) -> int | None:
         """Return the number of voters in the ensemble, or None if its configuration cannot be read."""

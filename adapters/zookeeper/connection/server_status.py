@@ -16,6 +16,7 @@ from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 
 _MODE: Final = re.compile(rb"^Mode: ([a-z-]+)$", re.MULTILINE)
+_NO_QUORUM: Final = "running, but not in a quorum"
 _MAX_RESPONSE_BYTES: Final = 1 << 14
 
 
@@ -64,7 +65,7 @@ def _read_status(address: Address, config: ZkConfig) -> ServerStatus:
     if mode := _MODE.search(response):
         return ServerStatus(address, mode[1] != b"read-only", mode[1].decode())
     if b"not currently serving" in response:
-        return ServerStatus(address, False, "running, but not in a quorum")
+        return ServerStatus(address, False, _NO_QUORUM)
     reason = (
         "srvr is not in 4lw.commands.whitelist" if b"whitelist" in response else "no valid response to srvr"
     )

@@ -23,6 +23,7 @@ from tests.tui.builders import NOW, kraft, topic
 CONFIGS = ({"orders": object()}, {})
 
 
+@pytest.mark.parametrize("threads", [8, 2])
 @pytest.mark.parametrize(
     ("responses", "is_down"),
     [
@@ -35,10 +36,13 @@ CONFIGS = ({"orders": object()}, {})
     ],
 )
 async def test_unreachable_zookeeper_is_not_an_outage_while_the_controller_reads_from_it(
-    responses: list[object], is_down: bool, monkeypatch: pytest.MonkeyPatch
+    responses: list[object], is_down: bool, threads: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(_zookeeper_witness, "fetch_topic_settings", AsyncMock(side_effect=responses))
-    polled, events = state(Mode.ZOOKEEPER)
+    monkeypatch.setattr(_zookeeper_witness, "fetch_topic_settings", fetch := AsyncMock(side_effect=responses))
+    configs = {"num.io.threads": Mock(value=str(threads))}
+    monkeypatch.setattr(_zookeeper_witness, "describe_broker_configs", AsyncMock(return_value=configs))
+    is_down |= threads == 2
+    polled, events = state(Mode.ZOOKEEPER, zookeeper="z:2181")
     pool = polled.pool = Mock()
     pool.sibling.return_value, polled.controller_id = pool, 2
     pool.link.return_value.versions = AsyncMock(return_value={ApiKey.LEADER_AND_ISR: None})
@@ -55,9 +59,20 @@ async def test_unreachable_zookeeper_is_not_an_outage_while_the_controller_reads
     for _ in responses:
         await poller.poll()
 
+    assert fetch.called is (threads == 8)
     assert {call.args[0] for call in pool.link.call_args_list} == {2}
     assert [problem.severity for problem in events.problems()] == ["red" if is_down else "amber"]
     assert snapshot().is_metadata_frozen is is_down
     assert polled.may_zookeeper_work is not is_down
     assert bool(recovery_steps(events.problems())) is is_down
     assert bool(summarize_outage(snapshot(), TimeFormatter())) is is_down
+
+
+async def test_no_broker_is_asked_if_the_ensemble_itself_reports_that_it_has_no_quorum() -> None:
+    polled, _ = state(Mode.ZOOKEEPER)
+    pool = polled.pool = Mock()
+    poller = ZooKeeperWitnessPoller(polled, lambda: kraft([topic("orders", 1)]))
+    poller.reports_no_quorum = AsyncMock(return_value=True)
+
+    assert await poller.is_zookeeper_working() is False
+    assert pool.mock_calls == []
