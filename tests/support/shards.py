@@ -73,8 +73,8 @@ SHARDS: Final = {
     # The console, `status`, `topic list`, `topic describe` and the exporter against the truth, under seeded
     # random faults, throttles, a reassignment, a deletion, an emptied disk and a flapping broker.
     "outages": integration("console_under_random_faults"),
-    # Reads and changes through a broker that is cut off from the controller.
-    "partitions": integration("stale_broker"),
+    # Health, reads and `safe-to-stop` under seeded network partitions; changes through a stale broker.
+    "partitions": integration("network_partitions stale_broker"),
     # Metrics and alerts, with Prometheus and Alertmanager.
     "watch": integration("watch_*"),
     # The sandbox's processes, the first run and terminal behaviour.
