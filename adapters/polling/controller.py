@@ -17,6 +17,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.describe_cluster import read_controller_cluster_id
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
@@ -49,6 +50,8 @@ FORWARDED_TIMEOUT_S: Final = 20.0
 ROUND_S: Final = 0.6
 UNKNOWN_AFTER_S: Final = 2.5
 """The time without a response after which the controller counts as unknown."""
+_ELECTION_WAIT_FRACTION: Final = 1 / 3
+"""The part of a command's timeout that an election may use. The rest is for querying each controller."""
 MAX_ELECTION_S: Final = 30.0
 """The time without a leader after which the quorum counts as lost, if ktui cannot reach the voters to count them."""
 DIRECT_RETRY_INTERVAL_S: Final = 30.0
@@ -110,7 +113,7 @@ class ControllerPoller(Poller):
         self.is_decided = asyncio.Event()
         """Set once the controller, or the reason why it is unknown, has been reported."""
         self._preferred_node: QuorumTarget | None = None
-        self._responded_at = time.monotonic()
+        self._responded_at = self._started_at = time.monotonic()
         self._leaderless_since: float | None = None
         self._is_quorum_lost = False
         self._pending: dict[QuorumTarget, asyncio.Task[QuorumResponse]] = {}
@@ -234,7 +237,9 @@ class ControllerPoller(Poller):
                 break
         if self._preferred_node is None and self._pending:
             await self._look_up_controllers()
-        if self._preferred_node is None and (self._is_denied() or self._has_timed_out()):
+        if self._preferred_node is None and (
+            self._is_denied() or self._has_timed_out() or self._starts_without_leader()
+        ):
             self._report_unknown_controller()
         if (
             self._preferred_node is None
@@ -279,6 +284,13 @@ class ControllerPoller(Poller):
         return not self._pending and any(
             isinstance(error, _PERMANENT_ERRORS) for error in self._errors.values()
         )
+
+    def _starts_without_leader(self) -> bool:
+        """Return whether every controller says that it is not the leader, and a command cannot wait any longer."""
+        errors = [self._errors.get(address) for address in self._configured]
+        codes = {error.code if isinstance(error, RequestError) else None for error in errors}
+        is_due = time.monotonic() - self._started_at > self.state.target.timeout_s * _ELECTION_WAIT_FRACTION
+        return is_due and self._last is None and codes == {ErrorCode.NOT_LEADER_OR_FOLLOWER}
 
     def _has_timed_out(self) -> bool:
         """Return whether no valid response has arrived for longer than `UNKNOWN_AFTER_S`, not counting logins."""

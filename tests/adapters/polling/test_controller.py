@@ -398,3 +398,29 @@ async def test_leader_without_a_majority_is_believed_only_until_another_has_a_ne
         quorum_nodes.responses[ADDRESSES[103]] = quorum_response(103, 8)
     await poller.poll()
     assert controller(events) == ((103, 8) if has_successor else (102, 7))
+
+
+@pytest.mark.parametrize(
+    ("refusing", "timeout_s", "is_reported"), [(3, 0.01, True), (2, 0.01, False), (3, 3600, False)]
+)
+async def test_missing_leader_is_reported_within_the_timeout_if_every_voter_denies_leading(
+    quorum_nodes: QuorumNodes,
+    monkeypatch: pytest.MonkeyPatch,
+    refusing: int,
+    timeout_s: float,
+    is_reported: bool,
+) -> None:
+    monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
+    name, voters = "controller.quorum.voters", "101@c:101,102@c:102,103@c:103"
+    quorum_nodes.settings = {
+        name: ConfigValue(name, voters, ConfigSource.STATIC, is_sensitive=False, is_read_only=True)
+    }
+    quorum_nodes.responses = dict.fromkeys(
+        [*ADDRESSES.values()][:refusing], RequestError(6, "NOT_LEADER_OR_FOLLOWER")
+    )
+    shared, _ = state(timeout_s=timeout_s)
+    poller = ControllerPoller(shared)
+    for _ in range(2):
+        await poller.poll()
+
+    assert shared.has_no_quorum is poller.is_decided.is_set() is is_reported
