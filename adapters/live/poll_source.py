@@ -18,6 +18,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.polling._cut_off import CutOffPoller
 from ktui.adapters.polling._shared_addresses import SharedAddressPoller
 from ktui.adapters.polling._stale_views import StaleViewPoller
+from ktui.adapters.polling._topics_first import TopicsFirst
 from ktui.adapters.polling._zookeeper_witness import ZooKeeperWitnessPoller
 from ktui.adapters.polling.advertised import AdvertisedPoller
 from ktui.adapters.polling.brokers import BrokersPoller
@@ -161,6 +162,7 @@ class PollSource:
         )
         if self.state.scope.follows_changes:
             self._pollers += [self.cut_off, self._stale_views, self.controller.roles]
+            self.brokers._before_report = TopicsFirst(self.state, self.topics).wait
         self._pollers += [DefaultsPoller(self.state)] if self.state.target.live_log else []
         self._cross_checks: list[Poller] = []
         self._zookeeper_witness = ZooKeeperWitnessPoller(self.state, self._snapshot)

@@ -36,7 +36,7 @@ _ROUTINE_SAMPLE: Final = 30
 _PARTITIONS_PER_S: Final = 1.0
 """The traffic budget while the cluster looks healthy."""
 _MIN_INTERVAL_S: Final = 15.0
-_MAX_LAGGING_BROKERS: Final = 3
+_SAMPLED_BROKERS: Final = 3
 
 
 async def read_view(pool: BrokerPool, address: Address, names: Sequence[str] = ()) -> BrokerView | None:
@@ -51,17 +51,19 @@ async def read_view(pool: BrokerPool, address: Address, names: Sequence[str] = (
 
 
 class MissedUpdates:
-    """A comparison of a sample of topics between the controller and the brokers that ktui reads or that lag."""
+    """A comparison of a sample of topics between the controller and a few brokers, including those that ktui reads."""
 
     def __init__(self, state: PollState) -> None:
         self._state = state
         self._evidence: Mapping[int, str] = {}
         """The stale brokers, each with a topic on which it is behind."""
         self._due_at = -inf
+        self.authority: BrokerView | None = None
+        """The controller's view, if the last `find` has read it and no broker had a newer one."""
 
     async def find(self, current: BrokerView, snapshot: ClusterSnapshot) -> set[int]:
         """Return the brokers whose view of a topic differs from the controller's, and does not move."""
-        controller = current.metadata.header.controller_id
+        controller, self.authority = current.metadata.header.controller_id, None
         if self._state.mode is not Mode.ZOOKEEPER or controller is None or controller not in current.brokers:
             return set()
         # A broker that has just started is slow to take its first updates, but leads nothing.
@@ -71,9 +73,12 @@ class MissedUpdates:
         lagging = [each for each in leading if snapshot.shares[each].in_sync < snapshot.shares[each].replicas]
         if not (lagging or self._evidence) and time.monotonic() < self._due_at:
             return set()
-        brokers = {*self._evidence, *_some(lagging), *self._usual_brokers(current)} - {controller}
+        brokers = {*self._evidence, *_some(lagging), *self._usual_brokers(current)}
+        if lagging or self._evidence or self._due_at == -inf:
+            # The snapshot may itself be stale, and a leader that is cut off makes only its followers lag.
+            brokers.update(_some(list(leading - brokers - {controller})))
         names = self._sample(snapshot.topics)
-        addresses = {current.brokers[each] for each in brokers if each in current.brokers}
+        addresses = {current.brokers[each] for each in brokers - {controller} if each in current.brokers}
         self._evidence = await self._compare(current.brokers[controller], addresses, names)
         return set(self._evidence)
 
@@ -113,13 +118,10 @@ class MissedUpdates:
     ) -> Mapping[int, tuple[BrokerView, str]] | None:
         """Return each differing broker's view and a topic that differs, or None if the controller is no authority."""
         pool = self._state.pool
-        truth, *responses = await asyncio.gather(
-            *(read_view(pool, at, names) for at in (controller, *others))
-        )
+        responses = await asyncio.gather(*(read_view(pool, at, names) for at in (controller, *others)))
         views = list(filter(None, responses))
-        if truth is None or truth.broker != truth.metadata.header.controller_id:
-            return None
-        if truth in Comparison([truth, *views]).behind:
+        truth = self.authority = _controller_view(views)
+        if truth is None:
             return None
         return {
             view.broker: (view, name)
@@ -129,6 +131,16 @@ class MissedUpdates:
         }
 
 
+def _controller_view(views: Sequence[BrokerView]) -> BrokerView | None:
+    """Return the view of the one broker that calls itself the controller and is not behind, as a former one is."""
+    claims = {
+        view.broker: view
+        for view in (Comparison(views).current if views else ())
+        if view.broker is not None and view.broker == view.metadata.header.controller_id
+    }
+    return next(iter(claims.values())) if len(claims) == 1 else None
+
+
 def _state(view: BrokerView, name: str) -> list[tuple[int, set[int]]] | None:
     """Return the leader and the ISR of each of a topic's partitions, or None if the view lacks the topic."""
     topic = view.topics.get(name)
@@ -136,7 +148,7 @@ def _state(view: BrokerView, name: str) -> list[tuple[int, set[int]]] | None:
 
 
 def _some(brokers: Sequence[int]) -> list[int]:
-    return random.sample(brokers, min(len(brokers), _MAX_LAGGING_BROKERS))
+    return random.sample(brokers, min(len(brokers), _SAMPLED_BROKERS))
 
 
 def _pick_topics(topics: TopicMap, budget: int) -> list[Topic]:

@@ -46,6 +46,8 @@ class StaleViewPoller(Poller):
         self._turns = count()
         self._suspects: set[int] = set()
         self._stale: set[int] = set()
+        self.uninformed: set[int] = set()
+        """The stale brokers that a confirmation cannot reveal."""
 
     def period_s(self) -> float:
         return _PERIOD_S if self._has_checked else BEAT_S
@@ -71,14 +73,21 @@ class StaleViewPoller(Poller):
         """Report the stale brokers, and return whether there is a new one that the confirmation could not reveal."""
         async with self._is_following:
             dropped, uninformed = await asyncio.gather(
-                self._find_dropped(confirmation),
+                self._find_dropped(confirmation, confirmation.view),
                 self._missed_updates.find(confirmation.view, self._snapshot()),
             )
-            has_news = not uninformed <= self._stale
+            authority = self._missed_updates.authority if uninformed else None
+            if authority is not None and authority.brokers != confirmation.view.brokers:
+                # Stale brokers have outvoted the controller.
+                dropped = await self._find_dropped(confirmation, authority)
+            has_news, self.uninformed = not uninformed <= self._stale, uninformed
             # A broker that is shutting down can be behind for its last moments.
             self._stale = uninformed | (dropped & self._suspects if is_routine else dropped)
             self._suspects = dropped
             self._cut_off.set_stale(self._stale)
+            if authority is not None and authority.address is not None:
+                # Otherwise each lane picks any other broker, which may be stale too.
+                self.state.pool.choice._prefer(self.state.pool.endpoint(authority.address))
         return has_news
 
     def _is_needed(self) -> bool:
@@ -90,10 +99,10 @@ class StaleViewPoller(Poller):
     def _inactive_brokers(self) -> list[int]:
         return [broker.id for broker in self._snapshot().brokers if broker.state is not BrokerState.UP]
 
-    async def _find_dropped(self, confirmation: Confirmation) -> set[int]:
+    async def _find_dropped(self, confirmation: Confirmation, current: BrokerView) -> set[int]:
         """Return the brokers that list themselves as active, although the current metadata omits them."""
-        pool, current = self.state.pool, confirmation.view
-        addresses: set[Address] = {at for view in confirmation.stale for at in view.brokers.values()}
+        pool, compared = self.state.pool, (confirmation.view, *confirmation.stale)
+        addresses: set[Address] = {at for view in compared for at in view.brokers.values()}
         known = [pool.address_of(each) for each in {*self._inactive_brokers(), *self.state.brokers}]
         addresses.update(filter(None, known), self.state.target.bootstrap_servers if None in known else ())
         unlisted = addresses.difference(current.brokers.values())

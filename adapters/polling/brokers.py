@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import random
 import time
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Awaitable, Callable, Collection, Mapping
 from functools import partial
 from typing import Final
 
@@ -70,6 +70,7 @@ class BrokersPoller(Poller):
         """Whether the last broker that was queried failed to respond."""
         self._racing: set[asyncio.Task[ClusterDescription]] = set()
         self.last_error: AdapterError | None = None
+        self._before_report: Callable[[], Awaitable[None]] | None = None
 
     def period_s(self) -> float:
         return PERIOD_S
@@ -114,6 +115,8 @@ class BrokersPoller(Poller):
         self.last_error = None
         self.state.clear_faults_except(self.what, ())
         self.state.pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.brokers})
+        if self._before_report is not None:
+            await self._before_report()
         self._report_brokers(response)
         if was_unreachable and self.state.brokers == known:
             self._on_change(

@@ -69,10 +69,13 @@ class PreferredEndpoints:
         except TimeoutError:
             raise NoResponseError("timed out connecting to the brokers") from None
         try:
-            chosen = self._chosen.get(lane)
-            if chosen is None:
-                chosen = self._chosen[lane] = await self._connect_first(lane, deadline, is_urgent=is_urgent)
-            return chosen
+            while lane not in self._chosen:
+                revision = self._stale.revision
+                winner = await self._connect_first(lane, deadline, is_urgent=is_urgent)
+                # Meanwhile, the winner may have turned out to be stale, or the lane may have been moved.
+                if revision == self._stale.revision or winner.address not in self._avoided():
+                    self._chosen.setdefault(lane, winner)
+            return self._chosen[lane]
         finally:
             self._locks[lane].release()
 

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import cast
 
+from ktui.adapters.client.connections.any_broker import PreferredEndpoints
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import VersionRange
@@ -39,6 +40,7 @@ class NowherePool:
     def __init__(self) -> None:
         self.learned: Mapping[int, Address] = {}
         self.network = NetworkMeter()
+        self.choice = PreferredEndpoints(tuple, tuple)
 
     def link(
         self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False
@@ -47,6 +49,9 @@ class NowherePool:
 
     def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> UnconnectedLink:
         return UnconnectedLink(None, lane)
+
+    def endpoint(self, address: Address) -> Address:
+        return address
 
     def address_of(self, broker: int) -> Address | None:
         return self.learned.get(broker)

@@ -12,6 +12,8 @@ from unittest.mock import Mock
 import pytest
 
 from ktui.adapters.client._confirmation.model import BrokerView, Confirmation
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ClusterSnapshot, Mode, ReadFailure
 from ktui.adapters.common.addresses import Address
@@ -125,3 +127,31 @@ def test_stale_broker_is_one_problem_whose_advice_is_not_to_start_it_or_to_wait(
     problems = ProblemDetector().check(snapshot, now=NOW)
 
     assert (counted(problems), problems.counted_problems[0].next) == ([cause], action)
+
+
+@pytest.mark.parametrize("bootstrap", ALL)
+@pytest.mark.parametrize("is_dropped", [True, False])
+async def test_all_lanes_move_to_the_controller_if_stale_brokers_outvote_it(
+    bootstrap: int, is_dropped: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    views = {1: view(1, isr=ALL), 2: view(2, (2, 3) if is_dropped else ALL, isr=(2,)), 3: view(3, isr=ALL)}
+
+    async def read_view(_: object, address: Address, names: object = ()) -> BrokerView:
+        return views[address.port]
+
+    for module in (_missed_updates, _stale_views):
+        monkeypatch.setattr(module, "read_view", read_view)
+    monkeypatch.setattr(_missed_updates, "CONFIRM_S", 0)
+    polled, _ = state(Mode.ZOOKEEPER)
+    pool = polled.pool = BrokerPool([ADDRESSES[bootstrap]])
+    pool.learn(ADDRESSES)
+    pool.choice._prefer(pool.endpoint(ADDRESSES[bootstrap]))
+    leaders = (2, 3) if is_dropped else ALL
+    snapshot = cluster(
+        topic("orders", [partition(i, ALL, ALL, leader=each) for i, each in enumerate(leaders)])
+    )
+    poller = StaleViewPoller(polled, lambda: snapshot, CutOffPoller(polled), lambda: None)
+
+    assert await poller.follow(Confirmation(views[3], {}))
+    assert polled.fault_locations(_CUT_OFF) == ["broker 1", "broker 3"]
+    assert {pool.bootstrap_link(lane, timeout_s=0).address for lane in Lane} == {ADDRESSES[2]}
