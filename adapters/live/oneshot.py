@@ -126,9 +126,15 @@ class OpenCluster:
         )
         if self._confirmation is None or not self.poll_state.scope.has_health:
             return snapshot
-        if await self._cluster.poll._stale_views.follow(self._confirmation):
+        await self._cluster.poll._stale_views.follow(self._confirmation)
+        if self._cluster.poll._stale_views.uninformed:
             return await self._poll_again()
         return self._with_newest_faults(snapshot, {_CUT_OFF})
+
+    async def _confirmed_snapshot(self) -> ClusterSnapshot:
+        """Return `snapshot`, compared among brokers now. When following changes, a poller would do that only later."""
+        self._needs_confirmation = True
+        return await self.snapshot()
 
     async def _poll_again(self) -> ClusterSnapshot:
         """Replace the topics and brokers that a stale broker has reported, once the pool avoids that broker."""

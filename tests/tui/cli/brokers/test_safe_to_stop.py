@@ -47,9 +47,15 @@ class Cluster:
     """The topics that the brokers report on successive checks."""
     failures: list[AdapterError] = field(default_factory=list)
     """The errors of the first connection attempts."""
+    current: ClusterSnapshot | None = None
+    """The other brokers' view, if the bootstrap broker is stale."""
 
     async def snapshot(self) -> ClusterSnapshot:
         return self.known
+
+    async def confirmed_snapshot(self) -> ClusterSnapshot:
+        self.known = self.current or self.known
+        return await self.snapshot()
 
     def newest(self) -> ClusterSnapshot:
         if self.topics_per_poll:
@@ -68,7 +74,12 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
         if made.failures:
             raise made.failures.pop(0)
         yield SimpleNamespace(
-            target=target, zookeeper=None, pool=made.brokers.pool, snapshot=made.snapshot, newest=made.newest
+            target=target,
+            zookeeper=None,
+            pool=made.brokers.pool,
+            snapshot=made.snapshot,
+            newest=made.newest,
+            _confirmed_snapshot=made.confirmed_snapshot,
         )
 
     monkeypatch.setattr(command, "open_cluster", open_cluster)
@@ -319,3 +330,11 @@ async def test_safe_to_stop_with_wait_exits_2_at_once_if_describe_on_cluster_is_
     )
     assert await may_stop(1, wait_s=60) == 2
     assert "needs Describe on Cluster" in capsys.readouterr().err
+
+
+async def test_safe_to_stop_does_not_count_on_a_dropped_bootstrap_broker(cluster: Cluster) -> None:
+    assert await may_stop(1) == 0
+    brokers = (broker(1), replace(broker(2), state=BrokerState.MISSING), broker(3))
+    cluster.current = replace(cluster.known, brokers=brokers)
+
+    assert await may_stop(1) == 1
