@@ -369,7 +369,6 @@ def make_cluster(
         None if zookeeper_access is None else zookeeper_access.source(lambda: poll.state.expected_cluster_id)
     )
     if zookeeper is not None:
-        pool.guard.read_registrations = zookeeper.registrations
         poll._add_zookeeper_checks(zookeeper)
     log = _create_metadata_log_source(poll) if target.live_log else None
     sources: list[ClusterSource] = [source for source in (log, zookeeper, poll) if source is not None]

@@ -188,6 +188,11 @@ class PollSource:
         from ktui.adapters.live._ensemble_poller import EnsemblePoller
 
         self._zookeeper_witness.reports_no_quorum = zookeeper._reports_no_quorum
+        if isinstance(self.topics, NamedTopicsPoller):
+            self._zookeeper_witness.list_topics = self.topics.fetch_all_names
+        self.state.pool.guard.read_registrations = lambda: self._zookeeper_witness.registrations(
+            zookeeper.registrations
+        )
         self._add_cross_check(self._zookeeper_witness)
         if len(zookeeper._ensemble.addresses) > 1:
             self._add_cross_check(EnsemblePoller(self.state, zookeeper))

@@ -6,11 +6,13 @@ handler threads, so the request always goes to the same broker, whose guard allo
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+import time
+from collections.abc import Awaitable, Callable, Sequence
 from itertools import islice
 from typing import Final
 
 from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
+from ktui.adapters.client.connections.blocking.guard import ReadRegistrations, Registrations
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -22,6 +24,7 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     RequestWithheldError,
 )
+from ktui.adapters.polling._missed_updates import read_view
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 _PERIOD_S: Final = 1.0
@@ -45,8 +48,13 @@ class ZooKeeperWitnessPoller(Poller):
         self._snapshot = snapshot
         self._pool: BrokerPool | None = None
         self._was_needed = False
+        self._retry_at: dict[int, float] = {}
+        """When a broker that could not read from ZooKeeper is worth another wait."""
         self.reports_no_quorum: Callable[[], Awaitable[bool]] | None = None
         """Asks the ZooKeeper servers themselves. If they confirm the outage, no broker's thread is put at risk."""
+        self.list_topics: Callable[[], Awaitable[Sequence[str]]] | None = None
+        """Finds topics for the test, for a command that reads none."""
+        self._listed: Sequence[str] = ()
         state.may_zookeeper_work = True
 
     def period_s(self) -> float:
@@ -63,10 +71,33 @@ class ZooKeeperWitnessPoller(Poller):
         self._was_needed = is_needed
         self.state.may_zookeeper_work = not is_needed or bool(is_working)
 
+    async def registrations(self, read_directly: ReadRegistrations) -> Registrations:
+        """Return the registrations for the guard, from ZooKeeper or else from a broker that has just read from it.
+
+        Raises AdapterError without either proof that ZooKeeper works.
+        """
+        snapshot = self._snapshot()
+        if snapshot._zookeeper_fault is not None and (brokers := await self._listed_by_witness(snapshot)):
+            return Registrations(None, brokers)
+        return await read_directly()
+
+    async def _listed_by_witness(self, snapshot: ClusterSnapshot) -> frozenset[int] | None:
+        """Return the brokers that the witness lists, or None unless it reads from ZooKeeper now."""
+        if self.list_topics is not None and not (snapshot.topics or self._listed):
+            self._listed = (await self.list_topics())[:_MAX_TOPICS]
+        pool, broker = self.state.pool, self._witness(snapshot)
+        if broker is None or time.monotonic() < self._retry_at.get(broker, 0):
+            return None
+        if (is_working := await self.is_zookeeper_working()) is False:
+            self._retry_at[broker] = time.monotonic() + _RECHECK_S
+        address = pool.address_of(broker)
+        view = await read_view(pool, address) if is_working and address else None
+        return None if view is None else frozenset(view.brokers)
+
     async def is_zookeeper_working(self) -> bool | None:
         """Return whether a broker can read from ZooKeeper, or None if no broker or topic is suitable for the test."""
         snapshot = self._snapshot()
-        names = [topic.name for topic in islice(snapshot.topics, _MAX_TOPICS)]
+        names = [topic.name for topic in islice(snapshot.topics, _MAX_TOPICS)] or self._listed
         if self.state.mode is Mode.KRAFT or not names or (broker := self._witness(snapshot)) is None:
             return None
         if self.reports_no_quorum is not None and await self.reports_no_quorum():

@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.events import SourceName, SourceState, Stamp
-from ktui.adapters.cluster.model import NO_ZOOKEEPER, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import NO_ZOOKEEPER, ClusterSnapshot, Mode, ReadFailure
 from ktui.adapters.common.errors import NoResponseError, RequestWithheldError
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from ktui.adapters.polling import _zookeeper_witness
@@ -76,3 +76,31 @@ async def test_no_broker_is_asked_if_the_ensemble_itself_reports_that_it_has_no_
 
     assert await poller.is_zookeeper_working() is False
     assert pool.mock_calls == []
+
+
+@pytest.mark.parametrize(("is_up", "threads", "probes"), [(True, 8, 3), (False, 8, 1), (True, 2, 0)])
+async def test_guard_gets_registrations_from_a_broker_only_while_it_reads_from_zookeeper(
+    is_up: bool, threads: int, probes: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    fetch = AsyncMock(return_value=CONFIGS, side_effect=None if is_up else NoResponseError("timed out"))
+    configs = {"num.io.threads": Mock(value=str(threads))}
+    monkeypatch.setattr(_zookeeper_witness, "fetch_topic_settings", fetch)
+    monkeypatch.setattr(_zookeeper_witness, "describe_broker_configs", AsyncMock(return_value=configs))
+    monkeypatch.setattr(_zookeeper_witness, "read_view", AsyncMock(return_value=Mock(brokers=(1, 3))))
+    polled, _ = state(Mode.ZOOKEEPER, zookeeper="z:2181")
+    pool = polled.pool = Mock()
+    pool.sibling.return_value = pool
+    pool.link.return_value.versions = AsyncMock(return_value={ApiKey.LEADER_AND_ISR: None})
+    faults = (ReadFailure(*NO_ZOOKEEPER, "refused", NOW, blocks=True),)
+    poller = ZooKeeperWitnessPoller(polled, lambda: ClusterSnapshot(mode=Mode.ZOOKEEPER, faults=faults))
+    poller.list_topics = listing = AsyncMock(return_value=["orders"])
+    unreachable = AsyncMock(side_effect=NoResponseError("refused"))
+
+    for _ in range(3):
+        if is_up and probes:
+            assert (await poller.registrations(unreachable)).brokers == {1, 3}
+        else:
+            with pytest.raises(NoResponseError):
+                await poller.registrations(unreachable)
+
+    assert (fetch.call_count, listing.call_count) == (probes, 1)
