@@ -256,13 +256,15 @@ class Poller(ABC):
     async def run(self) -> None:
         """Poll repeatedly until cancelled. The first poll that gets no response is retried at once, on another node."""
         has_failed = False
+        waiting: list[asyncio.Event] = []
         while True:
             started = time.monotonic()
             self._hurry.clear()
-            done, self._next_poll_done = self._next_poll_done, asyncio.Event()
+            waiting.append(self._next_poll_done)
+            self._next_poll_done = asyncio.Event()
             if self.is_covered:
                 self.on_covered()
-                done.set()
+                _release(waiting)
                 await self._sleep_unless_hurried(self.period_s())
                 continue
             try:
@@ -277,10 +279,9 @@ class Poller(ABC):
                 self.state.clear_fault(self.what, self.where)
                 if not self.repeats:
                     self.first_round.set()
-                    done.set()
+                    _release(waiting)
                     await self._hurry.wait()
-            finally:
-                done.set()
+            _release(waiting)
             self.first_round.set()
             if not self.is_vital:
                 await asyncio.sleep(self.state.must_wait_s())
@@ -295,6 +296,11 @@ class Poller(ABC):
                 await self._hurry.wait()
         except TimeoutError:
             return
+
+
+def _release(waiting: list[asyncio.Event]) -> None:
+    while waiting:
+        waiting.pop().set()
 
 
 def next_poll_time(started: float, period_s: float) -> float:

@@ -129,3 +129,18 @@ async def test_admin_requests_do_not_count_against_the_polling_traffic_limit() -
     moved = LaneTraffic(bytes_received=1_000_000)
     shared.pool.traffic = lambda: {Lane.ADMIN: moved}  # type: ignore[method-assign]
     assert shared.must_wait_s() == 0
+
+
+async def test_repeated_poll_is_not_over_until_its_immediate_retry_is() -> None:
+    class SlowPoller(ScriptedPoller):
+        async def poll(self) -> None:
+            await asyncio.sleep(0.001)
+            await super().poll()
+
+    poller = SlowPoller(state()[0], NoResponseError("timed out"), None)
+    running = asyncio.create_task(run(poller))
+    async with asyncio.timeout(PATIENCE_S):
+        await poller._poll_again()
+
+    assert poller.rounds == 2
+    await running
