@@ -81,6 +81,7 @@ class SharedAddressPoller(Poller):
     def __init__(self, state: PollState) -> None:
         super().__init__(state)
         self._tested: Mapping[int, Address] = {}
+        self._found: Sequence[SharedAddress] = ()
         self._due_at = -inf
 
     def period_s(self) -> float:
@@ -92,7 +93,13 @@ class SharedAddressPoller(Poller):
         if advertised == self._tested and time.monotonic() < self._due_at:
             return
         found = await find_shared_addresses(state.pool, advertised)
+        self._found = [each if each.reached else self._previous_result(each) for each in found]
         self._tested, self._due_at = advertised, time.monotonic() + _RECHECK_S if found else inf
         state.clear_faults_except(self.what, [str(each.address) for each in found])
-        for each in found:
+        for each in self._found:
             state.set_fault(self.what, str(each.address), each.reason, is_urgent=bool(each.reached))
+
+    def _previous_result(self, shared: SharedAddress) -> SharedAddress:
+        """Return the last result for the same brokers and address, which an inconclusive test does not refute."""
+        same = (old for old in self._found if (old.address, old.brokers) == (shared.address, shared.brokers))
+        return next(same, shared)

@@ -8,6 +8,7 @@ import pytest
 
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.polling import _shared_addresses
 from ktui.adapters.polling._shared_addresses import SharedAddressPoller
 from tests.adapters.polling.poll_states import state
@@ -45,3 +46,16 @@ async def test_shared_address_is_tested_once_and_is_critical_if_it_hides_a_broke
     polled.pool.learn(UNIQUE)
     await poller.poll()
     assert (events.problems(), describe.await_count) == ((), len(responses))
+
+
+async def test_timeout_does_not_resolve_a_proven_duplicate(monkeypatch: pytest.MonkeyPatch) -> None:
+    responses = [{}, WRONG_BROKER, NoResponseError("timed out"), {}, {}]
+    monkeypatch.setattr(_shared_addresses, "describe_broker_configs", AsyncMock(side_effect=responses))
+    monkeypatch.setattr(_shared_addresses, "_RECHECK_S", 0)
+    polled, events = state()
+    polled.pool.learn({**UNIQUE, 3: UNIQUE[2]})
+    poller = SharedAddressPoller(polled)
+
+    for expected in (["red"], ["red"], []):
+        await poller.poll()
+        assert [problem.severity for problem in events.problems()] == expected
