@@ -35,6 +35,10 @@ _ROUTINE_SAMPLE: Final = 30
 """The number of partitions to compare."""
 _PARTITIONS_PER_S: Final = 1.0
 """The traffic budget while the cluster looks healthy."""
+_URGENT_PARTITIONS_PER_S: Final = 200
+"""The budget while a broker lags, which can last for hours. A request cannot name only part of a huge topic."""
+_EVIDENCE_VALID_S: Final = 120.0
+"""The time for which a broker stays stale while no comparison with the controller is possible."""
 _MIN_INTERVAL_S: Final = 15.0
 _SAMPLED_BROKERS: Final = 3
 
@@ -57,7 +61,7 @@ class MissedUpdates:
         self._state = state
         self._evidence: Mapping[int, str] = {}
         """The stale brokers, each with a topic on which it is behind."""
-        self._due_at = -inf
+        self._due_at = self._urgent_due_at = self._compared_at = -inf
         self.authority: BrokerView | None = None
         """The controller's view, if the last `find` has read it and no broker had a newer one."""
 
@@ -71,8 +75,8 @@ class MissedUpdates:
             each for each, share in snapshot.shares.items() if share.leaders and each in current.brokers
         }
         lagging = [each for each in leading if snapshot.shares[each].in_sync < snapshot.shares[each].replicas]
-        if not (lagging or self._evidence) and time.monotonic() < self._due_at:
-            return set()
+        if time.monotonic() < (self._urgent_due_at if lagging or self._evidence else self._due_at):
+            return self._evidence.keys() & current.brokers.keys()
         brokers = {*self._evidence, *_some(lagging), *self._usual_brokers(current)}
         if lagging or self._evidence or self._due_at == -inf:
             # The snapshot may itself be stale, and a leader that is cut off makes only its followers lag.
@@ -90,11 +94,12 @@ class MissedUpdates:
         return known if len(known) == len(used) else _some(list(current.brokers))
 
     def _sample(self, topics: TopicMap) -> list[str]:
-        """Pick the topics to compare, and schedule the next routine comparison according to their size."""
+        """Pick the topics to compare, and schedule the next comparison according to their size."""
         is_first = self._due_at == -inf
         sample = _pick_topics(topics, _FIRST_SAMPLE if is_first else _ROUTINE_SAMPLE)
-        cost_s = 0 if is_first else sum(topic.partition_count for topic in sample) / _PARTITIONS_PER_S
-        self._due_at = time.monotonic() + max(_MIN_INTERVAL_S, cost_s)
+        size = 0 if is_first else sum(topic.partition_count for topic in sample)
+        self._urgent_due_at = time.monotonic() + size // _URGENT_PARTITIONS_PER_S
+        self._due_at = time.monotonic() + max(_MIN_INTERVAL_S, size / _PARTITIONS_PER_S)
         return sorted({*self._evidence.values(), *(topic.name for topic in sample)})
 
     async def _compare(
@@ -102,7 +107,10 @@ class MissedUpdates:
     ) -> Mapping[int, str]:
         """Return the stale brokers with their evidence. A new suspect gets `CONFIRM_S` to receive any update."""
         found = await self._differences(controller, others, names) if others and names else {}
-        if found is not None and not found.keys() <= self._evidence.keys():
+        if found is None:
+            return self._evidence if time.monotonic() - self._compared_at < _EVIDENCE_VALID_S else {}
+        self._compared_at = time.monotonic()
+        if not found.keys() <= self._evidence.keys():
             await asyncio.sleep(CONFIRM_S)
             again = await self._differences(controller, others, names) or {}
             found = {
@@ -111,7 +119,7 @@ class MissedUpdates:
                 if broker in again
                 and all(_state(view, each) == _state(again[broker][0], each) for each in names)
             }
-        return self._evidence if found is None else {broker: name for broker, (_, name) in found.items()}
+        return {broker: name for broker, (_, name) in found.items()}
 
     async def _differences(
         self, controller: Address, others: Collection[Address], names: Sequence[str]

@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import chain, repeat
 from types import SimpleNamespace
 from typing import Any
-from unittest.mock import Mock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
@@ -155,3 +155,33 @@ async def test_all_lanes_move_to_the_controller_if_stale_brokers_outvote_it(
     assert await poller.follow(Confirmation(views[3], {}))
     assert polled.fault_locations(_CUT_OFF) == ["broker 1", "broker 3"]
     assert {pool.bootstrap_link(lane, timeout_s=0).address for lane in Lane} == {ADDRESSES[2]}
+
+
+async def test_huge_topic_is_not_compared_in_every_round_while_a_broker_lags(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(_missed_updates, "read_view", read := AsyncMock(return_value=view(2)))
+    rows = [partition(n, ALL, (2, 3) if n else ALL, leader=2 if n else 1) for n in range(10_000)]
+    snapshot, check = cluster(topic("orders", rows)), _missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
+
+    for _ in range(3):
+        await check.find(view(2), snapshot)
+
+    assert read.await_count == 4  # two brokers, in the initial comparison and the first routine one
+
+
+async def test_old_evidence_expires_while_ktui_cannot_reach_the_controller(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    views: dict[int, BrokerView | None] = {1: view(1, isr=ALL), 2: view(2)}
+    monkeypatch.setattr(
+        _missed_updates, "read_view", AsyncMock(side_effect=lambda _, at, names: views[at.port])
+    )
+    monkeypatch.setattr(_missed_updates, "CONFIRM_S", 0)
+    snapshot, check = cluster(orders((2, 3))), _missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
+    assert await check.find(view(3), snapshot) == {1}
+
+    views[2] = None
+    assert await check.find(view(3), snapshot) == {1}
+    monkeypatch.setattr(_missed_updates, "_EVIDENCE_VALID_S", 0)
+    assert await check.find(view(3), snapshot) == set()
