@@ -36,6 +36,8 @@ from ktui.aliases import method_aliases
 CONNECTION: Final = NO_ZOOKEEPER[0]
 VALUES: Final = "values"
 """The name of the fault that is open while ZooKeeper responds but its data cannot be trusted."""
+_SINGLE_SERVER_TIMEOUT_S: Final = 1.5
+"""A single address may be the DNS name of a whole ensemble. If it is silent, no other response is worth the wait."""
 RESPONSE_TIMEOUT_S: Final = 3.0
 """The time after which an unanswered request is reported as a fault."""
 CHECK_INTERVAL_S: Final = 0.25
@@ -118,7 +120,13 @@ class ZooKeeperSource:
 
     async def _reports_no_quorum(self) -> bool:
         """Return whether a server says that it has no quorum, and none serves."""
-        servers = await self.server_statuses() if len(self._ensemble.addresses) > 1 else []
+        try:
+            async with asyncio.timeout(
+                _SINGLE_SERVER_TIMEOUT_S if len(self._ensemble.addresses) == 1 else None
+            ):
+                servers = await self.server_statuses()
+        except TimeoutError:
+            return False
         return any(each.detail == _NO_QUORUM for each in servers) and not any(
             each.is_serving for each in servers
         )

@@ -8,7 +8,7 @@ import signal
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 
-from ktui.adapters.cluster.model import CERTIFICATE, THROTTLE, ReadFailure
+from ktui.adapters.cluster.model import _LISTED_AS_PROBLEMS, CERTIFICATE, ReadFailure
 from ktui.tui.cli.exits import SignalError, print_error, print_note
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import unsupported_names, unsupported_note
@@ -80,5 +80,5 @@ def print_read_failures(faults: Iterable[ReadFailure]) -> None:
         if not fault.is_unsupported:
             locations.setdefault((fault.what, fault.reason), []).append(fault.where)
     for (what, reason), wheres in locations.items():
-        prefix = "" if what in (CERTIFICATE, THROTTLE) else "could not read "
+        prefix = "" if what in (CERTIFICATE, *_LISTED_AS_PROBLEMS) else "could not read "
         print_error(f"{prefix}{safe(what)} ({', '.join(map(safe, wheres))}): {safe(reason)}")

@@ -9,12 +9,16 @@ import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.events import SourceName, SourceState, Stamp
-from ktui.adapters.cluster.model import NO_ZOOKEEPER, ClusterSnapshot, Mode, ReadFailure
+from ktui.adapters.cluster.model import _ZOOKEEPER_ROUTE, NO_ZOOKEEPER, ClusterSnapshot, Mode, ReadFailure
 from ktui.adapters.common.errors import NoResponseError, RequestWithheldError
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from ktui.adapters.polling import _zookeeper_witness
 from ktui.adapters.polling._zookeeper_witness import ZooKeeperWitnessPoller
 from ktui.adapters.problems.recovery import recovery_steps
+from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+from ktui.adapters.zookeeper.connection.server_status import _NO_QUORUM, ServerStatus
+from ktui.adapters.zookeeper.source import ZooKeeperSource
+from ktui.tui.cli.printing import print_read_failures
 from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.times import TimeFormatter
 from tests.adapters.polling.poll_states import state
@@ -68,11 +72,17 @@ async def test_unreachable_zookeeper_is_not_an_outage_while_the_controller_reads
     assert bool(summarize_outage(snapshot(), TimeFormatter())) is is_down
 
 
-async def test_no_broker_is_asked_if_the_ensemble_itself_reports_that_it_has_no_quorum() -> None:
+@pytest.mark.parametrize("servers", ["z1,z2,z3", "one-name-for-all"])
+async def test_no_broker_is_asked_if_the_ensemble_itself_reports_that_it_has_no_quorum(
+    servers: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ensemble = parse_ensemble(servers, "-z")
+    statuses = [ServerStatus(address, False, _NO_QUORUM) for address in ensemble.addresses]
+    monkeypatch.setattr(ZooKeeperSource, "server_statuses", AsyncMock(return_value=statuses))
     polled, _ = state(Mode.ZOOKEEPER)
     pool = polled.pool = Mock()
     poller = ZooKeeperWitnessPoller(polled, lambda: kraft([topic("orders", 1)]))
-    poller.reports_no_quorum = AsyncMock(return_value=True)
+    poller.reports_no_quorum = ZooKeeperSource(ensemble)._reports_no_quorum
 
     assert await poller.is_zookeeper_working() is False
     assert pool.mock_calls == []
@@ -104,3 +114,9 @@ async def test_guard_gets_registrations_from_a_broker_only_while_it_reads_from_z
                 await poller.registrations(unreachable)
 
     assert (fetch.call_count, listing.call_count) == (probes, 1)
+
+
+def test_result_is_not_printed_as_a_failed_read(capsys: pytest.CaptureFixture[str]) -> None:
+    print_read_failures([ReadFailure(_ZOOKEEPER_ROUTE, "this machine", "blocked", NOW)])
+
+    assert "could not read" not in capsys.readouterr().err
