@@ -113,7 +113,7 @@ def test_broker_that_is_catching_up_on_several_topics_raises_a_single_problem_an
         for topic in topics[:2]:
             real.done("config", "set", "--topic", topic, "min.insync.replicas=2")
         alert = only_alert(hook, key)
-        assert (alert["severity"], alert["summary"]) == ("red", "broker 2 is catching up")
+        assert (alert["severity"], alert["summary"]) == ("red", "broker 2 is out of sync")
         assert "3 of 3 replicas" in alert["description"]
         assert watcher.status()[f"red {key}"]["effect"]["refuse_writes"] == 2
         assert real.ktui("status").returncode == 1

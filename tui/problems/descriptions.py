@@ -180,7 +180,9 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.BROKER_CUT_OFF: _broker_title("cannot reach the quorum"),
     ProblemKind.BROKER_DISK_REPLACED: _broker_title("has an empty disk"),
     ProblemKind.BROKER_FLAPPING: _broker_title("keeps dropping out"),
-    ProblemKind.BROKER_CATCHING_UP: _broker_title("is catching up"),
+    ProblemKind.BROKER_CATCHING_UP: lambda problem: (
+        f"broker {problem.about.broker} is {'catching up' if problem.next is SuggestedAction.WAIT else 'out of sync'}"
+    ),
     ProblemKind.BROKER_NOT_RESPONDING: _broker_title("is not responding"),
     ProblemKind.SLOW_BROKER: _broker_title("is slow"),
     ProblemKind.MIRROR_STOPPED: lambda problem: (

@@ -77,6 +77,7 @@ class CatchUpProblems:
         """When each broker was first seen out of sync, even in a single topic."""
         self._running: dict[int, float | None] = {}
         """The brokers that are reported as catching up, each with the start time if it is known."""
+        self._isolated: Mapping[int, Isolation] = {}
         self.progress = CatchUpProgress()
 
     def check(self, snapshot: ClusterSnapshot, limits: ProblemLimits, now: float) -> Iterator[Problem]:
@@ -87,10 +88,10 @@ class CatchUpProblems:
         behind = followers & set().union(*(topic.brokers for topic in lagging))
         self.progress.follow(snapshot, behind, (topic.problem.about for topic in lagging), now)
         lagging = [topic for topic in lagging if not limits.ignores(topic.problem)]
-        isolated = _isolated_brokers(snapshot, followers, behind)
+        self._isolated = self._without_recovering(_isolated_brokers(snapshot, followers, behind))
         problems = {topic.problem.key: topic.problem for topic in topics}
         problems |= {topic.problem.key: self._topic_problem(topic) for topic in lagging}
-        for broker, isolation in isolated.items():
+        for broker, isolation in self._isolated.items():
             own, lagging = _split_by_isolation(snapshot, lagging, broker, isolation)
             problems |= {
                 each.key: each for each in _isolation_problems(snapshot, broker, isolation, own, lagging)
@@ -107,6 +108,19 @@ class CatchUpProblems:
         for topic in explained:
             problems[topic.problem.key] = _with_causes(problems[topic.problem.key], topic.deficits, suspects)
         yield from problems.values()
+
+    def _without_recovering(self, isolated: Mapping[int, Isolation]) -> Mapping[int, Isolation]:
+        """Omit the leaders that merely have the last partitions on which restarted followers catch up.
+
+        A leader that is already blamed stays so, or else ISRs that shrink and expand would keep restarting its alert.
+        """
+        return {
+            broker: isolation
+            for broker, isolation in isolated.items()
+            if isolation.is_mutual
+            or broker in self._isolated
+            or not set(isolation.peers) <= self.progress.brokers
+        }
 
     def _topic_problem(self, topic: _LaggingTopic) -> Problem:
         """Return a topic's problem with the brokers that are out of sync as its reason."""

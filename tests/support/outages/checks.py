@@ -156,7 +156,7 @@ def problems(truth: ClusterTruth, screen: str) -> Iterator[str]:
         is_listed = re.search(rf"(?i)({node.role} {node.id}|{node.role}) is (missing|not responding)", screen)
         if not is_listed and (node in truth.brokers or truth.has_majority()):
             yield f"{node.name} is not listed"
-    catching_up = set(map(int, re.findall(r"broker (\d+) is catching up", screen)))
+    catching_up = set(map(int, re.findall(r"broker (\d+) is (?:catching up|out of sync)", screen)))
     throttled = {truth.catching_up} - {None}
     # The list shows only causes, and catching up is a symptom of flapping.
     flapping = set(map(int, re.findall(r"broker (\d+) keeps dropping out", screen))) & truth.suspects()

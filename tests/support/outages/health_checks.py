@@ -180,7 +180,7 @@ def partitions(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iter
 @_continuous
 def problems(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iterator[str]:
     """Check the counts in the details of the selected problem, if it is a broker that is down or catching up."""
-    for broker in re.findall(r"─ broker (\d) is (?:missing|catching up)", screen):
+    for broker in re.findall(r"─ broker (\d) is (?:missing|catching up|out of sync)", screen):
         yield from _expect("total", _loss_lines(screen), _losses(_lacking(partitions, int(broker))))
 
 
@@ -233,7 +233,7 @@ def status(truth: ClusterTruth, partitions: Partitions, output: str) -> Iterator
     rows = re.findall(r"(?m)^  ([a-z-]+) +(\S+-\d+)  leader", output)
     real = {each.name: each.health for each in partitions if each.health != "ok"}
     yield from _expect("class", {name: health for health, name in rows}, real)
-    for broker, impact in re.findall(r"broker (\d) is (?:missing|catching up)(.*)", output):
+    for broker, impact in re.findall(r"broker (\d) is (?:missing|catching up|out of sync)(.*)", output):
         counts = re.findall(rf"(\d+) (?:partitions? )?({_WORD})", impact)
         shown = {_STATES[word]: int(count) for count, word in counts}
         if partitions[0].min_isr is not None:

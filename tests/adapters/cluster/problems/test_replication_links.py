@@ -12,8 +12,9 @@ from ktui.adapters.cluster.problems._catch_up_progress import VALID_S
 from ktui.adapters.cluster.problems._witnesses import witnesses_of
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import SuggestedAction
+from ktui.tui.problems.descriptions import problem_title
 from tests.support.broker_faults import cluster, counted, network, with_isr
-from tests.tui.builders import NOW
+from tests.tui.builders import NOW, partition, topic
 
 
 def causes(snapshot: ClusterSnapshot) -> dict[str, tuple[int, ...]]:
@@ -115,3 +116,35 @@ def test_growing_replica_is_progress_only_if_it_closes_in(leader: int, follower:
         )
 
     assert may_wait((0, sized(1_000, 100)), (30, sized(leader, follower))) == [False, expected]
+
+
+def test_broker_is_said_to_catch_up_only_after_progress() -> None:
+    detector = ProblemDetector()
+    worst = (detector.check(lagging(count), now=NOW).counted_problems[0] for count in (4, 3))
+
+    assert [*map(problem_title, worst)] == ["broker 3 is out of sync", "broker 3 is catching up"]
+
+
+@pytest.mark.parametrize(
+    ("history", "expected"),
+    [
+        pytest.param([(3, 3), (3, 0)], {"broker-catching-up:2", "broker-catching-up:3"}, id="restarted"),
+        pytest.param([(3, 3), (2, 0), (3, 0)], {"broker-isolated:1"}, id="dropped-again"),
+        pytest.param([(3, 0), (2, 0)], {"broker-isolated:1"}, id="overloaded-leader"),
+    ],
+)
+def test_leader_of_the_last_partitions_to_catch_up_is_not_isolated(
+    history: list[tuple[int, int]], expected: set[str]
+) -> None:
+    detector, brokers = ProblemDetector(), network(lambda *link: False, size=4).brokers
+    for counts in history:
+        topics = (
+            topic(
+                f"t{leader}-{n}", [partition(0, (leader, 2, 3), (leader,) if n < count else (leader, 2, 3))]
+            )
+            for leader, count in zip((1, 4), counts, strict=True)
+            for n in range(3)
+        )
+        problems = detector.check(cluster(*topics, brokers=brokers), now=NOW)
+
+    assert {each.key for each in problems.counted_problems} == expected

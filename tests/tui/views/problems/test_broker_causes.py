@@ -13,7 +13,7 @@ async def test_problems_screen_shows_a_broker_that_is_catching_up_as_the_cause_o
         cluster(with_isr("orders", (1, 2)), with_isr("payments", (1, 2)), with_isr("idle"))
     ) as ui:
         await ui.press("5")
-        assert "broker 3 is catching up" in ui.text
+        assert "broker 3 is out of sync" in ui.text
         assert "2 of 3 replicas out of sync" in ui.text
         assert "Causes 2 other problems" in ui.text
 
