@@ -189,7 +189,9 @@ VERSIONS: Final = "broker versions"
 _CUT_OFF: Final = "current metadata"
 """The `what` of the failure reported when a broker responds with stale metadata. Its `where` is the broker."""
 _ZOOKEEPER_ROUTE: Final = "route to ZooKeeper"
-"""The `what` of the failure that accompanies `NO_ZOOKEEPER` if a broker has shown that ZooKeeper works."""
+"""The `what` of the failure that accompanies `NO_ZOOKEEPER` if nothing else suggests an outage."""
+_ROUTE_UNCHECKED: Final = "it is unknown whether the brokers reach ZooKeeper"
+"""The `reason` of that failure unless a broker has shown that ZooKeeper works."""
 _ZOOKEEPER_SERVER: Final = "ZooKeeper server"
 """The `what` of the failure reported when a voter of a working ensemble does not serve. Its `where` is the address."""
 _SHARED_ADDRESS: Final = "shared address"
@@ -401,7 +403,7 @@ class ClusterSnapshot:
     def is_metadata_frozen(self) -> bool:
         """Return whether there is no controller or no ZooKeeper, so that no leader or ISR can change."""
         return self.has_no_controller or (
-            self._zookeeper_fault is not None and not self._brokers_reach_zookeeper
+            self._zookeeper_fault is not None and not self._only_ktui_lacks_zookeeper
         )
 
     @property
@@ -411,8 +413,8 @@ class ClusterSnapshot:
         return None if self.mode is Mode.KRAFT else next(found, None)
 
     @property
-    def _brokers_reach_zookeeper(self) -> bool:
-        """Return whether a broker has shown that only ktui is cut off from ZooKeeper."""
+    def _only_ktui_lacks_zookeeper(self) -> bool:
+        """Return whether only ktui is known to be cut off from ZooKeeper."""
         return any(fault.what == _ZOOKEEPER_ROUTE for fault in self.faults)
 
     @property

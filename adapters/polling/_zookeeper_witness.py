@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from itertools import islice
 from typing import Final
 
+from ktui.adapters.client.connections.blocking._persistence import has_persistent_state
 from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
 from ktui.adapters.client.connections.blocking.guard import ReadRegistrations, Registrations
 from ktui.adapters.client.connections.lane import Lane
@@ -18,9 +19,17 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
-from ktui.adapters.cluster.model import _ZOOKEEPER_ROUTE, MIN_ISR, VERSIONS, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import (
+    _ROUTE_UNCHECKED,
+    _ZOOKEEPER_ROUTE,
+    MIN_ISR,
+    VERSIONS,
+    ClusterSnapshot,
+    Mode,
+)
 from ktui.adapters.common.errors import (
     AdapterError,
+    FailureKind,
     NoResponseError,
     RequestWithheldError,
 )
@@ -46,6 +55,8 @@ class ZooKeeperWitnessPoller(Poller):
     def __init__(self, state: PollState, snapshot: Callable[[], ClusterSnapshot]) -> None:
         super().__init__(state)
         self._snapshot = snapshot
+        self._has_persistent_state = state.target.zookeeper is not None and has_persistent_state()
+        self._has_held_back = False
         self._pool: BrokerPool | None = None
         self._was_needed = False
         self._retry_at: dict[int, float] = {}
@@ -66,6 +77,8 @@ class ZooKeeperWitnessPoller(Poller):
         is_working = await self.is_zookeeper_working() if is_needed else None
         if is_working:
             self.state.set_fault(self.what, _LOCATION, "only the brokers reach ZooKeeper")
+        elif is_needed and is_working is None and self._has_held_back:
+            self.state.set_fault(self.what, _LOCATION, _ROUTE_UNCHECKED)
         else:
             self.state.clear_fault(self.what, _LOCATION)
         self._was_needed = is_needed
@@ -110,12 +123,28 @@ class ZooKeeperWitnessPoller(Poller):
             # Without ZooKeeper's address, the topic configs are read through the brokers in any case.
             if self.state.target.zookeeper is not None and not await _can_spare_a_thread(link, broker):
                 return None
+            self._has_held_back = not self._may_ask(snapshot)
+            if self._has_held_back:
+                return None
             is_connected = True
             configs, _ = await fetch_topic_settings(link, names, (MIN_ISR,))
         except AdapterError as error:
             is_blocked = is_connected and isinstance(error, NoResponseError | RequestWithheldError)
             return False if is_blocked else None
         return True if configs else None  # A broker refuses a forbidden topic without reading ZooKeeper.
+
+    def _may_ask(self, snapshot: ClusterSnapshot) -> bool:
+        """Return whether the request is worth a thread, and will not be repeated by run after run.
+
+        A scheduled check in a new container does not know of the requests that its predecessors left blocked.
+        """
+        if (
+            self.state.target.zookeeper is None
+            or self.state.scope.follows_changes
+            or self._has_persistent_state
+        ):
+            return True
+        return any(fault.what == VERSIONS and fault.kind is FailureKind.REFUSED for fault in snapshot.faults)
 
     def _witness(self, snapshot: ClusterSnapshot) -> int | None:
         """Return the broker to ask: the controller, whose session elects leaders, or else another that responds."""

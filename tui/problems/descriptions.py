@@ -334,7 +334,8 @@ def next_step(problem: Problem) -> NextStep:
         case SuggestedAction.START | SuggestedAction.RESTART_BROKER:
             return NextStep(_describe_start(problem))
         case SuggestedAction.CHECK_NETWORK:
-            return NextStep("check -z, or use --via" if about.broker is None else "check its network")
+            zookeeper = "check -z, or use --via" if problem.may_be_running else "check ZooKeeper and -z"
+            return NextStep(zookeeper if about.broker is None else "check its network")
         case SuggestedAction.REPLACE_VOTER:
             return NextStep(f"replace voter {about.controller}")
         case SuggestedAction.ADD_VOTER:

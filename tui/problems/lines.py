@@ -43,6 +43,8 @@ _OUTAGE_KINDS: Final = (
     ProblemKind.NO_CONTROLLER,
     ProblemKind.ZOOKEEPER_UNREACHABLE,
 )
+_ONLY_KTUI: Final = "The brokers still reach ZooKeeper, so only ktui is affected."
+_ZOOKEEPER_UNCHECKED: Final = "It is unknown whether the brokers reach ZooKeeper. The console checks that."
 
 
 def short_effect(effect: ProblemImpact, width: int | None = None) -> str:
@@ -183,7 +185,7 @@ def impact_lines(
                 TextRun(next((text for text in texts if len(text) <= available), texts[-1])),
             )
     elif problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE and problem.next is SuggestedAction.CHECK_NETWORK:
-        yield (TextRun("The brokers still reach ZooKeeper, so only ktui is affected."),)
+        yield (TextRun(_ONLY_KTUI if problem.may_be_running else _ZOOKEEPER_UNCHECKED),)
     elif impact := describe_effect(problem.effect):
         yield (TextRun(impact),)
     if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE and problem.reason:

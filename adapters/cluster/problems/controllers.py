@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import (
+    _ROUTE_UNCHECKED,
     _ZOOKEEPER_SERVER,
     ZOOKEEPER_NOT_RESPONDING,
     BrokerState,
@@ -71,8 +72,17 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     kind, about = ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemSubject()
     since = fault.since if SourceName.ZOOKEEPER in snapshot.sources else None
     reason = fault.reason.removeprefix(ZOOKEEPER_NOT_RESPONDING).removeprefix(_RECORDED_PREFIX)
-    if snapshot._brokers_reach_zookeeper:
-        yield Problem(kind, about, Severity.AMBER, since, next=SuggestedAction.CHECK_NETWORK, reason=reason)
+    if snapshot._only_ktui_lacks_zookeeper:
+        is_working = all(each.reason != _ROUTE_UNCHECKED for each in snapshot.faults)
+        yield Problem(
+            kind,
+            about,
+            Severity.AMBER,
+            since,
+            next=SuggestedAction.CHECK_NETWORK,
+            reason=reason,
+            may_be_running=is_working,
+        )
     else:
         effect = ProblemImpact(stalled=count_stalled(snapshot))
         yield Problem(kind, about, Severity.RED, since, effect, SuggestedAction.START, reason)
@@ -80,7 +90,7 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 def _zookeeper_outage_keys(snapshot: ClusterSnapshot) -> tuple[str, ...]:
     """Return ZooKeeper's problem as a possible cause, unless it affects only ktui."""
-    return () if snapshot._brokers_reach_zookeeper else (ZOOKEEPER_UNREACHABLE_KEY,)
+    return () if snapshot._only_ktui_lacks_zookeeper else (ZOOKEEPER_UNREACHABLE_KEY,)
 
 
 def _check_zookeeper_servers(snapshot: ClusterSnapshot) -> Iterator[Problem]:

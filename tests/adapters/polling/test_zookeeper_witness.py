@@ -2,18 +2,28 @@
 
 from __future__ import annotations
 
+import os
 from dataclasses import replace
 from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from ktui.adapters.client.connections.blocking._persistence import MARKER, has_persistent_state
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.events import SourceName, SourceState, Stamp
-from ktui.adapters.cluster.model import _ZOOKEEPER_ROUTE, NO_ZOOKEEPER, ClusterSnapshot, Mode, ReadFailure
-from ktui.adapters.common.errors import NoResponseError, RequestWithheldError
+from ktui.adapters.cluster.model import (
+    _ZOOKEEPER_ROUTE,
+    NO_ZOOKEEPER,
+    VERSIONS,
+    ClusterSnapshot,
+    Mode,
+    ReadFailure,
+)
+from ktui.adapters.common.errors import FailureKind, NoResponseError, RequestWithheldError
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from ktui.adapters.polling import _zookeeper_witness
 from ktui.adapters.polling._zookeeper_witness import ZooKeeperWitnessPoller
+from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
 from ktui.adapters.zookeeper.connection.server_status import _NO_QUORUM, ServerStatus
@@ -120,3 +130,34 @@ def test_result_is_not_printed_as_a_failed_read(capsys: pytest.CaptureFixture[st
     print_read_failures([ReadFailure(_ZOOKEEPER_ROUTE, "this machine", "blocked", NOW)])
 
     assert "could not read" not in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("situation", ["new container", "persistent state", "refusing broker"])
+async def test_single_check_in_a_new_container_risks_no_thread_and_claims_no_outage(
+    situation, tmp_path, monkeypatch
+):
+    monkeypatch.setattr("platformdirs.user_state_path", lambda *_, **__: tmp_path)
+    assert not has_persistent_state()
+    if situation == "persistent state":
+        os.utime(tmp_path / MARKER, (0, 0))
+    monkeypatch.setattr(
+        _zookeeper_witness, "fetch_topic_settings", fetch := AsyncMock(side_effect=NoResponseError(""))
+    )
+    monkeypatch.setattr(_zookeeper_witness, "_can_spare_a_thread", AsyncMock(return_value=True))
+    polled, events = state(Mode.ZOOKEEPER, zookeeper="z:2181")
+    pool = polled.pool = Mock()
+    pool.sibling.return_value, polled.scope = pool, WHOLE_CLUSTER
+    pool.link.return_value.versions = AsyncMock(return_value={ApiKey.LEADER_AND_ISR: None})
+    polled.set_fault(*NO_ZOOKEEPER, "refused", blocks=True)
+    if situation == "refusing broker":
+        polled.set_fault(VERSIONS, "broker 3", "refused", kind=FailureKind.REFUSED)
+
+    def snapshot() -> ClusterSnapshot:
+        return replace(
+            kraft([topic("orders", 1)]), mode=Mode.ZOOKEEPER, faults=SnapshotReducer().apply(events).faults
+        )
+
+    await ZooKeeperWitnessPoller(polled, snapshot).poll()
+
+    assert fetch.called is snapshot().is_metadata_frozen is (situation != "new container")
+    assert not any(problem.may_be_running for problem in events.problems())

@@ -15,6 +15,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
+from ktui.adapters.client.connections.blocking._persistence import MARKER, has_persistent_state
+
 ROOT: Final = Path(__file__).resolve().parents[3]
 
 
@@ -84,6 +86,8 @@ def _run_ktui(home: str, words: Sequence[str]) -> NoReturn:
     try:
         os.chdir(home)
         os.environ.update(XDG_STATE_HOME=home, XDG_CONFIG_HOME=home)
+        has_persistent_state()
+        os.utime(Path(home, "ktui", MARKER), (0, 0))  # An operator's machine, not a new container.
         for descriptor, path in enumerate((os.devnull, "stdout", "stderr")):
             os.dup2(os.open(path, os.O_RDWR), descriptor)
         sys.argv = ["ktui", *words]
