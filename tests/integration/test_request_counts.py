@@ -26,6 +26,7 @@ pytestmark = pytest.mark.integration
 COUNT: Final = 30
 """The number of topics and of groups. It is above every limit, so a request for each of them fails the test."""
 BROKERS: Final = 3
+"""Also the number of Metadata requests that confirm the named topics."""
 RECORDS: Final = 4
 MIN_TOPIC_BYTES: Final = 32
 """The least that a topic adds to a Metadata response. Responses without topics differ by less."""
@@ -107,7 +108,7 @@ def test_status_and_topic_commands_batch_their_requests_instead_of_sending_one_p
     listed = json.loads(counted.run("topic", "list", "--json", limits=limits, uncounted=HEALTH))["topics"]
     all_topics_bytes = counted.largest("Metadata")
 
-    limits |= {"ListOffsets": 2 * BROKERS, "DescribeTopicPartitions": 2}
+    limits |= {"Metadata": 2 + BROKERS, "ListOffsets": 2 * BROKERS, "DescribeTopicPartitions": 2}
     # The search for the topics' users. Other tests may have left groups of any type.
     limits |= {"ListGroups": BROKERS, "OffsetFetch": 4 * BROKERS, "DescribeGroups": 2 * BROKERS}
     limits |= dict.fromkeys(OTHER_GROUP_TYPES, 4 * BROKERS)
@@ -145,13 +146,13 @@ def test_group_commands_batch_their_requests_instead_of_sending_one_per_group(co
 
 def test_commands_on_a_single_topic_send_only_a_few_requests(counted: Counted) -> None:
     topic, new_topic = counted.names[0], f"{counted.names[0]}-new"
-    limits = {"Metadata": 2, "ListOffsets": 3, "Fetch": 2}
+    limits = {"Metadata": 2 + BROKERS, "ListOffsets": 3, "Fetch": 2}
     assert counted.run("tail", topic, "--from", "-2", limits=limits).count("value") == 2
     assert counted.run("tail", topic, "--key", "key", limits=limits).count("value") == RECORDS
     counted.run(
         "produce",
         topic,
-        limits={"Metadata": 4, "DescribeConfigs": 2, "Produce": 1},
+        limits={"Metadata": 2 + 2 * BROKERS, "DescribeConfigs": 2, "Produce": 1},
         uncounted=frozenset({"InitProducerId"}),  # retried until a new broker has a block of IDs
     )
     assert counted.largest("Metadata") < 500

@@ -102,7 +102,9 @@ class MetadataCheck:
             witnesses.ask(self._unlisted_addresses(first))
             needed = 2 if first.broker is None else 1
             for _ in range(_MAX_REPLACEMENTS + 1):
-                witnesses.ask(self._choose(first.brokers, {first.address, *(witnesses.asked - self._silent)}))
+                witnesses.ask(
+                    self._choose(first.brokers, {first.address, *(witnesses.contacted - self._silent)})
+                )
                 await self._wait(witnesses, first, needed=needed)
                 if len(witnesses.views) >= needed or witnesses.pending:
                     break
@@ -143,19 +145,21 @@ class MetadataCheck:
         self._ids |= {address: broker for broker, address in self._pool.known().items()}
         return self._pool.known()
 
-    def _choose(self, brokers: Mapping[int, Address], asked: Collection[Address | None]) -> list[Address]:
+    def _choose(self, brokers: Mapping[int, Address], contacted: Collection[Address | None]) -> list[Address]:
         """Return the witnesses to ask in addition. A stale broker is included only to see if it has caught up."""
         addresses, behind = dict.fromkeys(brokers[id] for id in sorted(brokers)), self._stale.behind
         if len(addresses) == 1:
             return []
-        others = [address for address in addresses if address not in asked and address not in self._silent]
+        others = [
+            address for address in addresses if address not in contacted and address not in self._silent
+        ]
         if self._is_thorough:
             return others
         others = [address for address in others if address not in self._stale.overdue]
-        counted = sum(address in addresses and address not in behind for address in asked)
+        counted = sum(address in addresses and address not in behind for address in contacted)
         chosen = _spread([address for address in others if address not in behind], _VIEWS - counted)
         if self._turn is not None and chosen:
-            chosen = [chosen[self._turn % len(chosen)]] if len(asked) == 1 else []
+            chosen = [chosen[self._turn % len(chosen)]] if len(contacted) == 1 else []
         return [address for address in others if address in chosen or address in behind]
 
     def _unlisted_addresses(self, view: BrokerView) -> list[Address]:

@@ -34,7 +34,7 @@ class WitnessRound:
             task.cancel()
 
     @property
-    def asked(self) -> set[Address]:
+    def contacted(self) -> set[Address]:
         return set(self._tasks)
 
     @property
@@ -49,7 +49,7 @@ class WitnessRound:
     @property
     def silent(self) -> set[Address]:
         """The brokers that failed, or have not responded yet."""
-        return self.asked.difference(view.address for view in self.views)
+        return self.contacted.difference(view.address for view in self.views)
 
     def ask(self, addresses: Iterable[Address]) -> None:
         """Send the request to those of the brokers that have not had it."""

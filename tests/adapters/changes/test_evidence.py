@@ -12,6 +12,7 @@ from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.common.errors import NoResponseError, UnknownOutcomeError
 from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.patience import PATIENCE_S
 
 LOST = "The connection was lost."
 
@@ -28,7 +29,8 @@ async def outcome_after(lost: str | None, *reported: int | None) -> ChangeOutcom
             raise NoResponseError("nobody is there")
         return now
 
-    context = ApplyContext(FakeAdmin(), WaitPolicy(0.03, 0.001), 1.0, lambda progress: None)
+    patience = WaitPolicy(PATIENCE_S if 5 in reported else 0.03, 0.001)
+    context = ApplyContext(FakeAdmin(), patience, 1.0, lambda progress: None)
     is_seen = await context.wait_for_proof(Proof(5, read))
     return evaluate_evidence(
         ChangeEvidence(lost, is_seen, done="It is 5.", unknown="Is it?", unseen="Not yet.")

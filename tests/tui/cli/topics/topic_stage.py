@@ -55,6 +55,7 @@ class FakeCluster:
     operator: ChangeExecutor
     pool: object = None
     snapshots: int = 0
+    _confirmation: None = None
 
     async def snapshot(self) -> ClusterSnapshot:
         self.snapshots += 1
