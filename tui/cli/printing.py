@@ -8,7 +8,7 @@ import signal
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 
-from ktui.adapters.cluster.model import _LISTED_AS_PROBLEMS, CERTIFICATE, ReadFailure
+from ktui.adapters.cluster.model import _CUT_OFF, _LISTED_AS_PROBLEMS, CERTIFICATE, ReadFailure
 from ktui.tui.cli.exits import SignalError, print_error, print_note
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import unsupported_names, unsupported_note
@@ -81,4 +81,5 @@ def print_read_failures(faults: Iterable[ReadFailure]) -> None:
             locations.setdefault((fault.what, fault.reason), []).append(fault.where)
     for (what, reason), wheres in locations.items():
         prefix = "" if what in (CERTIFICATE, *_LISTED_AS_PROBLEMS) else "could not read "
-        print_error(f"{prefix}{safe(what)} ({', '.join(map(safe, wheres))}): {safe(reason)}")
+        subject = "stale metadata" if what == _CUT_OFF else f"{prefix}{safe(what)}"
+        print_error(f"{subject} ({', '.join(map(safe, wheres))}): {safe(reason)}")

@@ -30,6 +30,7 @@ from ktui.adapters.changes.topics.remote_metadata import (
     remote_metadata_refusals,
     remote_metadata_warnings,
 )
+from ktui.adapters.client._confirmation.topics import doubt_warnings
 from ktui.adapters.client.client import all_values, known_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -182,7 +183,12 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
             undo="not possible. Deleted records cannot be recovered.",
             receiver="the leader of each partition",
             facts=tuple(_plan_lines(bounds)),
-            warnings=(*remote_metadata_warnings(topic.name), *_plan_warnings(change, bounds), *unread),
+            warnings=(
+                *doubt_warnings(topic),
+                *remote_metadata_warnings(topic.name),
+                *_plan_warnings(change, bounds),
+                *unread,
+            ),
             impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
         )

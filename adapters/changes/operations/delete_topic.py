@@ -39,6 +39,7 @@ from ktui.adapters.changes.topics.remote_metadata import (
 )
 from ktui.adapters.changes.topics.warnings import delete_warnings, replica_brokers
 from ktui.adapters.changes.waiting import DeletionStatus, wait_for_deletion
+from ktui.adapters.client._confirmation.topics import doubt_warnings
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -117,6 +118,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             warnings=(
                 *remote_metadata_warnings(topic.name),
                 *consumers,
+                *doubt_warnings(topic),
                 *delete_warnings(
                     topic,
                     context.identity,

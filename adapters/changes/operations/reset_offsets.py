@@ -42,7 +42,7 @@ from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.topic_checks import require_topic, topic_recreated_error
-from ktui.adapters.client._confirmation.topics import undisputed
+from ktui.adapters.client._confirmation.topics import doubt_warnings, undisputed
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -174,7 +174,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             f"{describe(record)}.{_gap_note(targets.current[key], record.offset)}"
             for key, record in targets.skipped.items()
         )
-        leading = _leading_warnings(change, state)
+        leading = (*_leading_warnings(change, state), *doubt_warnings(*topics.values()))
         return PlanDraft(
             change,
             request=f"{self._api_for(change).title}: {change.group}, {counted(len(change.moves), 'partition')}",

@@ -40,6 +40,7 @@ from ktui.adapters.changes.restores.target import (
     unusable_reason,
 )
 from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.client._confirmation.topics import doubt_warnings
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import min_isr_strictness
@@ -94,6 +95,7 @@ class RestorePlanner:
     async def _plan_existing_topic(self, topic: TopicDescription) -> RestoreTarget:
         if is_internal_name(topic.name):  # The guards refuse it, and no remedy applies.
             return RestoreTarget(None, topic.id)
+        self._warnings += doubt_warnings(topic)
         change, state = self._change, await read_topic_state(self._context.admin, topic)
         if reason := unusable_reason(state, len(self._header.partitions)):
             self._refuse(reason)

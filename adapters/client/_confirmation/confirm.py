@@ -108,7 +108,7 @@ class MetadataCheck:
                 await self._wait(witnesses, first, needed=needed)
                 if len(witnesses.views) >= needed or witnesses.pending:
                     break
-            return Comparison([first, *witnesses.views], self._stale.behind)
+            return Comparison([first, *witnesses.views], self._stale.addresses)
 
     async def _next_round(self, previous: Comparison) -> Comparison:
         """Ask the same brokers again, and replace the stale ones with others that the best view lists."""
@@ -119,7 +119,7 @@ class MetadataCheck:
             await self._wait(witnesses, previous.best, needed=len(senders))
             # What a broker has reported remains evidence if it falls silent.
             views = [*witnesses.views, *(view for view in previous.views if view.address in self._silent)]
-        return Comparison(views or previous.views, self._stale.behind)
+        return Comparison(views or previous.views, self._stale.addresses)
 
     async def _wait(self, witnesses: WitnessRound, view: BrokerView, *, needed: int) -> None:
         await witnesses.wait(needed=needed, required=self._required(view))

@@ -56,3 +56,8 @@ def topic_or_none(result: TopicDescription | RequestError) -> TopicDescription |
     if result.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
         return None
     raise result
+
+
+def doubt_warnings(*topics: TopicDescription) -> tuple[str, ...]:
+    """Return a plan's warnings about topics whose offsets may come from a stale leader."""
+    return tuple(dict.fromkeys(topic._doubt.sentence for topic in topics if topic._doubt is not None))

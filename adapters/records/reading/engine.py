@@ -6,6 +6,7 @@ import asyncio
 import logging
 from typing import Final
 
+from ktui.adapters.client._confirmation.topics import undisputed
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -210,7 +211,8 @@ class TailEngine:
             context._is_confirming = False
         if lookup._confirmation is not None:
             record_confirmation(context, lookup._confirmation, is_first=is_first)
-        return topic
+        # Disputed metadata is better than none, but must not replace what the tail already knows.
+        return topic if is_first or topic is None else undisputed(topic)
 
     def _set_outage(self, reason: str | None) -> None:
         """Set or clear the reason that the topic's leaders cannot be found."""

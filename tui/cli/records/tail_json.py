@@ -36,6 +36,7 @@ def summary_document(view: TailSnapshot, stopped: StopReason) -> Json:
         "notes": [*view.notes, *view.hints],
         "from": iso_utc(start.at_ms) if isinstance(start, Since) else str(start),
         "older_than_start": account.older_than_start if isinstance(start, Since) else None,
+        "confirmed": account.is_confirmed,
         "gaps": [_gap_document(gap) for gap in account.gaps],
         "offsets": account.offsets._asdict() if stopped is StopReason.END else None,
     }

@@ -152,6 +152,12 @@ DELETE_TOPIC: Final = {
         KEPT,
         backups={"orders.incomplete": WITHOUT_MIDDLE_BATCH},
     ),
+    "damaged base offset": Row(
+        DELETE,
+        {at_start: faults.flip_bit(batch=1, byte=6)},
+        KEPT,
+        backups={"orders.incomplete": WITHOUT_MIDDLE_BATCH},
+    ),
     "damaged backup file": Row(
         DELETE, {before(ApiKey.FETCH): faults.damage_backup}, KEPT, backups={"orders": UNREADABLE}
     ),

@@ -9,7 +9,10 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.topic_checks import TopicMissingError, require_topic
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client._confirmation.confirm import MAX_TOPICS, MetadataCheck
@@ -286,3 +289,16 @@ def test_witnesses_that_fail_the_login_neither_stall_nor_lock_out_the_bootstrap_
         (await cluster.pool.open(1, timeout_s=10)).abort()
 
     run(cluster, work)
+
+
+@pytest.mark.parametrize("dead", [set(), {2, 3}], ids=["confirmed", "unconfirmed"])
+@pytest.mark.parametrize(
+    "change",
+    [DeleteTopic("t"), DeleteRecords("t", offset=1), ResetOffsets("g", ResetTarget.LATEST)],
+    ids=lambda change: type(change).__name__,
+)
+def test_plan_warns_if_its_offsets_rest_on_one_broker(cluster, run, change, dead):
+    cluster.topics["t"][0].append([(b"k", b"v")] * 2)
+    cluster.coordinator, cluster.groups, cluster.unreachable = 1, {"g": {("t", 0): 0}}, dead
+    plan = run(cluster, lambda: ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target).plan(change))
+    assert any("stale" in warning for warning in plan.warnings) is bool(dead)

@@ -125,3 +125,11 @@ def test_search_through_a_stale_broker_includes_a_new_topic(cluster, monkeypatch
             return values([record async for batch in batches for record in batch])
 
     assert run_virtual(search(), monkeypatch) == [0, 1, 2, 3]
+
+
+def test_following_tail_keeps_its_topic_when_only_a_stale_broker_with_an_older_one_responds(cluster, read):
+    cluster.cut_off(1)
+    cluster.create("t")[0].leader = 2
+    view = read(TailSpec("t", EARLIEST), 20, lambda: cluster.unreachable.update((2, 3)))[-1]
+    assert view.stopped is None
+    assert {gap.kind for gap in view.account.gaps} == {GapKind.UNAVAILABLE, GapKind.METADATA_DISPUTED}
