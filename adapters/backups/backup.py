@@ -15,6 +15,7 @@ from typing import Final, TypeVar
 from ktui.adapters.backups._active_groups import active_group_notes
 from ktui.adapters.backups._file_end import FileEnd
 from ktui.adapters.backups._first_records import was_replaced
+from ktui.adapters.backups._unread_bytes import SizeCheck
 from ktui.adapters.backups.download import Download, reject_masked
 from ktui.adapters.backups.file_format import FORMAT_VERSION, SUFFIX, Header, PartitionRange, Trailer
 from ktui.adapters.backups.file_writer import RESERVED_BYTES, BackupWriter
@@ -70,10 +71,6 @@ class BackupResult:
     _file_end: FileEnd | None = field(default=None, repr=False, compare=False)
     _leader_epochs: tuple[int, ...] = field(default=(), repr=False, compare=False)
     """The leader epoch of each partition when the backup began."""
-    _holes: tuple[int, ...] = field(default=(), repr=False, compare=False)
-    """The number of offsets in each partition that look compacted."""
-    _log_bytes: tuple[int, ...] = field(default=(), repr=False, compare=False)
-    """The size of the batches that each partition returned."""
 
     @property
     def is_complete(self) -> bool:
@@ -159,22 +156,24 @@ async def back_up_topic(
             check_space(options.path.parent, round((topic_bytes or 0) * share))
         with closing(BackupWriter(options.path, header, reserved_bytes=reserved)) as writer:
             download = Download(reader, ranges, writer, DeadLetterMasks(options.mask_rules))
-            await download.run(BandwidthLimiter(options.bytes_per_s), retry.within_s, progress)
+            limiter = BandwidthLimiter(options.bytes_per_s)
+            await download.run(limiter, retry.within_s, progress)
+            download._gaps += await SizeCheck(client, topic, limiter).find_gaps(
+                ranges, download._sizes_to_check
+            )
             await _check_same_topic(client, reader, download)
-            holes = tuple(account.compacted for account in download._offsets)
+            holes = sum(account.compacted for account in download._offsets)
             trailer = download.trailer(
                 [
                     *_scope_notes(topic, options, groups),
                     *await _compaction_notes(reader, header),
-                    *_hole_notes(header, sum(holes)),
+                    *_hole_notes(header, holes),
                 ]
             )
             path = _incomplete_path(options.path) if trailer.gaps else options.path
             file_bytes = await asyncio.to_thread(writer.finish, trailer, path)
             epochs = tuple(partition.leader_epoch for partition in topic.partitions)
-            return BackupResult(
-                path, file_bytes, header, trailer, writer._file_end, epochs, holes, tuple(download._log_bytes)
-            )
+            return BackupResult(path, file_bytes, header, trailer, writer._file_end, epochs)
     except OSError as error:
         raise ConfigError(f"Cannot write {options.path}: {error.strerror or error}.") from None
 

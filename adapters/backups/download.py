@@ -12,6 +12,7 @@ from ktui.adapters.backups.file_format import Gap, PartitionRange, Trailer
 from ktui.adapters.backups.file_writer import BackupWriter
 from ktui.adapters.backups.verification import Progress
 from ktui.adapters.client._fetching.account import account_for_offsets
+from ktui.adapters.client._fetching.failures import TRUNCATED_SEGMENT_HINT
 from ktui.adapters.client._fetching.record_set import offsets_of, overlap
 from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
 from ktui.adapters.client.batches.record_batch import RecordBatch
@@ -19,7 +20,14 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
 from ktui.adapters.common._offset_account import OffsetAccount
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import AdapterError, GuardError, NoResponseError, ProtocolError, RequestError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectionLostError,
+    GuardError,
+    NoResponseError,
+    ProtocolError,
+    RequestError,
+)
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.records.reading.budget import BandwidthLimiter
 
@@ -100,6 +108,16 @@ class Download:
         ((codec, _),) = self._codec_bytes.most_common(1)
         return Trailer(self._counts, self._source_bytes, _CODECS[codec], self._gaps, notes)
 
+    @property
+    def _sizes_to_check(self) -> dict[int, int]:
+        """The bytes read from each partition that has holes but no known gap."""
+        incomplete = {gap.partition for gap in self._gaps}
+        return {
+            index: size
+            for index, size in enumerate(self._log_bytes)
+            if self._offsets[index].compacted and index not in incomplete
+        }
+
     def _remaining(self) -> int:
         return sum(self._ends) - sum(self._positions)
 
@@ -112,6 +130,10 @@ class Download:
             elif _is_topic_gone(result) and any(self._counts):
                 # The records that were read so far may now be the only copy, so the file is kept.
                 self._add_gap(partition, self._ends[partition], "the topic was deleted during the backup")
+            elif isinstance(result, ConnectionLostError):
+                # The retries are over, so another backup would probably get no further.
+                reason = f"{str(result).rstrip('.')}; {TRUNCATED_SEGMENT_HINT}"
+                self._add_gap(partition, self._ends[partition], reason)
             elif isinstance(result, AdapterError):
                 raise result
             else:

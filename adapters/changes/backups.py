@@ -22,7 +22,6 @@ from ktui.adapters.backups.backup import (
 )
 from ktui.adapters.backups.group_offsets import read_topic_groups
 from ktui.adapters.backups.verification import Progress, verify_backup
-from ktui.adapters.changes._unread_bytes import find_unread_bytes
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
@@ -148,10 +147,6 @@ async def _with_final_offsets(
     # If the topic has grown, the new offsets could lie beyond the records and partitions of this backup.
     await _check_unchanged(context, change, backup)
     with _refusing_deletion(change.name):
-        if reason := unknown_to_none(
-            await best_effort(find_unread_bytes(context.admin.client, topic, backup))
-        ):
-            raise AdapterError(f"{reason} The partial backup is {backup.path}. {_OVERRIDE}")
         return replace(backup, trailer=await save_final_offsets(backup, groups))
 
 

@@ -339,7 +339,8 @@ def _start_gaps(topic: str, selected: Sequence[PartitionPosition]) -> Iterator[G
     if compacted := {place.partition: place.start for place in selected if place.is_start_compacted}:
         partitions = tuple(compacted)
         reason = (
-            f"offset {compacted[partitions[0]]} was removed from {name_partitions(partitions)} by compaction"
+            f"offset {compacted[partitions[0]]} has no record in {name_partitions(partitions)}, "
+            "probably because of compaction"
         )
         yield Gap(GapKind.START_COMPACTED, topic, reason, partitions)
     for why, indexes in unknown.items():

@@ -12,6 +12,7 @@ from ktui.adapters.client.requests.fetch_wire import FetchedPartition
 
 _FINGERPRINT_BYTES: Final = 21
 """A batch's offset, length, leader epoch, magic and checksum."""
+_LIMIT_UNIT: Final = 1 << 10
 
 
 class Excerpt(NamedTuple):
@@ -37,6 +38,19 @@ class Excerpt(NamedTuple):
     @property
     def size(self) -> int:
         return self.header.end - self.header.start
+
+    @property
+    def ends_segment(self) -> bool:
+        """Whether the bytes stop after a whole batch, although the log continues.
+
+        A size limit cuts through a batch, unless it is the first or the sizes add up to a round number.
+        """
+        return (
+            len(self.batches) > 1
+            and self.batches[-1].end == self.header.end
+            and self.batches[-1].last_offset + 1 < self.readable_end(read_committed=True)
+            and self.size % _LIMIT_UNIT != 0
+        )
 
     def readable_end(self, read_committed: bool) -> int:
         header = self.header

@@ -25,6 +25,8 @@ _PROBE_BYTES: Final = 1 << 14
 _RECOVERY_BYTES: Final = 1 << 20
 """The size of a fetch across damage. It reaches a later index entry, from which normal fetches work again."""
 _MAX_PROBE_BYTES: Final = 16 << 20
+_COSTLY_BATCH_BYTES: Final = 1 << 16
+"""Each probe into a hole returns the whole batch after it. Above this size, a hole gets only one."""
 _GROWTH: Final = 4
 _STEPS_BACK: Final = (1, 32, 1_024)
 """The distances at which to look for an earlier batch. The last exceeds the records in a default index interval."""
@@ -52,12 +54,18 @@ class Boundary(NamedTuple):
     """The fetch that returns its last batch and the bytes after it."""
     following: bytes | None
     """The fingerprint of those bytes, if the response had them."""
+    is_segment_end: bool
+    unconfirmed_base: int | None
+    """The base offset of its only batch, if the fetch began inside it, so that no neighbour confirms its offsets."""
 
     @staticmethod
     def of(excerpt: Excerpt) -> Boundary:
         last = excerpt.batches[-1]
         probe = Probe(last.base_offset, last.end - last.start + _PROBE_BYTES)
-        return Boundary(last.last_offset + 1, probe, excerpt.fingerprint(last.end))
+        unconfirmed = last.base_offset if last.base_offset < excerpt.offset else None
+        return Boundary(
+            last.last_offset + 1, probe, excerpt.fingerprint(last.end), excerpt.ends_segment, unconfirmed
+        )
 
 
 @dataclass(slots=True)
@@ -104,6 +112,12 @@ class Inspection:
             return (yield from self._explain_hole(served, first.base_offset))
         return Finding(served)
 
+    def later_probes(self) -> list[Probe]:
+        """Return the probes for a hole between segments. They depend on no other, so they can be sent at once."""
+        if self._boundary is None or not self._served.batches or not self._has_doubtful_start(self._served):
+            return []
+        return self._probes_inside(self._served.batches[0].base_offset)
+
     def _has_doubtful_start(self, served: Excerpt) -> bool:
         """Return whether the broker may have skipped a batch, or the first batch may have a base offset too low."""
         first, *second = served.batches[:2]
@@ -140,17 +154,20 @@ class Inspection:
     def _explain_hole(self, served: Excerpt, hole_end: int) -> Probing[Finding]:
         """Look for bytes in the log between the requested offset and `hole_end`. Compaction leaves none."""
         offset, compacted = self._offset, Finding(served, is_cleaned=not served.batches)
-        if (earlier := (yield from self._read_from_before(hole_end))) is not None:
+        if hole_end > offset and (yield from self._follows_shifted_batch()):
+            return Finding(served, DamageKind.OFFSET)
+        is_new_segment = hole_end > offset and self._boundary is not None and self._boundary.is_segment_end
+        if not is_new_segment and (earlier := (yield from self._read_from_before(hole_end))) is not None:
             first, cause = earlier.first_from(offset), earlier.damage_at(offset)
             if cause is not None:
                 return Finding(earlier) if first else (yield from self._search(earlier, cause))
             if first is not None:
                 return Finding(earlier) if first.base_offset < hole_end else compacted
-            if earlier.rest_offset == hole_end:
-                return compacted
             if earlier.batches and (yield from self._overlaps(served, earlier.batches[-1])):
                 self._misplaced.add(served.fingerprint(served.batches[0].start))
                 return (yield from self._recover(served.without(self._misplaced), DamageKind.OFFSET))
+            if earlier.rest_offset == hole_end:
+                return compacted
         if (inside := (yield from self._look_inside(hole_end))) is None:
             return compacted
         # Damage gives the same response every time. Storage that was merely slow does not.
@@ -161,17 +178,33 @@ class Inspection:
 
     def _look_inside(self, hole_end: int) -> Probing[Excerpt | None]:
         """Return any bytes that the index finds in a hole. A fetch from before it never crosses into a segment."""
-        # Compaction may have emptied the last offsets of a skipped segment.
-        for offset in dict.fromkeys((hole_end - 1, (self._offset + hole_end) // 2)):
-            if self._offset < offset < hole_end:
-                inside = yield Probe(offset)
-                first = inside.first_from(self._offset)
-                if (first is not None and first.base_offset < hole_end) or inside.damage_at(offset):
-                    return inside
+        for probe in self._probes_inside(hole_end):
+            inside = yield probe
+            first = inside.first_from(self._offset)
+            if (first is not None and first.base_offset < hole_end) or inside.damage_at(probe.offset):
+                return inside
         return None
 
+    def _probes_inside(self, hole_end: int) -> list[Probe]:
+        """Return the probes into a hole, with room for the batch after it, so that none has to be repeated."""
+        following = self._served.first_from(hole_end)
+        size = _PROBE_BYTES if following is None else following.end - following.start
+        offsets = [hole_end - 1]
+        if size <= _COSTLY_BATCH_BYTES:
+            # Compaction may have emptied the last offsets of a skipped segment.
+            offsets.append((self._offset + hole_end) // 2)
+        return [Probe(offset, size) for offset in dict.fromkeys(offsets) if self._offset < offset < hole_end]
+
+    def _follows_shifted_batch(self) -> Probing[bool]:
+        """Return whether the batch in which the read began overlaps its predecessor, and so belongs in the hole."""
+        base = None if self._boundary is None else self._boundary.unconfirmed_base
+        if base is None or base <= max(0, self._served.header.log_start):
+            return False
+        previous = (yield Probe(base - 1)).first_from(base - 1)
+        return previous is not None and previous.base_offset < base <= previous.last_offset < self._offset - 1
+
     def _overlaps(self, served: Excerpt, previous: RecordBatch) -> Probing[bool]:
-        """Return whether the first batch has moved into the previous segment's offsets, leaving a hole behind.
+        """Return whether the first batch has moved into the previous batch's offsets, leaving a hole behind.
 
         The overlap alone proves nothing on servers that assemble their batches for each response.
         """
@@ -197,7 +230,7 @@ class Inspection:
         """Return the log from an earlier batch up to the requested offset, or None if no such batch is near."""
         offset, log_start = self._offset, max(0, self._served.header.log_start)
         probes = [] if self._boundary is None else [self._boundary.last_batch]
-        probes += [Probe(offset - step) for step in _STEPS_BACK]
+        probes += [Probe(min(offset, hole_end) - step) for step in _STEPS_BACK]
         for probe in dict.fromkeys(one._replace(offset=max(log_start, one.offset)) for one in probes):
             if probe.offset >= offset:
                 break

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bisect import bisect
 from collections import Counter, defaultdict
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from typing import Final, NamedTuple
 
 from ktui.adapters.client._fetching.excerpt import Excerpt
@@ -19,10 +20,12 @@ from ktui.adapters.client._fetching.inspection import (
 from ktui.adapters.client._fetching.record_set import OUTCOME_UNKNOWN, Damage, RecordSet, offsets_of
 from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
 from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.connections._bursts import burst
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.fetch import fetch_error
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.concurrency import gather_all, gather_pair
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 
 PROBE_RESPONSE_BYTES: Final = 1 << 30
@@ -69,7 +72,7 @@ class FetchVerifier:
             inspection = Inspection(
                 excerpt, self._evidence[replica.broker, key], read_committed=self._read_committed
             )
-            rounds.add(key, inspection.run(is_exhausted=key in exhausted))
+            rounds.add(key, inspection.run(is_exhausted=key in exhausted), inspection.later_probes())
         findings = await rounds.run()
         results: dict[TopicPartition, RecordSet | AdapterError] = {}
         for key in served:
@@ -152,7 +155,7 @@ def _after_lost_marker(excerpt: Excerpt, aborted: Sequence[tuple[int, int]]) -> 
 
 
 class _ProbeRounds:
-    """A runner of inspections. They advance together, so that each round costs one request."""
+    """A runner of inspections. They advance together, so that each round costs one round trip."""
 
     def __init__(self, replica: Replica) -> None:
         self.sizes: Counter[TopicPartition] = Counter()
@@ -160,14 +163,19 @@ class _ProbeRounds:
         self._inspections: dict[TopicPartition, Probing[Finding]] = {}
         self._probes: dict[TopicPartition, Probe] = {}
         self._findings: dict[TopicPartition, Finding | AdapterError] = {}
+        self._later: dict[TopicPartition, list[Probe]] = {}
+        self._prefetched: dict[tuple[TopicPartition, Probe], Excerpt] = {}
 
-    def add(self, key: TopicPartition, inspection: Probing[Finding]) -> None:
+    def add(self, key: TopicPartition, inspection: Probing[Finding], later: Sequence[Probe]) -> None:
+        """Start an inspection. The `later` probes are sent along with its first."""
         self._inspections[key] = inspection
         self._resume(key, None)
+        if key in self._probes:
+            self._later[key] = [probe for probe in later if probe != self._probes[key]]
 
     async def run(self) -> Mapping[TopicPartition, Finding | AdapterError]:
         while probes := self._take_probes():
-            data, parts = await self._replica.probe(probes)
+            data, parts = await self._send(probes)
             filled = [key for key, part in parts.items() if part.end > part.start]
             for key, probe in probes.items():
                 if (part := parts.get(key)) is None:
@@ -185,6 +193,29 @@ class _ProbeRounds:
                     self._resume(key, Excerpt.read(probe.offset, data, part))
         return self._findings
 
+    async def _send(self, probes: Mapping[TopicPartition, Probe]) -> Response:
+        """Send a round, and the later probes in pipelined requests, because a request names a partition only once."""
+        ahead: defaultdict[int, dict[TopicPartition, Probe]] = defaultdict(dict)
+        for key in probes:
+            for index, probe in enumerate(self._later.pop(key, ())):
+                ahead[index][key] = probe
+        if not ahead:
+            return await self._replica.probe(probes)
+        with burst():
+            response, _ = await gather_pair(
+                self._replica.probe(probes), gather_all(map(self._prefetch, ahead.values()))
+            )
+        return response
+
+    async def _prefetch(self, probes: Mapping[TopicPartition, Probe]) -> None:
+        """Keep the results that have records. The other probes are sent again when their turn comes."""
+        with suppress(AdapterError):
+            data, parts = await self._replica.probe(probes)
+            for key, probe in probes.items():
+                if (part := parts.get(key)) is not None and part.end > part.start:
+                    self.sizes[key] += part.end - part.start
+                    self._prefetched[key, probe] = Excerpt.read(probe.offset, data, part)
+
     def _take_probes(self) -> dict[TopicPartition, Probe]:
         taken, size = {}, 0
         for key in list(self._probes):
@@ -196,6 +227,9 @@ class _ProbeRounds:
     def _resume(self, key: TopicPartition, result: Excerpt | None) -> None:
         inspection = self._inspections[key]
         try:
-            self._probes[key] = next(inspection) if result is None else inspection.send(result)
+            probe = next(inspection) if result is None else inspection.send(result)
+            while (key, probe) in self._prefetched:
+                probe = inspection.send(self._prefetched.pop((key, probe)))
+            self._probes[key] = probe
         except StopIteration as done:
             self._findings[key] = done.value

@@ -11,6 +11,7 @@ from functools import partial
 from math import inf
 from typing import Final
 
+from ktui.adapters.client.connections._bursts import is_in_burst
 from ktui.adapters.client.connections.backoff import Backoff
 from ktui.adapters.client.connections.blocking.classify import may_block
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard, Permit
@@ -277,6 +278,8 @@ class LaneConnection:
 
         The guard needs a connection to itself, because another request's timeout must not cost it a late response.
         """
+        if self._lane in (Lane.TAIL, Lane.FETCH) and is_in_burst():
+            return not may_block(connection.versions, request)
         return (
             self._supply.policy._may_join_reads(self._lane)
             and self._lane in _PIPELINED_LANES

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import assert_never
 
+from ktui.adapters.client._fetching.failures import describe_lookup_failure
 from ktui.adapters.client._time_lookup.results import (
     InconclusiveLookupError,
     NoRecord,
@@ -261,7 +262,7 @@ def _initialize_cursor(
         cursor.needs_leader = True
         cursor.mark_failed(
             asyncio.get_running_loop().time(),
-            str(error or "the broker did not return its offsets"),
+            describe_lookup_failure(error) if error else "the broker did not return its offsets",
             pause_s=_RETRY_BACKOFF_S,
         )
         return

@@ -9,6 +9,7 @@ from time import monotonic
 from typing import Final, NamedTuple
 
 from ktui.adapters.client._fetching.account import account_for_offsets
+from ktui.adapters.client._fetching.failures import TRUNCATED_SEGMENT_HINT
 from ktui.adapters.client._fetching.inspection import Probe
 from ktui.adapters.client._fetching.record_set import RecordSet
 from ktui.adapters.client._fetching.verifier import PROBE_RESPONSE_BYTES, FetchVerifier, Replica, Response
@@ -27,7 +28,12 @@ from ktui.adapters.client.requests.fetch_wire import (
     PartitionFetch,
 )
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.errors import AdapterError, NotSupportedError, WrongClusterError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectionLostError,
+    NotSupportedError,
+    WrongClusterError,
+)
 from ktui.adapters.common.steps import StepTimer
 from ktui.adapters.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.decoding.command import DecoderCommandError
@@ -210,7 +216,7 @@ class BrokerReader:
             return None
         except AdapterError as error:
             context.has_lost_connection = True
-            self._mark_failed(cursors, str(error))
+            self._mark_failed(cursors, self._describe_failure(error, cursors))
             return None
         except TimeoutError:
             if not self._fetch_timeout.expired():
@@ -323,6 +329,14 @@ class BrokerReader:
             spec.isolation is Isolation.READ_COMMITTED,
             spec.rack or "",
         )
+
+    @staticmethod
+    def _describe_failure(error: AdapterError, cursors: Sequence[PartitionCursor]) -> str:
+        """Return why a fetch failed. A broker that keeps dropping it may be unable to read its log."""
+        if not isinstance(error, ConnectionLostError) or all(cursor.failures <= 1 for cursor in cursors):
+            return str(error)
+        where = f" (fetching offset {cursors[0].position})" if len(cursors) == 1 else ""
+        return f"{error}{where}; {TRUNCATED_SEGMENT_HINT}"
 
     def _mark_failed(self, cursors: Sequence[PartitionCursor], reason: str) -> None:
         """Mark partitions as failed, and ask the coordinator to refresh their leaders."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.changes import _unread_bytes
+from ktui.adapters.backups import _unread_bytes
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.topic_spec import DeleteTopic
@@ -12,6 +12,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.destructive import faults, scenario
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.support.clusters.segment_cluster import SegmentCluster
 from tests.support.clusters.wired_cluster import WiredCluster
 from tests.support.virtual_time import run_virtual
@@ -22,18 +23,39 @@ class SizedCluster(WiredCluster, SegmentCluster):
 
     overhead = 0
     size_error = 0
+    after_read = None
 
     async def respond(self, broker, api, request, timeout_s):
         if api != ApiKey.DESCRIBE_LOG_DIRS:
             return await super().respond(broker, api, request, timeout_s)
+        if self.fetches and self.after_read:
+            self.after_read()
+            self.after_read = None
+            self.rewrite()
         size = self.overhead + sum(len(one.data) for one in self.segments(self.topics["audit"][0]))
         topics = [{"name": "audit", "partitions": [{"partition_index": 0, "partition_size": size}]}]
         results = [] if self.size_error else [{"log_dir": "/data", "topics": topics}]
         return {"error_code": self.size_error, "results": results}
 
 
+def enlarge_first_batch(log) -> None:
+    first = log.batches[0]
+    records = [SampleRecord(offset, 0, b"", bytes(500), []) for offset in first.offsets]
+    log.batches[0] = first._replace(data=batch(records, base=first.offsets[0], last=first.offsets[-1]))
+
+
 @pytest.mark.parametrize(
-    "case", ["small-damaged", "large-damaged", "compacted", "trimmed", "denied", "compatible"]
+    "case",
+    [
+        "small-damaged",
+        "large-damaged",
+        "compacted",
+        "trimmed",
+        "denied",
+        "compatible",
+        "rewritten",
+        "written",
+    ],
 )
 def test_only_unread_bytes_keep_a_topic_with_holes(case: str, tmp_path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
@@ -54,9 +76,15 @@ def test_only_unread_bytes_keep_a_topic_with_holes(case: str, tmp_path, monkeypa
         monkeypatch.setattr(_unread_bytes, "infer_release", lambda _: "4.4")
     if is_damaged := case.endswith("damaged"):
         faults.flip_bit(batch=0, byte=9, topic="audit")(cluster)
+    if case == "written":
+        cluster.after_read = lambda: scenario.append(log, range(1))
+    if case == "rewritten":
+        cluster.after_read = lambda: enlarge_first_batch(log)
 
     change = DeleteTopic("audit", backup_directory=scenario.BACKUPS)
     outcome, message = run_virtual(run.run(change), monkeypatch)
 
-    assert outcome == (GuardName.BACKUP if is_damaged else OutcomeState.DONE), message
-    assert ("audit" in cluster.topics) == is_damaged
+    is_kept = is_damaged or case == "written"
+    assert outcome == (GuardName.BACKUP if is_kept else OutcomeState.DONE), message
+    assert ("audit" in cluster.topics) == is_kept
+    assert [path.suffix for path in tmp_path.rglob("audit-*.gz*")] == [".incomplete" if is_damaged else ".gz"]

@@ -8,6 +8,7 @@ import time
 import pytest
 
 from ktui.adapters.client.connections import timeouts
+from ktui.adapters.client.connections._bursts import burst
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -244,3 +245,12 @@ async def test_requests_queued_for_a_shared_connection_do_not_time_out_during_sl
         pool.shares_connections = True
         reads = (read(pool, lane, 2 * SHORT_S) for lane in (Lane.BULK, Lane.FORWARD) for _ in range(2))
         assert await asyncio.gather(*reads) == [b"yes"] * 4
+
+
+@pytest.mark.parametrize("lane", [Lane.TAIL, Lane.FETCH])
+async def test_a_burst_of_reads_takes_one_round_trip(lane: Lane) -> None:
+    link, body = SlowLink(rtt_s=0.3), bytes(100_000)
+    async with pool_via_link(link, responding_stub(body)) as pool:
+        with burst():
+            assert await asyncio.gather(*(read(pool, lane, PATIENCE_S) for _ in range(3))) == [body] * 3
+        assert (link.round_trips(), link.counts()["Metadata"]) == (3, 3)

@@ -3,20 +3,31 @@
 from __future__ import annotations
 
 import random
+from contextlib import suppress
 
 import pytest
 
+from ktui.adapters.client._fetching.failures import TRUNCATED_SEGMENT_HINT, describe_lookup_failure
 from ktui.adapters.client._time_lookup.scan import Scan
 from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.requests.fetch import FetchedTopic
-from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.common.errors import AdapterError, ConnectionLostError, ProtocolError
 from ktui.adapters.compat.readers import fetched_records
 from ktui.adapters.records.reading.start import stream_tail
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import EARLIEST
+from ktui.adapters.records.tail_start import EARLIEST, Offset
 from ktui.tui.cli.records.tail_runner import _finish
-from tests.adapters.client.fetching.whole_log_readers import READERS, TOPIC, Result, append, backed_up, stream
+from tests.adapters.client.fetching.whole_log_readers import (
+    READERS,
+    TOPIC,
+    Result,
+    append,
+    backed_up,
+    stream,
+    tailed,
+)
 from tests.support.clusters.log_cluster import NOW_MS, FakePartition
 from tests.support.clusters.segment_cluster import SegmentCluster
 from tests.support.virtual_time import run_virtual
@@ -227,3 +238,52 @@ def test_backup_of_an_uncompacted_topic_warns_of_damage_that_looks_like_compacti
     trailer = run_virtual(backed_up(cluster, configs={}), monkeypatch).trailer
     assert (trailer.records, trailer.gaps) == ([END - missing], [])
     assert f"{missing} offsets" in trailer.notes[0]
+
+
+@pytest.mark.parametrize("looks_ahead", [True, False])
+@pytest.mark.parametrize("start", [35, 41])
+@pytest.mark.parametrize("fetch_bytes", [1, 1 << 20])
+@pytest.mark.parametrize("value_bytes", [40, 9_000])
+def test_a_read_that_starts_inside_a_shifted_batch_reports_it(
+    value_bytes: int, fetch_bytes: int, start: int, looks_ahead: bool, monkeypatch
+) -> None:
+    cluster = SegmentCluster(looks_ahead=looks_ahead)
+    (log,) = cluster.create(TOPIC)
+    for index in range(8):
+        append(log, 10, bytes(value_bytes))
+        if index == 0:
+            log.roll()
+    flip(cluster, log, 40, 7 * 8 + 3)
+    cluster.max_bytes = fetch_bytes
+    view, records = run_virtual(tailed(cluster, Offset(start)), monkeypatch)
+    assert [gap.kind for gap in view.account.gaps] == ["corrupt"]
+    if fetch_bytes > 1:
+        assert [int(record.key) for record in records] == [*range(start, 40), *range(50, 80)]
+
+
+def test_a_broker_that_drops_each_fetch_of_a_segment_costs_only_the_rest(monkeypatch) -> None:
+    cluster, _ = filled(segments=2)
+    serve = cluster._records
+
+    def drop(log, offset, limit, *, is_first):
+        if offset >= END:
+            raise ConnectionLostError("closed")
+        return serve(log, offset, limit, is_first=is_first)
+
+    async def trouble() -> str:
+        with suppress(AdapterError):
+            async with stream_tail(cluster, TailSpec(TOPIC, EARLIEST, follows=False)) as (running, chunks):
+                async for _ in chunks:
+                    pass
+        return running.view.places[0].trouble
+
+    monkeypatch.setattr(cluster, "_records", drop)
+    assert run_virtual(READERS["backup"](cluster), monkeypatch) == (END, set(range(END, 2 * END)))
+    assert f"offset {END}); {TRUNCATED_SEGMENT_HINT}" in run_virtual(trouble(), monkeypatch)
+
+
+@pytest.mark.parametrize("code", [ErrorCode.CORRUPT_MESSAGE, ErrorCode.LEADER_NOT_AVAILABLE])
+def test_only_a_lookup_that_meets_damage_suggests_another_start(code: ErrorCode) -> None:
+    assert ("earliest" in describe_lookup_failure(error_for_code(code))) == (
+        code == ErrorCode.CORRUPT_MESSAGE
+    )

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import asyncio
 import random
 from collections import Counter
 
 import pytest
 
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common._offset_account import OffsetAccount
 from ktui.adapters.records.tail_start import Offset
 from tests.adapters.client.fetching.whole_log_readers import READERS, TOPIC, append, stream, tailed
@@ -197,3 +199,42 @@ def test_an_empty_probe_is_not_damage(slow_fetch: int, monkeypatch) -> None:
             append(log, 1, bytes(5_000))
         log.append_gap(10)
     assert run_virtual(stream(cluster, start=15), monkeypatch) == (10, set())
+
+
+class DistantCluster(SegmentCluster):
+    """Brokers that count the round trips of fetches and the bytes of their records."""
+
+    round_trips = sent_bytes = _in_flight = 0
+
+    async def respond(self, broker, api, request, timeout_s):
+        if api == ApiKey.FETCH:
+            self.round_trips += not self._in_flight
+            self._in_flight += 1
+            await asyncio.sleep(0.3)
+            self._in_flight -= 1
+        return await super().respond(broker, api, request, timeout_s)
+
+    def _records(self, log, offset, limit, *, is_first):
+        records = super()._records(log, offset, limit, is_first=is_first)
+        self.sent_bytes += len(records)
+        return records
+
+
+@pytest.mark.parametrize("name", ["stream", "count"])
+@pytest.mark.parametrize(("batches", "value_bytes", "hole"), [(30, 100, 10), (3, 8_000, 0)])
+def test_a_hole_between_segments_costs_one_round_trip_and_few_bytes(
+    batches: int, value_bytes: int, hole: int, name: str, monkeypatch
+) -> None:
+    cluster, segments = DistantCluster(), 6
+    (log,) = cluster.create(TOPIC)
+    for _ in range(segments):
+        log.append_gap(10)
+        for _ in range(batches):
+            if hole:
+                log.append_gap(hole)
+            append(log, 10, bytes(value_bytes))
+        log.roll()
+    assert run_virtual(READERS[name](cluster), monkeypatch) == (10 * batches * segments, set())
+    overhead = cluster.sent_bytes / sum(len(segment.data) for segment in cluster.segments(log))
+    assert cluster.round_trips <= 2 * segments + 2, overhead
+    assert overhead < 1.4
