@@ -277,14 +277,10 @@ async def _compaction_notes(reader: PartitionReader, header: Header) -> list[str
 
 
 def _hole_notes(header: Header, compacted: int) -> Iterator[str]:
-    """Warn about offsets that look compacted in a topic that is not, because some damage looks the same."""
-    if (
-        compacted
-        and header.configs is not None
-        and "compact" not in cleanup_policies(header.effective_configs)
-    ):
+    """Warn about offsets that look compacted unless the topic is known to be, because some damage looks the same."""
+    if compacted and "compact" not in cleanup_policies(header.effective_configs):
         yield (
-            f"The brokers have no records at {counted(compacted, 'offset')}. That is normal if the topic was once "
+            f"The brokers have no records at {counted(compacted, 'offset')}. That is normal if the topic is or was "
             "compacted. Otherwise, a log segment is damaged or missing."
         )
 

@@ -235,9 +235,10 @@ def test_backup_of_an_uncompacted_topic_warns_of_damage_that_looks_like_compacti
     else:
         segment, place = cluster.place_of(log, 20)
         del segment.data[place.start if damage == "clean-cut" else 100 :]
-    trailer = run_virtual(backed_up(cluster, configs={}), monkeypatch).trailer
-    assert (trailer.records, trailer.gaps) == ([END - missing], [])
-    assert f"{missing} offsets" in trailer.notes[0]
+    for configs in {}, None:
+        trailer = run_virtual(backed_up(cluster, configs), monkeypatch).trailer
+        assert (trailer.records, trailer.gaps) == ([END - missing], [])
+        assert f"{missing} offsets" in trailer.notes[0]
 
 
 @pytest.mark.parametrize("looks_ahead", [True, False])
