@@ -97,7 +97,8 @@ async def search_groups(
     Returns the listings that were found, and the brokers that did not respond.
     """
     # The first listing counts, and a stale broker still lists the groups that it no longer coordinates.
-    brokers = sorted((await admin.identity()).brokers, key=admin.client._is_stale)
+    identity = await admin.client._avoiding_stale_brokers(admin.identity)
+    brokers = sorted(identity.brokers, key=admin.client._is_stale)
     refusals: list[AdapterError] = []
 
     async def groups_of(broker: int) -> Sequence[GroupListing]:

@@ -357,7 +357,12 @@ async def _confirm_deletions(
 ) -> dict[int, DeletedRecords]:
     """Return a success result for each partition whose log start offset has reached the cutoff."""
     topic = await require_topic(admin, change.topic, change.topic_id)
-    partitions = [(topic.name, index) for index in indexes]
+    # A leader that was cut off and replaced moves its own log start offset too, but no other replica follows.
+    partitions = [
+        (topic.name, row.index)
+        for row in topic.partitions
+        if row.index in indexes and (topic._doubt is None or len(row.replicas) == 1)
+    ]
     first = known_values(await admin.client.list_offsets(partitions, OffsetSpec.EARLIEST, LeaderMap([topic])))
     return {
         index: DeletedRecords(ChangeResult(0), offset)

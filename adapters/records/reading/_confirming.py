@@ -60,7 +60,8 @@ def record_confirmation(context: TailContext, confirmation: Confirmation, *, is_
         context._doubt = Doubt(
             Verdict.DISPUTED, f"{name_senders(confirmation.stale)} fell behind the other brokers"
         )
-    context.is_dirty |= context._doubt != before
+    if before is not None and context._doubt != before:
+        context._withdraw_note(before.sentence)
     if confirmation.stale_note is not None:
         context.note_once(confirmation.stale_note)
     if context._doubt is not None and context._doubt != before:

@@ -270,6 +270,11 @@ class TailContext:
         if sentence not in self._notes:
             self.note(sentence)
 
+    def _withdraw_note(self, sentence: str) -> None:
+        """Remove a note that no longer holds."""
+        self._notes = [note for note in self._notes if note != sentence]
+        self.is_dirty = True
+
     def wake_delivery(self) -> None:
         """Wake the delivery task if records are waiting, because a partition has advanced."""
         if len(self.order):

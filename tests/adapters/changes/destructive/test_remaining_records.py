@@ -313,6 +313,18 @@ DELETE_RECORDS: Final = {
         {"orders": OTHER},
     ),
     "disputed topic": Row(TRIM, {at_start: DISPUTE}, PreconditionError, {"orders": OTHER}),
+    "no response from a leader that may be stale": Row(
+        replace(TRIM, partitions=(1,)),
+        {
+            at_start: faults.together(
+                faults.freeze(BOOTSTRAP),
+                faults.move_leaders,
+                faults.hang(1, 3),
+                *[faults.lose_response(ApiKey.DELETE_RECORDS)] * 100,
+            )
+        },
+        UnknownOutcomeError,
+    ),
     "hung bystander": Row(TRIM, {at_start: faults.hang(3)}, DONE, {"orders": TRIMMED}),
     "unreachable bystander": Row(TRIM, {at_start: faults.disconnect(3)}, DONE, {"orders": TRIMMED}),
     "recreated after the plan": Row(

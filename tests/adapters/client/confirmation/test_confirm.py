@@ -10,6 +10,7 @@ import pytest
 
 from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.groups.coordinators import require_group
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
@@ -302,3 +303,10 @@ def test_plan_warns_if_its_offsets_rest_on_one_broker(cluster, run, change, dead
     cluster.coordinator, cluster.groups, cluster.unreachable = 1, {"g": {("t", 0): 0}}, dead
     plan = run(cluster, lambda: ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target).plan(change))
     assert any("stale" in warning for warning in plan.warnings) is bool(dead)
+
+
+def test_group_offsets_come_from_the_current_coordinator(cluster, run):
+    cluster.coordinator, cluster.groups = 1, {"g": {("t", 0): 10}}
+    cluster.cut_off(1)
+    cluster.groups["g"]["t", 0] = 40
+    assert run(cluster, lambda: require_group(BrokerAdmin(cluster.pool), "g")).offsets == {("t", 0): 40}

@@ -133,3 +133,17 @@ def test_following_tail_keeps_its_topic_when_only_a_stale_broker_with_an_older_o
     view = read(TailSpec("t", EARLIEST), 20, lambda: cluster.unreachable.update((2, 3)))[-1]
     assert view.stopped is None
     assert {gap.kind for gap in view.account.gaps} == {GapKind.UNAVAILABLE, GapKind.METADATA_DISPUTED}
+
+
+def test_following_tail_does_not_return_to_a_stale_leader_while_the_other_brokers_are_unreachable(
+    cluster, read
+):
+    cluster.cut_off(1)
+    write(cluster.topics["t"][0], 3, 4)
+
+    def lose_the_others_for_a_while():
+        cluster.unreachable.update((2, 3))
+        asyncio.get_running_loop().call_later(12, cluster.unreachable.clear)
+
+    view = read(TailSpec("t", EARLIEST), 40, lose_the_others_for_a_while)[-1]
+    assert (values(view.window), view.account.gaps, len(view.notes)) == ([0, 1, 2, 3, 4], (), 1)
