@@ -36,6 +36,11 @@ class SharedAddress(NamedTuple):
     """The brokers that the address leads to. It is empty if the test was inconclusive."""
 
     @property
+    def unreachable(self) -> frozenset[int]:
+        """Return the brokers that the address is known not to lead to."""
+        return frozenset(self.brokers).difference(self.reached) if self.reached else frozenset()
+
+    @property
     def reason(self) -> str:
         shared = f"{name_brokers(self.brokers)} advertise the same address"
         if self.reached:

@@ -34,11 +34,12 @@ from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupportedError
 from ktui.adapters.common.steps import run_steps
+from ktui.adapters.polling._shared_addresses import SharedAddress, find_shared_addresses
 from ktui.adapters.restarts.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
 from ktui.adapters.restarts.eligible import fetch_eligible_replicas, with_eligible
 from ktui.adapters.restarts.judge import assess_stop
 from ktui.adapters.restarts.majority import CONTROLLERS_UNKNOWN
-from ktui.adapters.restarts.model import MissingEvidence, NodeRole, StopAssessment, StopVerdict
+from ktui.adapters.restarts.model import MissingEvidence, NodeRole, StopAssessment, StopVerdict, UnsafeReason
 from ktui.adapters.restarts.preconditions import unverified_blocks
 from ktui.adapters.restarts.probes import StopProbes
 from ktui.aliases import method_aliases
@@ -157,6 +158,10 @@ class StopCheck:
         runs in a thread.
         """
         snapshot, answering, visible = await self._read_agreed_metadata()
+        advertised = {broker: address for broker in answering if (address := self._pool.address_of(broker))}
+        shared = await find_shared_addresses(self._pool, advertised)
+        # Another broker has responded in their place.
+        answering = answering.difference(*(each.unreachable for each in shared))
         evidence = await self._probes.collect(snapshot, answering, visible)
         if evidence.is_migrating:
             snapshot = replace(snapshot, mode=Mode.MIGRATING)
@@ -164,6 +169,8 @@ class StopCheck:
         assessment = await asyncio.to_thread(
             assess_stop, snapshot, self._nodes, answering=answering, margin=self._margin, evidence=evidence
         )
+        for each in shared:
+            assessment = _with_shared_address(assessment, each)
         if refusal is not None:
             assessment = _with_quorum_refusal(assessment, refusal)
         if assessment.may_stop:
@@ -225,6 +232,17 @@ class StopCheck:
         combined = {(each.id, each.directory_id) for each in observers if each.is_combined}
         quorum = with_combined_observers(response.quorum, combined)
         return replace(snapshot, quorum=quorum, has_no_controller=False), None
+
+
+def _with_shared_address(assessment: StopAssessment, shared: SharedAddress) -> StopAssessment:
+    """Give a duplicate address as the reason why its brokers do not respond."""
+
+    def explained(block: UnsafeReason) -> UnsafeReason:
+        is_cause = block.unseen is MissingEvidence.BROKERS and shared.unreachable & set(block.waits_for)
+        return replace(block, detail=shared.reason) if is_cause else block
+
+    verdicts = (replace(each, blocks=tuple(map(explained, each.blocks))) for each in assessment.verdicts)
+    return replace(assessment, verdicts=tuple(verdicts))
 
 
 def _with_quorum_refusal(assessment: StopAssessment, refusal: str) -> StopAssessment:

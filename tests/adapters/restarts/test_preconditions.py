@@ -13,6 +13,7 @@ from ktui.adapters.cluster.model import (
     BrokerState,
     ClusterSnapshot,
     Controller,
+    ControllerProbe,
     Mode,
     Quorum,
     QuorumReplica,
@@ -23,6 +24,7 @@ from tests.adapters.restarts.verdict_builders import orders, reason_summary, ver
 from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper
 
 HEALTHY = [orders((1, 2, 3), (1, 2, 3), 2)]
+ONLY_FIRST_UP = (broker(1), broker(2, BrokerState.MISSING), broker(3, BrokerState.MISSING))
 
 
 def combined(*, missing: Collection[int], dead: Collection[int] = ()) -> ClusterSnapshot:
@@ -132,3 +134,23 @@ def test_safe_to_stop_check_assumes_the_worst_case_if_min_isr_is_unknown(
         if blind.may_stop:
             assert informed.may_stop, (isr, min_isr)
             assert blind.warnings or not informed.warnings, (isr, min_isr)
+
+
+@pytest.mark.parametrize("node", [2, 100])
+def test_silent_node_is_not_known_to_be_down_without_a_quorum(node: int) -> None:
+    minority = kraft(
+        HEALTHY,
+        brokers=ONLY_FIRST_UP,
+        quorum=None,
+        controller=None,
+        has_no_controller=True,
+        controllers=(ControllerProbe(100, "c:1", False),),
+    )
+    found = verdict(minority, node)
+    assert (found.is_away, found.answer) == (False, "no")
+
+
+def test_silent_broker_is_not_known_to_be_down_without_zookeeper() -> None:
+    down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW, blocks=True)
+    found = verdict(zookeeper(HEALTHY, brokers=ONLY_FIRST_UP, faults=(down,)), 2)
+    assert (found.is_away, found.answer) == (False, "no")

@@ -10,7 +10,9 @@ import pytest
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.cluster.model import BrokerState, Quorum
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError
+from ktui.adapters.polling._shared_addresses import SharedAddress
 from ktui.adapters.restarts import stop_check
 from ktui.adapters.restarts.model import MissingEvidence, ReasonKind, StopAssessment
 from ktui.adapters.restarts.stop_check import StopCheck
@@ -180,3 +182,21 @@ async def test_refusal_to_stop_a_voter_lists_the_combined_nodes_that_are_not_vot
     (verdict,) = (await check(brokers, 2, known=replace(snapshot(), quorum=polled)).check()).verdicts
 
     assert [reason.non_voters for reason in verdict.blocks] == [(3,)]
+
+
+@pytest.mark.parametrize(
+    ("reached", "may_stop"),
+    [({2}, [3]), ({2, 3}, [1, 2, 3]), (set(), [1, 2, 3])],
+    ids=["duplicate", "gateway", "inconclusive"],
+)
+async def test_broker_whose_address_leads_to_another_is_not_counted_on(
+    reached: set[int], may_stop: list[int], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS))
+    shared = SharedAddress(Address("host", 9092), (2, 3), sorted(reached))
+    monkeypatch.setattr(stop_check, "find_shared_addresses", AsyncMock(return_value=[shared]))
+
+    found = await check(brokers).check()
+
+    assert [each.id for each in found.verdicts[:3] if each.may_stop] == may_stop
+    assert any(block.detail == shared.reason for block in found.blocks) != found.may_stop
