@@ -34,6 +34,7 @@ from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.polling.poller import PollState
 from ktui.aliases import method_aliases
 
+_REPLACED: Final = "the controllers' metadata log has been replaced"
 FETCH_WAIT_S: Final = 1.0
 """The maximum wait of a fetch. An idle log grows twice per second, so a longer silence calls for a liveness check."""
 _UNKNOWN: Final = -1
@@ -91,9 +92,12 @@ class LogFollower:
         if fetched.snapshot is not None:
             await self.load(sink, gap="the log was truncated before ktui could read it")
             return
+        if self.leading.epoch < self._tail.last_epoch:
+            await self.load(sink, gap=_REPLACED)
+            return
         if fetched.diverging is not None:
             if not self._tail.truncate(fetched.diverging.end_offset, fetched.diverging.epoch):
-                await self.load(sink, gap="the controllers' metadata log has been replaced")
+                await self.load(sink, gap=_REPLACED)
             return
         # Any call of the sink counts as a sign of life, so a corrupt response must raise before it.
         committed = self._take_committed(self._tail, fetched)
@@ -195,7 +199,8 @@ class LogFollower:
             return await fetch_log(
                 link,
                 tail.next_offset,
-                last_epoch=tail.last_epoch,
+                # Kafka rejects a last epoch above the leader epoch as invalid, without naming the current one.
+                last_epoch=min(tail.last_epoch, epoch),
                 leader_epoch=epoch,
                 high_watermark=self._high_watermark,
                 cluster_id=self._poll_state.expected_cluster_id,

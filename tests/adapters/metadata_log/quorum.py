@@ -14,7 +14,7 @@ from ktui.adapters.common.errors import ConnectError, ConnectStep
 from tests.adapters.client.connections.scripted_link import Sent, response
 
 FETCH, FETCH_SNAPSHOT = 1, 59
-LEADER_EPOCH_OLD, NOT_LEADER, OTHER_CLUSTER = 74, 6, 104
+LEADER_EPOCH_OLD, NOT_LEADER, OTHER_CLUSTER, INVALID_REQUEST = 74, 6, 104, 42
 
 
 @dataclass
@@ -56,7 +56,9 @@ class Quorum:
             "records": b"", "preferred_read_replica": -1,
         }  # fmt: skip
         offset = int(requested.fetch_offset)
-        if int(requested.current_leader_epoch) != self.epoch:
+        if int(requested.last_fetched_epoch) > int(requested.current_leader_epoch):
+            partition["error_code"] = INVALID_REQUEST
+        elif int(requested.current_leader_epoch) != self.epoch:
             partition["error_code"] = LEADER_EPOCH_OLD
         elif node != self.leader:
             partition["error_code"] = NOT_LEADER

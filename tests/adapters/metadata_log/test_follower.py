@@ -210,3 +210,18 @@ async def test_unknown_metadata_records_are_skipped() -> None:
     assert events_of_type(await following.follow(), TopicsReplaced)[0].removed == ["orders"]
     assert following.follower.image is not None
     assert following.follower.image.state.unreadable == {(99, 0): 1}
+
+
+async def test_metadata_log_is_resumed_without_a_reload_after_all_controllers_were_unreachable() -> None:
+    following = Following(sample_log_batches())
+    await following.load()
+    image, following.quorum.down = following.follower.image, {101, 102, 103}
+    with pytest.raises(ConnectError):
+        await following.follow()
+    following.quorum.down = set()
+    following.quorum.append(batch_of([topic("later", b"l" * 16)], 3), 1)
+
+    await following.follow()
+
+    assert following.names() == ["later", "orders"]
+    assert following.follower.image is image
