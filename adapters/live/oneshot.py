@@ -140,8 +140,10 @@ class OpenCluster:
         """Replace the topics and brokers that a stale broker has reported, once the pool avoids that broker."""
         try:
             async with network_timeout(self.target.timeout_s + GRACE_S, self.pool.network):
-                await self._cluster.poll._read_again()
+                is_replaced = await self._cluster.poll._read_again()
         except TimeoutError:
+            is_replaced = False
+        if not is_replaced:
             return self._mark_partial(self.newest())
         snapshot = await self._complete_snapshot()
         # The differences from the stale view were found just now, but may be much older.

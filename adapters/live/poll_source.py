@@ -172,10 +172,14 @@ class PollSource:
         for poller in (self.brokers, self.controller, self.topics):
             poller.hurry()
 
-    async def _read_again(self) -> None:
-        """Repeat the reads that a stale broker may have served. The reassignments need the controller first."""
+    async def _read_again(self) -> bool:
+        """Repeat the reads that a stale broker may have served. The reassignments need the controller first.
+
+        Return whether the brokers and topics were replaced.
+        """
         for pollers in ((self.brokers, self.controller, self.topics), (self.moving,)):
             await asyncio.gather(*(poller._poll_again() for poller in pollers if poller in self._pollers))
+        return not (self.brokers._last_poll_failed or self.topics._last_poll_failed)
 
     def _add_cross_check(self, poller: Poller) -> None:
         """Add a poller that compares nodes. A command that reads once runs it only through `_cross_check`."""

@@ -220,6 +220,7 @@ class Poller(ABC):
         self.first_round = asyncio.Event()
         self._hurry = asyncio.Event()
         self._next_poll_done = asyncio.Event()
+        self._last_poll_failed = False
 
     @abstractmethod
     def period_s(self) -> float:
@@ -263,6 +264,7 @@ class Poller(ABC):
             waiting.append(self._next_poll_done)
             self._next_poll_done = asyncio.Event()
             if self.is_covered:
+                self._last_poll_failed = False
                 self.on_covered()
                 _release(waiting)
                 await self._sleep_unless_hurried(self.period_s())
@@ -273,9 +275,10 @@ class Poller(ABC):
                 if isinstance(error, NoResponseError) and not has_failed:
                     has_failed = True
                     continue
+                self._last_poll_failed = True
                 self.on_failure(error)
             else:
-                has_failed = False
+                has_failed = self._last_poll_failed = False
                 self.state.clear_fault(self.what, self.where)
                 if not self.repeats:
                     self.first_round.set()

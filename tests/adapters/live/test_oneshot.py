@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from types import SimpleNamespace
 from typing import Any, cast
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -26,6 +27,7 @@ from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.oneshot import OpenCluster, require_topics
 from ktui.adapters.live.poll_source import PollSource
 from ktui.adapters.live.state_publisher import StatePublisher
+from ktui.adapters.polling.poller import Poller
 from ktui.adapters.polling.scope import LIVE
 from tests.adapters.cluster.clusters import state
 from tests.adapters.polling.poll_states import NowherePool
@@ -145,6 +147,32 @@ async def test_partial_snapshot_lists_the_data_that_was_still_missing_at_the_tim
             "topics",
         ): "timed out after 0.01 s with 2 topics left; increase --timeout",
     }
+
+
+@pytest.mark.parametrize("failing", ["brokers", "topics", None])
+async def test_snapshot_is_partial_if_a_stale_view_could_not_be_replaced(failing: str | None) -> None:
+    pool = cast(BrokerPool, NowherePool())
+    pool.security = PLAINTEXT  # type: ignore[misc]
+    target = ConnectionConfig(timeout_s=PATIENCE_S)
+    polling: Any = PollSource(target, pool, pool)
+    polling._pollers = [polling.brokers, polling.topics]
+    polling.first_round, polling.last_error = _nothing, lambda: None
+    for name in ("brokers", "topics"):
+        getattr(polling, name).poll = AsyncMock(
+            side_effect=NoResponseError("closed") if name == failing else None
+        )
+    cluster: Any = SimpleNamespace(
+        sources=[SlowSettings()], zookeeper=None, poll=polling, pool=BrokerPool(()), target=target
+    )
+    cluster.close, cluster.last_error = _nothing, lambda: None
+    opened = open_fake_cluster(cluster)
+    running = [asyncio.create_task(Poller.run(poller)) for poller in polling._pollers]
+    try:
+        assert (await opened._poll_again()).is_partial == (failing is not None)
+    finally:
+        for task in running:
+            task.cancel()
+        await opened.close()
 
 
 def test_failed_topic_listing_raises_an_error_instead_of_returning_no_topics() -> None:
