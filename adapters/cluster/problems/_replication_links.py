@@ -78,12 +78,17 @@ def _links_with_suspect_leader(counts: _LinkCounts, broken: Set[_Link], running:
     leader must have lost all its followers, or else be unable to follow this one in turn.
     """
     balance: Counter[int] = Counter()
+    leaders_followed: Counter[int] = Counter()
     for link in counts.in_sync.keys() | counts.out_of_sync.keys():
         if link[0] in running:
+            leaders_followed[link[1]] += 1
             balance[link[1]] += counts.in_sync[link] - counts.out_of_sync[link]
     unexplained = {
         link for link in broken if balance[link[1]] > counts.in_sync[link] - counts.out_of_sync[link]
     }
+    # A follower with no other leader proves nothing itself, so it is judged like the leader's other followers.
+    doubted = {leader for leader, _ in unexplained}
+    unexplained |= {link for link in broken if link[0] in doubted and leaders_followed[link[1]] == 1}
     followers_lost = Counter(leader for leader, _ in unexplained)
 
     def is_suspect(link: _Link) -> bool:

@@ -148,3 +148,9 @@ def test_leader_of_the_last_partitions_to_catch_up_is_not_isolated(
         problems = detector.check(cluster(*topics, brokers=brokers), now=NOW)
 
     assert {each.key for each in problems.counted_problems} == expected
+
+
+def test_leader_of_nearly_everything_is_blamed_if_its_followers_replicate_with_each_other() -> None:
+    pairs = topic("pairs", [partition(0, (3, 2), (3, 2))])
+
+    assert causes(cluster(with_isr("a", (1,)), with_isr("b", (1,)), pairs)) == {"broker-isolated:1": (2, 3)}
