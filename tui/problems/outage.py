@@ -160,6 +160,8 @@ def _no_controller_headline(snapshot: ClusterSnapshot, problem: Problem) -> str:
         return f"The quorum has no majority: {status}, {needed} required."
     if problem.next is SuggestedAction.START:
         return f"The quorum has no leader: {status}, votes unconfirmed."
+    if problem.next is not SuggestedAction.WAIT:
+        return f"The quorum has no leader: {status}."
     return f"The quorum is electing a leader: {status}."
 
 
@@ -172,8 +174,14 @@ def _recovery_advice(problem: Problem, snapshot: ClusterSnapshot) -> tuple[str, 
         )
     if snapshot.mode is Mode.ZOOKEEPER and problem.kind is ProblemKind.NO_CONTROLLER:
         return (
-            "wait for a broker to become the controller. If it takes minutes, check the broker logs.",
-            "wait; if it takes minutes, check the broker logs",
+            "check that the brokers reach ZooKeeper, and their logs for a failed election",
+            "check that the brokers reach ZooKeeper",
+        )
+    voting = sum(probe.can_vote for probe in snapshot.controllers)
+    if problem.next is SuggestedAction.LOOK and voting >= quorum_majority(len(snapshot.controllers)):
+        return (
+            f"check the network between the controllers, and their logs. {_DO_NOT_STOP_BROKERS}",
+            "check the network between the controllers. Stop no broker.",
         )
     if problem.next is not SuggestedAction.START:
         return (

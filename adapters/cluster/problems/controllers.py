@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final
 
@@ -147,12 +148,19 @@ def _no_leader_problem(snapshot: ClusterSnapshot) -> Problem:
         SuggestedAction.START
         if down and (shortfall > 0 or not are_voters_confirmed)
         else SuggestedAction.WAIT
-        if probes and shortfall <= 0
+        if _has_elected_leader(probes)
         else SuggestedAction.LOOK,
         snapshot.controller_reason,
         () if responding else (CLUSTER_UNREACHABLE_KEY,),  # no node is left to report a leader
         may_be_running=any(_may_be_hung(snapshot, probe) for probe in down),
     )
+
+
+def _has_elected_leader(probes: Sequence[ControllerProbe]) -> bool:
+    """Return whether a majority follows a responding leader. Voters that respond to ktui may not reach each other."""
+    voters = [probe for probe in probes if probe.can_vote]
+    votes = Counter(probe.leader_id for probe in voters if probe.leader_id is not None)
+    return any(votes[probe.id] >= quorum_majority(len(probes)) for probe in voters if probe.id is not None)
 
 
 def _may_be_hung(snapshot: ClusterSnapshot, probe: ControllerProbe) -> bool:

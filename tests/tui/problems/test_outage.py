@@ -51,7 +51,7 @@ def test_lost_quorum_summary_shortens_its_advice_to_fit_80_columns() -> None:
     [
         ((False, False, False), "No active controller: none of the 3 controllers is reachable from this host.",
          "start 2 of 101, 102 and 103"),
-        ((True, True, True), "The quorum is electing a leader: 3 of 3 controllers responding.", "wait"),
+        ((True, True, True), "The quorum has no leader: 3 of 3 controllers responding.", "check the network"),
         ((False, False), "No active controller: none of the 2 controllers is reachable from this host.",
          "start controllers 101 and 102"),
         ((False,), "No active controller: the only controller is not responding.", "start controller 101"),

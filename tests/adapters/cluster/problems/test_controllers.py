@@ -84,13 +84,24 @@ def test_losing_two_of_three_voters_is_reported_as_one_critical_problem():
     ]
 
 
-def test_advice_is_to_wait_if_the_quorum_has_no_leader_but_all_voters_respond():
-    (problem,) = detect(
-        leaderless(*(controller_probe(each, responds=True) for each in (101, 102, 103)))
-    ).problems
+@pytest.mark.parametrize(
+    ("leaders", "is_elected"),
+    [
+        ((None, None, None), False),
+        ((101, None, None), False),
+        ((101, 102, None), False),
+        ((102, 102, None), True),
+    ],
+)
+def test_advice_is_to_wait_only_if_most_voters_agree_on_a_leader(leaders, is_elected):
+    probes = (
+        replace(controller_probe(node, responds=True), leader_id=leader)
+        for node, leader in enumerate(leaders, 101)
+    )
+    (problem,) = detect(leaderless(*probes)).problems
     assert (problem.about.controllers, problem.next, problem.effect.may_fail) == (
         (),
-        SuggestedAction.WAIT,
+        SuggestedAction.WAIT if is_elected else SuggestedAction.LOOK,
         None,
     )
 

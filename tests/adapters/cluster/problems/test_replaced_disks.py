@@ -194,7 +194,7 @@ def test_voter_with_a_replaced_disk_does_not_count_towards_the_quorum_majority()
     assert (problem.next, problem.about.controllers) == (SuggestedAction.START, (102,))
 
 
-@pytest.mark.parametrize(("log_end", "step"), [(None, "start controller 103"), (5_000, "wait")])
+@pytest.mark.parametrize(("log_end", "step"), [(None, "start controller 103"), (5_000, "inspect")])
 def test_advice_for_a_leaderless_quorum_is_to_start_the_down_voter_if_log_end_offsets_are_unknown(
     log_end: int | None, step: str
 ) -> None:
