@@ -17,6 +17,7 @@ _SYMBOLS: Final = {
     NodeCondition.UP: TextRun("●", Tone.GOOD),
     NodeCondition.NOT_RESPONDING: TextRun("▲", Tone.WARN),
     NodeCondition.CUT_OFF: TextRun("✕", Tone.BAD),
+    NodeCondition.ISOLATED: TextRun("▲", Tone.WARN),
     NodeCondition.REPLACED: TextRun("✕", Tone.BAD),
     NodeCondition.FENCED: TextRun("▲", Tone.WARN),
     NodeCondition.SHUTTING_DOWN: TextRun("▼", Tone.WARN),

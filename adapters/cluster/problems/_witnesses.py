@@ -8,7 +8,12 @@ from typing import NamedTuple
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.problems._quorum_replicas import is_fetching
-from ktui.adapters.cluster.problems.node_states import NodeCondition, _cut_off_since, broker_health
+from ktui.adapters.cluster.problems.node_states import (
+    NodeCondition,
+    NodeHealth,
+    _cut_off_since,
+    broker_health,
+)
 from ktui.adapters.problems.model import Problem
 
 
@@ -33,12 +38,22 @@ def witnesses_of(snapshot: ClusterSnapshot, broker: Broker, problems: Iterable[P
     responds |= broker.state is BrokerState.MISSING and _cut_off_since(snapshot, broker.id) is not None
     if snapshot.is_metadata_frozen or snapshot.is_unanswered:
         return Witnesses(responds, None, None)
-    is_isolated = any(each.about.broker == broker.id and each.about.peers for each in problems)
+    is_isolated = _is_isolated(broker, problems)
     share = snapshot.shares.get(broker.id, EMPTY_SHARE)
     follows = share.in_sync > share.leaders and condition not in (NodeCondition.CUT_OFF, NodeCondition.FENCED)
     return Witnesses(
         responds, _is_seen_by_controller(snapshot, broker), False if is_isolated else follows or None
     )
+
+
+def diagnosed_health(snapshot: ClusterSnapshot, broker: Broker, problems: Iterable[Problem]) -> NodeHealth:
+    """Return the state of a broker, which is not simply up if it has lost its peers."""
+    health = broker_health(snapshot, broker)
+    return NodeHealth(NodeCondition.ISOLATED) if health.is_up and _is_isolated(broker, problems) else health
+
+
+def _is_isolated(broker: Broker, problems: Iterable[Problem]) -> bool:
+    return any(each.about.broker == broker.id and each.about.peers for each in problems)
 
 
 def _is_seen_by_controller(snapshot: ClusterSnapshot, broker: Broker) -> bool:

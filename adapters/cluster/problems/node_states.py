@@ -41,6 +41,8 @@ class NodeCondition(StrEnum):
     """The cluster lists the broker as active, but it does not respond to ktui."""
     CUT_OFF = "cut-off"
     """The broker responds and is listed as active, but it has lost contact with the controller."""
+    ISOLATED = "isolated"
+    """The broker is up, but does not replicate with its peers. Only the problems reveal this."""
     FENCED = "fenced"
     SHUTTING_DOWN = "shutting-down"
     MISSING = "missing"

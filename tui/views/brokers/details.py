@@ -8,8 +8,7 @@ from typing import Final
 from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState
-from ktui.adapters.cluster.problems._witnesses import witnesses_of
-from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.cluster.problems._witnesses import diagnosed_health, witnesses_of
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
 from ktui.tui.cells.loss_lines import _loss_lines
@@ -143,7 +142,7 @@ def _witness_lines(broker: Broker, state: ConsoleState) -> Iterator[Line]:
 
 def _heading_runs(broker: Broker, state: ConsoleState) -> Iterator[TextRun]:
     """Yield the parts of a broker's heading, such as `✕ Broker 2 left at 18:39:44  127.0.0.1:9092, rack r2`."""
-    health = broker_health(state.snapshot, broker)
+    health = diagnosed_health(state.snapshot, broker, state.problems.problems)
     symbol = node_symbol(health)
     yield TextRun(f"{symbol.text} ", symbol.tone)
     yield TextRun(f"Broker {broker.id}", Tone.TITLE)

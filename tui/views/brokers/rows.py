@@ -9,6 +9,7 @@ from typing import Final
 from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage, broker_location
+from ktui.adapters.cluster.problems._witnesses import diagnosed_health
 from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     NodeHealth,
@@ -16,6 +17,7 @@ from ktui.adapters.cluster.problems.node_states import (
     brokers_in,
     voter_health,
 )
+from ktui.adapters.problems.model import Problem
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
 from ktui.tui.cells.byte_rates import bytes_cell
@@ -140,6 +142,7 @@ def rows(
     *,
     look: RateRenderer = NO_RATES,
     order: Sequence[int] | None = None,
+    problems: Sequence[Problem] = (),
 ) -> list[Row]:
     """Return a row for each broker, including missing brokers.
 
@@ -148,7 +151,7 @@ def rows(
     leaders = _LeaderTotals.from_snapshot(snapshot)
     by_id = {broker.id: broker for broker in snapshot.brokers}
     ids = sorted_ids(snapshot, sort, look) if order is None else order
-    return [_broker_row(snapshot, by_id[broker_id], times, now, leaders, look) for broker_id in ids]
+    return [_broker_row(snapshot, by_id[broker_id], times, now, leaders, look, problems) for broker_id in ids]
 
 
 def sorted_ids(snapshot: ClusterSnapshot, sort: tuple[str, bool], look: RateRenderer = NO_RATES) -> list[int]:
@@ -213,14 +216,14 @@ def _broker_row(
     now: float,
     leaders: _LeaderTotals,
     renderer: RateRenderer,
+    problems: Sequence[Problem],
 ) -> Row:
+    health = diagnosed_health(snapshot, broker, problems)
     cells = (
         TextRun(str(broker.id)),
         TextRun(broker_address(broker)),
         TextRun(safe(broker.rack) if broker.rack else "-", Tone.MUTED),
-        _state_cell(
-            broker_health(snapshot, broker), now, is_cordoned=is_broker_cordoned(snapshot, broker.id)
-        ),
+        _state_cell(health, now, is_cordoned=is_broker_cordoned(snapshot, broker.id)),
         _since_cell(broker, times, now),
         *_partition_count_cells(snapshot, broker, leaders, leaders_bar_width(renderer.spark_width)),
         size_cell(_total_replica_bytes(snapshot, broker)),
@@ -228,7 +231,7 @@ def _broker_row(
         *_rate_cells(broker.id, renderer),
         TextRun(safe(broker.release or UNKNOWN), Tone.MUTED),
     )
-    return Row(broker.id, cells, sign=_broker_symbol(snapshot, broker))
+    return Row(broker.id, cells, sign=_broker_symbol(snapshot, broker, health))
 
 
 def broker_address(broker: Broker) -> str:
@@ -245,9 +248,9 @@ def address_and_rack(broker: Broker) -> str:
     return ", ".join(filter(None, (broker_address(broker) if broker.host else "", rack)))
 
 
-def _broker_symbol(snapshot: ClusterSnapshot, broker: Broker) -> str:
+def _broker_symbol(snapshot: ClusterSnapshot, broker: Broker, health: NodeHealth) -> str:
     """Return the symbol in front of a broker's row: its state if it is not up, or the controller symbol."""
-    if not (health := broker_health(snapshot, broker)).is_up:
+    if not health.is_up:
         return node_symbol(health).text
     return CONTROLLER_SYMBOL if is_controller(snapshot, broker.id) else ""
 

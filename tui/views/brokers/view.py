@@ -233,7 +233,15 @@ class BrokersView(DetailedTableView):
         state, snapshot = self.state, self.state.snapshot
         renderer = state.rate_renderer(self.spark_width, lambda: [broker.id for broker in snapshot.brokers])
         order = self._stable_order(renderer)
-        rows = brokers.rows(snapshot, state.times, state.now(), self.sort, look=renderer, order=order)
+        rows = brokers.rows(
+            snapshot,
+            state.times,
+            state.now(),
+            self.sort,
+            look=renderer,
+            order=order,
+            problems=state.problems.problems,
+        )
         return TupleModel([*map(self._with_response_time, rows, order)])
 
     def _with_response_time(self, row: Row, broker: int) -> Row:

@@ -15,7 +15,8 @@ from ktui.adapters.cluster.model import (
     QuorumReplica,
     broker_location,
 )
-from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, voter_health
+from ktui.adapters.cluster.problems._witnesses import diagnosed_health
+from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth, voter_health
 from ktui.frozen import frozen
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rates import shared_scale_max, sparkline_samples
@@ -70,7 +71,7 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     cluster_rows += [PanelRow(line) for line in _cluster_info_lines(snapshot, is_replay=facts.is_replay)]
     brokers = snapshot.brokers
     if len(brokers) > rows:
-        brokers = tuple(sorted(brokers, key=lambda broker: broker_health(snapshot, broker).is_up))[: rows - 1]
+        brokers = tuple(sorted(brokers, key=lambda broker: _health(facts, broker).is_up))[: rows - 1]
     has_controller = bool(cluster_rows) and max(1, len(snapshot.brokers)) < rows
     title = (TextRun("Brokers", Tone.TITLE), *(() if has_controller else _controller_summary(snapshot)))
     widths = _column_widths(snapshot, brokers, width, title)
@@ -89,6 +90,10 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         shown += cluster_rows[: max(0, rows - len(shown))]
     headings = f"leaders{'msg/s':>{_NUMBER_WIDTH}}{'disk':>{widths.spark + widths.disk}}"
     return Panel(title, (TextRun(headings, Tone.MUTED),), tuple(shown))
+
+
+def _health(facts: OverviewFacts, broker: Broker) -> NodeHealth:
+    return diagnosed_health(facts.snapshot, broker, facts.problems.problems)
 
 
 def _broker_location(broker: Broker) -> Location:
@@ -116,9 +121,9 @@ def _broker_line(
     """Format a broker, such as `● 1 r1  up   11   749 ▂▂▃▇   69%`. `top` is the scale that all sparklines share."""
     snapshot = facts.snapshot
     share = snapshot.shares.get(broker.id, BrokerShare())
-    health = broker_health(snapshot, broker)
+    health = _health(facts, broker)
     name = (
-        TextRun(f"{node_symbol(health).text} ", _symbol_tone(snapshot, broker)),
+        TextRun(f"{node_symbol(health).text} ", _symbol_tone(snapshot, broker, health)),
         TextRun(f"{broker.id:<{widths.id}}", Tone.TITLE),
         TextRun(fit(safe(broker.rack or ""), widths.rack - 1) + " " if widths.rack else "", Tone.MUTED),
     )
@@ -157,9 +162,9 @@ def _healthy_state(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Lin
     return (TextRun("up, controller " if is_active else "up", Tone.MUTED), symbol)
 
 
-def _symbol_tone(snapshot: ClusterSnapshot, broker: Broker) -> Tone:
+def _symbol_tone(snapshot: ClusterSnapshot, broker: Broker, health: NodeHealth) -> Tone:
     """Return the colour of a broker's state symbol, which is highlighted for the controller."""
-    if not (health := broker_health(snapshot, broker)).is_up:
+    if not health.is_up:
         return node_symbol(health).tone
     return Tone.ACCENT if is_controller(snapshot, broker.id) else Tone.GOOD
 

@@ -12,7 +12,7 @@ from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.loss_lines import _loss_lines
 from ktui.tui.problems.all_clear import no_problems_message
-from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, problem_title
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, fit_problem_title, problem_title
 from ktui.tui.problems.lines import (
     impact_lines,
     next_step_line,
@@ -21,7 +21,7 @@ from ktui.tui.problems.lines import (
     short_effect,
 )
 from ktui.tui.problems.locations import problem_location
-from ktui.tui.problems.verdict import _with_cluster_counts, headline
+from ktui.tui.problems.verdict import headline
 from ktui.tui.text.formats import age
 from ktui.tui.text.verdict import OK_SYMBOL
 from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
@@ -102,11 +102,11 @@ def _is_broker_down(problem: Problem) -> bool:
 
 
 def _panel_title(facts: OverviewFacts, worst: Problem, broker: Broker | None, width: int) -> str:
-    """Return the headline of the worst problem, or describe the absence of `broker` if one is given."""
+    """Return the worst problem's title, or describe the absence of `broker` if one is given."""
+    if broker is None and worst.about.broker is not None:  # Its headline may give only the impact.
+        return fit_problem_title(worst, width - _TITLE_MARGIN)
     if broker is None:
-        return headline(
-            _with_cluster_counts(worst, facts.snapshot), facts.times, facts.now, width - _TITLE_MARGIN
-        )
+        return headline(worst, facts.times, facts.now, width - _TITLE_MARGIN)
     return f"Broker {broker.id} {describe_broker_outage(broker, facts.times, facts.now)}"
 
 

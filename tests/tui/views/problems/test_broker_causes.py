@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ReadFailure
 from tests.support.broker_faults import cluster, network, with_isr
 from tests.tui.builders import NOW
@@ -35,3 +37,12 @@ async def test_details_of_an_isolated_broker_include_the_partitions_that_it_lead
         assert "no clients yet" not in ui.text
         await ui.press("2")
         assert "by the controller: yes   by its peers: no" in ui.text
+
+
+async def test_overview_and_broker_table_name_an_isolated_broker() -> None:
+    async with console(network(lambda *link: 1 in link)) as ui:
+        await ui.press("1")
+        assert "broker 1 is not replicating with brokers 2 and 3" in ui.text
+        assert re.findall(r"▲ +(\d) .*isolated", ui.text) == ["1"]
+        await ui.press("2")
+        assert re.findall(r"▲ +(\d) .*isolated", ui.text) == ["1"]
