@@ -66,7 +66,8 @@ class FlappingBrokers:
             self._cluster_id, self._up_since, self._drops, self._flapping = snapshot.cluster_id, {}, {}, {}
         # While nothing responds, every broker looks missing, even if only this machine's network failed.
         brokers = () if snapshot.is_unanswered else snapshot.brokers
-        for broker in brokers:
+        # Without a controller, a drop is only ktui's own observation, perhaps from the minority side of a partition.
+        for broker in () if snapshot.is_metadata_frozen else brokers:
             if broker.state in DOWN_BROKER_KINDS and now - self._up_since.get(broker.id, now) >= _MIN_UP_S:
                 self._note_drop(broker.id, now)
         self._up_since = {

@@ -105,3 +105,9 @@ def test_flapping_warning_does_not_suppress_a_missing_voter_warning_for_the_same
     problems = detector.check(cluster(with_isr("orders"), quorum=led), now=NOW + 10)
 
     assert {"amber broker-flapping:3", "amber controller-missing:3"} <= set(counted(problems))
+
+
+def test_drops_that_no_controller_has_witnessed_do_not_count_as_flapping() -> None:
+    minority = replace(DOWN, quorum=None, controller=None, has_no_controller=True)
+
+    assert counted(after_cycles(6, minority).check(HEALTHY, now=NOW + 10)) == []
