@@ -65,7 +65,7 @@ def _assess_running_nodes(
     harms, has_lists = survey.reasons(), survey.has_replica_lists
     cluster_checks = check_cluster(snapshot, controllers, responding, evidence)
     for node, stop in stop_of.items():
-        checks, node_harms = dict(cluster_checks), list(harms.get(node, ()))
+        checks, node_harms = dict(cluster_checks), _with_silent(harms.get(node, ()), up - responding)
         checked: set[Precondition] = set()
         if snapshot.broker(node) is not None:
             checks |= check_broker(
@@ -90,6 +90,16 @@ def _assess_running_nodes(
             controllers_left=controllers.voter_counts_without(stop) if is_voter else None,
             checked=frozenset((*checks, *checked)),
         )
+
+
+def _with_silent(
+    harms: Iterable[tuple[UnsafeReason, bool]], silent: frozenset[int]
+) -> list[tuple[UnsafeReason, bool]]:
+    """Mark the harms that wait for one of these brokers."""
+    return [
+        (replace(reason, awaits_response=not silent.isdisjoint(reason.waits_for)), is_unavoidable)
+        for reason, is_unavoidable in harms
+    ]
 
 
 def with_blocks(judgement: StopAssessment, blocks: Iterable[UnsafeReason]) -> StopAssessment:

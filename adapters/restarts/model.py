@@ -152,6 +152,8 @@ class UnsafeReason:
     """The ID and old directory ID of each voter in `waits_for` that has a new disk, and so cannot catch up."""
     non_voters: tuple[int, ...] = ()
     """The running controllers that would keep the quorum's majority if they were added to the voters."""
+    awaits_response: bool = False
+    """Whether a broker in `waits_for` does not respond to ktui. Kafka may list it as in sync."""
 
     @property
     def precondition(self) -> Precondition:

@@ -301,6 +301,7 @@ def _combine_reasons(reasons: Sequence[UnsafeReason]) -> UnsafeReason:
         total=_count_partitions(by_topic),
         by_topic=by_topic,
         waits_for=_awaited_nodes([reason.waits_for for reason in reasons]),
+        awaits_response=any(reason.awaits_response for reason in reasons),
         ready_in_s=max(estimates) if len(estimates) == len(reasons) else None,
     )
 

@@ -56,7 +56,8 @@ def _until_in_sync(reason: UnsafeReason) -> str:
         return ": do not stop these nodes at the same time"
     verb = "is" if len(reason.waits_for) == 1 else "are"
     pace = "" if reason.ready_in_s is None else f" ({age(max(1.0, reason.ready_in_s))} at the current rate)"
-    return f" until {format_nodes(reason.waits_for)} {verb} back in sync{pace}"
+    state = "responding and in sync" if reason.awaits_response else "back in sync"
+    return f" until {format_nodes(reason.waits_for)} {verb} {state}{pace}"
 
 
 def _blocker_formatter(impact: str) -> Callable[[UnsafeReason], str]:

@@ -154,3 +154,11 @@ def test_silent_broker_is_not_known_to_be_down_without_zookeeper() -> None:
     down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW, blocks=True)
     found = verdict(zookeeper(HEALTHY, brokers=ONLY_FIRST_UP, faults=(down,)), 2)
     assert (found.is_away, found.answer) == (False, "no")
+
+
+@pytest.mark.parametrize(("isr", "answering"), [((1, 2, 3), (1, 2)), ((1, 2), (1, 2, 3))])
+def test_block_tells_a_silent_replica_from_one_that_is_out_of_sync(
+    isr: tuple[int, ...], answering: tuple[int, ...]
+) -> None:
+    worst = assess_stop(kraft([orders((1, 2, 3), isr, 2)]), (1,), answering=answering).blocks[0]
+    assert (worst.waits_for, worst.awaits_response) == ((3,), 3 in isr)
