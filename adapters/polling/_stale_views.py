@@ -14,7 +14,8 @@ from typing import Final
 from ktui.adapters.client._confirmation.comparison import Comparison
 from ktui.adapters.client._confirmation.confirm import MetadataCheck
 from ktui.adapters.client._confirmation.model import BrokerView, Confirmation
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.problems.node_states import _cut_off_since
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.polling._cut_off import CutOffPoller
@@ -72,6 +73,7 @@ class StaleViewPoller(Poller):
     async def follow(self, confirmation: Confirmation, *, is_routine: bool = False) -> bool:
         """Report the stale brokers, and return whether there is a new one that the confirmation could not reveal."""
         async with self._is_following:
+            rejoined = self._rejoined_brokers()
             dropped, uninformed = await asyncio.gather(
                 self._find_dropped(confirmation, confirmation.view),
                 self._missed_updates.find(confirmation.view, self._snapshot()),
@@ -84,11 +86,20 @@ class StaleViewPoller(Poller):
             # A broker that is shutting down can be behind for its last moments.
             self._stale = uninformed | (dropped & self._suspects if is_routine else dropped)
             self._suspects = dropped
+            self._cut_off.set_stale(self._stale - rejoined)  # If they are still stale, that is a new fault.
             self._cut_off.set_stale(self._stale)
             if authority is not None and authority.address is not None:
                 # Otherwise each lane picks any other broker, which may be stale too.
                 self.state.pool.choice._prefer(self.state.pool.endpoint(authority.address))
         return has_news
+
+    def _rejoined_brokers(self) -> set[int]:
+        """Return the brokers whose fault no longer counts, because they have registered since."""
+        snapshot = self._snapshot()
+        reported = self._stale.intersection(
+            fault.broker for fault in snapshot.faults if fault.what == _CUT_OFF
+        )
+        return {broker for broker in reported if _cut_off_since(snapshot, broker) is None}
 
     def _is_needed(self) -> bool:
         if self._suspects or self._stale or self.state.pool.choice._stale.behind or self._inactive_brokers():

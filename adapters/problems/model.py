@@ -152,7 +152,7 @@ class ProblemImpact:
     stalled: int = 0
     """The number of partitions whose `acks=all` writes wait for a broker that no controller can take out of the ISR."""
     may_stall: int = 0
-    """The number of partitions whose ISR contains a broker that is not responding."""
+    """The number of partitions whose ISR contains a broker that does not respond to ktui or to the leader."""
     under_replicated: int = 0
     """The number of under-replicated partitions, including those in a worse state. Older recordings lack it."""
 

@@ -12,7 +12,7 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.problems._catch_up_progress import CatchUpProgress
-from ktui.adapters.cluster.problems._replication_links import Isolation, find_isolated_brokers
+from ktui.adapters.cluster.problems._replication_links import Isolation, count_awaiting, find_isolated_brokers
 from ktui.adapters.cluster.problems.brokers import (
     CLUSTER_UNREACHABLE_KEY,
     _only_unavailable_topic,
@@ -197,6 +197,8 @@ def _isolation_problems(
         return
     deficits = sum((Counter(topic.deficits) for topic in own), Counter[ReplicaDeficit]())
     effect = summarize_deficits(deficits)
+    if _cut_off_since(snapshot, broker) is not None:  # It cannot take the lost peers out of its ISRs.
+        effect = replace(effect, may_stall=count_awaiting(snapshot.topics, broker, set(isolation.peers)))
     cause = Problem(
         ProblemKind.BROKER_ISOLATED,
         ProblemSubject(broker=broker, peers=isolation.peers),

@@ -27,6 +27,8 @@ class _LinkCounts(NamedTuple):
     out_of_sync: Counter[_Link]
     outpaced: Counter[_Link]
     """The out-of-sync partitions in which another follower keeps up."""
+    by_isr: Counter[tuple[int, int]]
+    """All partitions, by leader and interned ISR."""
 
 
 class Isolation(NamedTuple):
@@ -71,6 +73,15 @@ def find_isolated_brokers(
     return isolated
 
 
+def count_awaiting(topics: TopicMap, leader: int, peers: Set[int]) -> int:
+    """Return the number of a leader's partitions whose `acks=all` writes wait for one of these peers."""
+    return sum(
+        partitions
+        for (broker, isr), partitions in _count_links(topics).by_isr.items()
+        if broker == leader and not peers.isdisjoint(lookup_replicas(isr))
+    )
+
+
 def _links_with_suspect_leader(counts: _LinkCounts, broken: Set[_Link], running: Set[int]) -> set[_Link]:
     """Return the broken links for which the leader may be to blame.
 
@@ -105,7 +116,7 @@ def _links_with_suspect_leader(counts: _LinkCounts, broken: Set[_Link], running:
 
 def _count_links(topics: TopicMap) -> _LinkCounts:
     """Count the partitions on each link. Unchanged chunks are not recounted."""
-    totals = _LinkCounts(Counter(), Counter(), Counter())
+    totals = _LinkCounts(Counter(), Counter(), Counter(), Counter())
     for chunk in topics.chunks:
         if (counts := _by_chunk.get(chunk)) is None:
             counts = _by_chunk[chunk] = _count_chunk_links(chunk)
@@ -115,12 +126,13 @@ def _count_links(topics: TopicMap) -> _LinkCounts:
 
 
 def _count_chunk_links(chunk: TopicChunk) -> _LinkCounts:
-    counts = _LinkCounts(Counter(), Counter(), Counter())
+    counts = _LinkCounts(Counter(), Counter(), Counter(), Counter())
     tables = [topic.table for topic in chunk.topics if not (topic.moving or topic.is_deleting)]
     rows = Counter(zip(*(joined_columns(tables, which) for which in _COLUMNS), strict=True))
     for (leader, replicas, isr_number), partitions in rows.items():
         if leader < 0:
             continue
+        counts.by_isr[leader, isr_number] += partitions
         isr = lookup_replicas(isr_number)
         for follower in lookup_replicas(replicas):
             if follower == leader:

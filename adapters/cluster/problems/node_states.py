@@ -18,6 +18,7 @@ from ktui.adapters.cluster.model import (
     BrokerState,
     ClusterSnapshot,
     ControllerProbe,
+    Mode,
     QuorumReplica,
 )
 from ktui.adapters.cluster.problems._quorum_replicas import (
@@ -88,7 +89,16 @@ def broker_health(snapshot: ClusterSnapshot, broker: Broker) -> NodeHealth:
 def _cut_off_since(snapshot: ClusterSnapshot, broker: int) -> float | None:
     """Return when ktui found that a running broker has lost the controller, or None if it has not."""
     faults = (fault for fault in snapshot.faults if fault.what == _CUT_OFF and fault.broker == broker)
-    return next((fault.since for fault in faults), None)
+    since = next((fault.since for fault in faults), None)
+    return None if since is None or _has_rejoined_after(snapshot, broker, since) else since
+
+
+def _has_rejoined_after(snapshot: ClusterSnapshot, broker: int, at: float) -> bool:
+    """Return whether a broker has registered in ZooKeeper again, which outdates an earlier comparison."""
+    found = snapshot.broker(broker) if snapshot.mode is Mode.ZOOKEEPER else None
+    return (
+        found is not None and found.state is BrokerState.UP and found.since is not None and found.since > at
+    )
 
 
 def brokers_in(snapshot: ClusterSnapshot, condition: NodeCondition) -> frozenset[int]:

@@ -127,6 +127,37 @@ def test_stale_broker_is_one_problem_whose_advice_is_not_to_start_it_or_to_wait(
     problems = ProblemDetector().check(snapshot, now=NOW)
 
     assert (counted(problems), problems.counted_problems[0].next) == ([cause], action)
+    assert problems.counted_problems[0].effect.may_stall == (0 if states else 1)
+
+
+def rejoined_at(at: float) -> ClusterSnapshot:
+    """Return a cluster whose broker 1 was found to be stale at `NOW`."""
+    snapshot, faults = cluster(orders((2, 3))), (ReadFailure(_CUT_OFF, "broker 1", "stale", NOW),)
+    brokers = (replace(snapshot.brokers[0], since=at), *snapshot.brokers[1:])
+    return replace(snapshot, mode=Mode.ZOOKEEPER, quorum=None, faults=faults, brokers=brokers)
+
+
+@pytest.mark.parametrize(("at", "severity"), [(NOW - 1, "red"), (NOW + 1, "amber")])
+def test_comparison_from_before_a_broker_rejoined_is_no_evidence(at: float, severity: str) -> None:
+    (problem,) = ProblemDetector().check(rejoined_at(at), now=NOW + 2).counted_problems
+
+    assert problem.severity == severity
+
+
+@pytest.mark.parametrize(("at", "reports"), [(NOW - 1, [True]), (NOW + 1, [True, False, True])])
+async def test_broker_that_is_still_stale_after_rejoining_gets_a_new_fault(
+    at: float, reports: list[bool], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_missed_updates.MissedUpdates, "find", AsyncMock(return_value={1}))
+    polled, events = state(Mode.ZOOKEEPER)
+    polled.pool.learn(ADDRESSES)
+    polled.pool.choice = Mock()
+    poller = StaleViewPoller(polled, lambda: rejoined_at(at), CutOffPoller(polled), lambda: None)
+
+    for _ in range(2):
+        await poller.follow(Confirmation(view(2), {}), is_routine=True)
+
+    assert [*map(bool, events.reasons(_CUT_OFF))] == reports
 
 
 @pytest.mark.parametrize("bootstrap", ALL)

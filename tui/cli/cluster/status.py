@@ -193,5 +193,5 @@ def _print_report(
         problem_lines = problem_list_lines(
             problems, time.time(), limit=text_limit, not_looked_at=unchecked, passes=code is ExitCode.DONE
         )
-        lines = status_lines(snapshot, limit=text_limit)
+        lines = status_lines(snapshot, limit=text_limit, problems=problems.problems)
         print_lines([*problem_lines, *lines, *(() if connectors is None else connectors.lines())])

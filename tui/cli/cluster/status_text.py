@@ -19,9 +19,11 @@ from ktui.adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, brokers_in
+from ktui.adapters.cluster.problems._witnesses import diagnosed_health
+from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import Problem
 from ktui.tui.cli.cluster.status_json import (
     ClassifiedPartition,
     count_unhealthy_partitions,
@@ -42,7 +44,9 @@ _MODES = {
 }
 
 
-def status_lines(snapshot: ClusterSnapshot, *, limit: int | None, is_replay: bool = False) -> list[str]:
+def status_lines(
+    snapshot: ClusterSnapshot, *, limit: int | None, is_replay: bool = False, problems: Sequence[Problem] = ()
+) -> list[str]:
     """Return the lines that describe the cluster, brokers, partitions and read failures.
 
     At most `limit` unhealthy partitions are listed, or all if it is None.
@@ -50,7 +54,7 @@ def status_lines(snapshot: ClusterSnapshot, *, limit: int | None, is_replay: boo
     lines = [
         *_cluster_lines(snapshot, is_replay=is_replay),
         "",
-        *_broker_lines(snapshot),
+        *_broker_lines(snapshot, problems),
         "",
         *_partition_count_lines(snapshot),
     ]
@@ -110,7 +114,7 @@ def _cluster_lines(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[st
         yield f"            {describe_broker_modes(snapshot, snapshot.migration)}"
 
 
-def _broker_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
+def _broker_lines(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Iterator[str]:
     """Yield the number of brokers that are up, followed by one line per broker."""
     if not snapshot.brokers_loaded:
         yield "Brokers     unknown"
@@ -139,13 +143,13 @@ def _broker_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
         )
         version = f"  {broker.release}" if broker.release else ""
         rack = f"  rack {safe(broker.rack)}" if broker.rack else ""
-        address, state = _format_address(broker), _broker_state_text(broker, snapshot)
+        address, state = _format_address(broker), _broker_state_text(broker, snapshot, problems)
         yield f"  {broker.id:>5}  {address:<{width}}  {state:<14} {numbers}{version}{rack}"
 
 
-def _broker_state_text(broker: Broker, snapshot: ClusterSnapshot) -> str:
+def _broker_state_text(broker: Broker, snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> str:
     """Return the broker's state as text."""
-    condition = broker_health(snapshot, broker).condition
+    condition = diagnosed_health(snapshot, broker, problems).condition
     if condition is NodeCondition.UP and is_broker_cordoned(snapshot, broker.id):
         return CORDONED_LABEL
     return "not responding" if condition is NodeCondition.NOT_RESPONDING else str(condition)

@@ -174,7 +174,9 @@ def _print_recorded_status(player: Player, given: dict[str, Any]) -> int:
         "",
         *problem_list_lines(problems, player.at, limit=MAX_TEXT_PROBLEMS, passes=code is ExitCode.DONE),
     ]
-    lines += status_lines(player.snapshot, limit=MAX_TEXT_PROBLEMS, is_replay=True)
+    lines += status_lines(
+        player.snapshot, limit=MAX_TEXT_PROBLEMS, is_replay=True, problems=problems.problems
+    )
     print_lines(lines)
     return code
 

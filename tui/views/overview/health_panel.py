@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.model import Broker
 from ktui.adapters.common.formats import counted
-from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.loss_lines import _loss_lines
@@ -97,7 +97,9 @@ def _node_row(problem: Problem, width: int) -> PanelRow:
 
 
 def _is_broker_down(problem: Problem) -> bool:
-    """Return whether the problem is a missing or fenced broker."""
+    """Return whether the problem is a missing or fenced broker, and not one that runs with stale metadata."""
+    if problem.next in (SuggestedAction.CHECK_CONTROLLER_ACCESS, SuggestedAction.CHECK_QUORUM_ACCESS):
+        return False
     return problem.kind in (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED)
 
 

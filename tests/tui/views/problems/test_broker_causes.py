@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 
 from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ReadFailure
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.tui.cli.cluster.status_text import status_lines
 from tests.support.broker_faults import cluster, network, with_isr
 from tests.tui.builders import NOW
 from tests.tui.harness import console
@@ -28,6 +30,8 @@ async def test_problems_screen_says_which_config_to_check_if_a_broker_cannot_rea
         await ui.press("5")
         assert "controller.quorum.bootstrap.servers" in ui.text
         assert _CUT_OFF not in ui.text
+        await ui.press("1")
+        assert ui.text.count("broker 3 cannot reach the quorum") == 2, "in the header and the health panel"
 
 
 async def test_details_of_an_isolated_broker_include_the_partitions_that_it_leads_and_who_sees_it() -> None:
@@ -46,3 +50,10 @@ async def test_overview_and_broker_table_name_an_isolated_broker() -> None:
         assert re.findall(r"▲ +(\d) .*isolated", ui.text) == ["1"]
         await ui.press("2")
         assert re.findall(r"▲ +(\d) .*isolated", ui.text) == ["1"]
+
+
+def test_status_uses_the_same_word_for_an_isolated_broker() -> None:
+    snapshot = network(lambda *link: 1 in link)
+    lines = status_lines(snapshot, limit=None, problems=ProblemDetector().check(snapshot, now=NOW).problems)
+
+    assert [line.split()[0] for line in lines if " isolated " in line] == ["1"]
