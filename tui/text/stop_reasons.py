@@ -159,7 +159,7 @@ _BLOCKS: Final[Mapping[ReasonKind, Callable[[UnsafeReason], str]]] = {
     ReasonKind.MAY_BE_THE_CURE: _describe_needed_for_recovery,
     ReasonKind.NO_MAJORITY: _describe_no_majority,
     ReasonKind.NO_ZOOKEEPER: lambda reason: (
-        "ZooKeeper is unreachable, so no partition would get a new leader"
+        "ZooKeeper is unreachable: if it is down, no partition would get a new leader"
     ),
     ReasonKind.MOVING: _describe_reassignment,
     ReasonKind.UNKNOWN: _describe_missing_evidence,

@@ -134,7 +134,7 @@ async def test_rolling_restart_suggests_no_next_broker_while_zookeeper_is_down(b
     down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 600, blocks=True)
     async with opened(zookeeper([topic("orders")], faults=(down,))) as ui:
         await ui.until(lambda: "Wait: " in ui.text and "─ Broker 1: no" in ui.text)
-        assert "ZooKeeper is unreachable" in ui.line_with("✕ 1 ")
+        assert "ZooKeeper is unreachable: if" in ui.line_with("✕ 1 ")
         assert "Next:" not in ui.text
 
 
