@@ -196,9 +196,7 @@ def _isolation_problems(
         yield from (replace(topic.problem, reason=reason) for topic in own)
         return
     deficits = sum((Counter(topic.deficits) for topic in own), Counter[ReplicaDeficit]())
-    effect = summarize_deficits(deficits)
-    if _cut_off_since(snapshot, broker) is not None:  # It cannot take the lost peers out of its ISRs.
-        effect = replace(effect, may_stall=count_awaiting(snapshot.topics, broker, set(isolation.peers)))
+    effect = replace(summarize_deficits(deficits), may_stall=_count_stuck(snapshot, broker, isolation))
     cause = Problem(
         ProblemKind.BROKER_ISOLATED,
         ProblemSubject(broker=broker, peers=isolation.peers),
@@ -214,6 +212,16 @@ def _isolation_problems(
     for problem, _ in own:
         if problem.key not in blocked:
             yield replace(problem, reason=reason, may_follow_from=(*problem.may_follow_from, cause.key))
+
+
+def _count_stuck(snapshot: ClusterSnapshot, broker: int, isolation: Isolation) -> int:
+    """Count the partitions whose leader has lost a follower, and cannot reach the controller to shrink the ISR."""
+    lost = {broker: set(isolation.peers)} | {peer: {broker} for peer in isolation.peers}
+    return sum(
+        count_awaiting(snapshot.topics, leader, followers)
+        for leader, followers in lost.items()
+        if _cut_off_since(snapshot, leader) is not None
+    )
 
 
 def _earliest_start(topics: Sequence[_LaggingTopic]) -> float | None:

@@ -36,7 +36,7 @@ class Isolation(NamedTuple):
 
     peers: tuple[int, ...]
     is_mutual: bool
-    """Whether a link is broken in both directions, which one busy topic does not explain."""
+    """Whether a link is broken in both directions or has a stale end, which one busy topic does not explain."""
 
 
 _by_chunk: Final[WeakKeyDictionary[TopicChunk, _LinkCounts]] = WeakKeyDictionary()
@@ -68,7 +68,8 @@ def find_isolated_brokers(
         links = explains.pop(broker)
         if broker in cut_off or any(leader == broker for leader, _ in links & broken):
             peers = tuple(sorted({end for link in links for end in link} - {broker}))
-            isolated[broker] = Isolation(peers, broker in cut_off or len(links) > len(peers))
+            has_stale_end = broker in cut_off or all(peer in cut_off for peer in peers)
+            isolated[broker] = Isolation(peers, has_stale_end or len(links) > len(peers))
         broken -= links
     return isolated
 

@@ -47,8 +47,13 @@ def witnesses_of(snapshot: ClusterSnapshot, broker: Broker, problems: Iterable[P
 
 
 def diagnosed_health(snapshot: ClusterSnapshot, broker: Broker, problems: Iterable[Problem]) -> NodeHealth:
-    """Return the state of a broker, which is not simply up if it has lost its peers."""
+    """Return the state of a broker, with the blame for broken links placed as in the problems."""
     health = broker_health(snapshot, broker)
+    if health.condition is NodeCondition.CUT_OFF and (controller := snapshot.controller) is not None:
+        is_victim = any(
+            each.about.broker == controller.id and broker.id in each.about.peers for each in problems
+        )
+        return health._replace(condition=NodeCondition.STALE) if is_victim else health
     return NodeHealth(NodeCondition.ISOLATED) if health.is_up and _is_isolated(broker, problems) else health
 
 

@@ -44,6 +44,8 @@ class NodeCondition(StrEnum):
     """The broker responds and is listed as active, but it has lost contact with the controller."""
     ISOLATED = "isolated"
     """The broker is up, but does not replicate with its peers. Only the problems reveal this."""
+    STALE = "stale"
+    """The broker misses metadata updates only because the controller is isolated."""
     FENCED = "fenced"
     SHUTTING_DOWN = "shutting-down"
     MISSING = "missing"

@@ -12,7 +12,7 @@ from tests.support.outages.ground_truth import ClusterTruth
 RATE_TOLERANCE: Final = 0.15
 _STATE: Final = (
     "up|caught up|leader|responding|no leader|waiting"
-    "|not responding|no response|missing|down|fenced|(?i:lagging)|unreachable|isolated"
+    "|not responding|no response|missing|down|fenced|(?i:lagging)|unreachable|isolated|stale"
 )
 _HEALTHY: Final = {"up", "caught up", "leader", "responding", "no leader", "waiting", "●", "◆"}
 _DOWN: Final = {"not responding", "no response", "missing", "down", "✕", "▲"}

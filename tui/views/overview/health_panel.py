@@ -7,12 +7,18 @@ from typing import Final
 
 from ktui.adapters.cluster.model import Broker
 from ktui.adapters.common.formats import counted
-from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.loss_lines import _loss_lines
 from ktui.tui.problems.all_clear import no_problems_message
-from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, fit_problem_title, problem_title
+from ktui.tui.problems.descriptions import (
+    SEVERITY_SIGN,
+    SEVERITY_TONE,
+    describe_effect,
+    fit_problem_title,
+    problem_title,
+)
 from ktui.tui.problems.lines import (
     impact_lines,
     next_step_line,
@@ -133,6 +139,8 @@ def _impact_rows(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[P
         return
     for level, line in _loss_lines(facts.damage, width):
         yield PanelRow(line, RowLink(PROBLEMS, level))
+    if stalls := describe_effect(ProblemImpact(may_stall=worst.effect.may_stall)):
+        yield PanelRow((TextRun(stalls, Tone.WARN),), RowLink(PROBLEMS, "stalls"))
 
 
 def _other_problem_rows(facts: OverviewFacts, others: Sequence[Problem], width: int) -> Iterator[PanelRow]:

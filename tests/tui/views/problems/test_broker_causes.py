@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 
-from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ReadFailure
+from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, Controller, Mode, ReadFailure
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.tui.cli.cluster.status_text import status_lines
 from tests.support.broker_faults import cluster, network, with_isr
-from tests.tui.builders import NOW
+from tests.tui.builders import NOW, partition, topic
 from tests.tui.harness import console
 
 
@@ -47,9 +48,9 @@ async def test_overview_and_broker_table_name_an_isolated_broker() -> None:
     async with console(network(lambda *link: 1 in link)) as ui:
         await ui.press("1")
         assert "broker 1 is not replicating with brokers 2 and 3" in ui.text
-        assert re.findall(r"▲ +(\d) .*isolated", ui.text) == ["1"]
+        assert re.findall(r"✕ +(\d) .*isolated", ui.text) == ["1"]
         await ui.press("2")
-        assert re.findall(r"▲ +(\d) .*isolated", ui.text) == ["1"]
+        assert re.findall(r"✕ +(\d) .*isolated", ui.text) == ["1"]
 
 
 def test_status_uses_the_same_word_for_an_isolated_broker() -> None:
@@ -57,3 +58,40 @@ def test_status_uses_the_same_word_for_an_isolated_broker() -> None:
     lines = status_lines(snapshot, limit=None, problems=ProblemDetector().check(snapshot, now=NOW).problems)
 
     assert [line.split()[0] for line in lines if " isolated " in line] == ["1"]
+
+
+async def test_overview_blames_an_isolated_controller_and_not_the_brokers_that_miss_its_updates() -> None:
+    snapshot = replace(
+        network(lambda leader, follower: leader == 1),
+        mode=Mode.ZOOKEEPER,
+        quorum=None,
+        controller=Controller(1, 7, "zookeeper"),
+        faults=tuple(ReadFailure(_CUT_OFF, f"broker {each}", "stale", NOW) for each in (2, 3)),
+    )
+    async with console(snapshot) as ui:
+        await ui.press("1")
+        assert "broker 1 is not replicating with brokers 2 and 3" in ui.text
+        assert re.findall(r"(.) (\d) .*(isolated|stale|cut off)", ui.text) == [
+            ("✕", "1", "isolated"),
+            ("▲", "2", "stale"),
+            ("▲", "3", "stale"),
+        ]
+        assert f"may stall on {snapshot.shares[2].leaders + snapshot.shares[3].leaders} partitions" in ui.text
+
+
+def test_isolated_controller_is_the_cause_even_if_only_one_topic_has_traffic() -> None:
+    orders = topic(
+        "orders", [partition(0, (1, 2, 3), (1,)), partition(1, (2, 3, 1)), partition(2, (3, 1, 2))]
+    )
+    faults = tuple(ReadFailure(_CUT_OFF, f"broker {each}", "stale", NOW) for each in (2, 3))
+    snapshot = replace(
+        cluster(orders),
+        mode=Mode.ZOOKEEPER,
+        quorum=None,
+        controller=Controller(1, 7, "zookeeper"),
+        faults=faults,
+    )
+
+    (cause,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
+
+    assert (cause.key, cause.effect.may_stall) == ("broker-isolated:1", 2)
