@@ -27,6 +27,7 @@ STATES = {"L": (True, "leader"), "F": (True, "follower"), "O": (True, "observer"
         pytest.param("LFFxx", 5, ["amber", "amber"], id="two-of-five"),
         pytest.param("LFx", 5, ["note"], id="partial-connect-string"),
         pytest.param("???", 3, [], id="srvr-forbidden"),
+        pytest.param("xxx", 3, [], id="srvr-filtered"),
         pytest.param("??x", 3, ["amber"], id="srvr-forbidden-and-one-down"),
         pytest.param("LFFx", 3, [], id="observer-down"),
         pytest.param("LFFO LFFx", None, [], id="remembered-observer-down"),
