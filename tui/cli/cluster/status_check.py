@@ -146,7 +146,7 @@ def unreachable_listeners(wrong: ProblemsSnapshot) -> Problem | None:
 
 def _fails_health_check(problem: Problem) -> bool:
     """Return whether the problem has a documented exit code of 1. A missing broker without replicas is only a note."""
-    from ktui.adapters.problems.model import ProblemKind
+    from ktui.adapters.problems.model import ProblemKind, SuggestedAction
 
     fatal = (
         ProblemKind.CLUSTER_UNREACHABLE,
@@ -158,6 +158,8 @@ def _fails_health_check(problem: Problem) -> bool:
         ProblemKind.TASK_FAILED,
     )
     stops_clients = problem.effect.offline > 0 or problem.effect.refuse_writes > 0
+    # Such a broker is fenced, but keeps directing its clients to itself.
+    stops_clients |= problem.next is SuggestedAction.CHECK_QUORUM_ACCESS
     return problem.affects_health and (problem.kind in fatal or stops_clients)
 
 

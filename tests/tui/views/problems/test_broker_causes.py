@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, Controller, Mode, ReadFailure
 from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.cli.cluster.status_text import status_lines
 from tests.support.broker_faults import cluster, network, with_isr
 from tests.tui.builders import NOW, partition, topic
@@ -95,3 +96,10 @@ def test_isolated_controller_is_the_cause_even_if_only_one_topic_has_traffic() -
     (cause,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
 
     assert (cause.key, cause.effect.may_stall) == ("broker-isolated:1", 2)
+
+
+def test_status_fails_for_a_fenced_broker_only_if_it_serves_stale_metadata() -> None:
+    fenced = cluster(with_isr("orders", (1, 2)), states={3: BrokerState.FENCED})
+    stale = replace(fenced, faults=(ReadFailure(_CUT_OFF, "broker 3", "stale", NOW),))
+
+    assert (health_exit_code(fenced), health_exit_code(stale)) == (0, 1)
