@@ -116,6 +116,7 @@ async def _check_zookeeper(
     """
     from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
     from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+    from ktui.adapters.zookeeper.connection.server_status import read_server_statuses
     from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
 
     ensemble = parse_ensemble(connect_string, "--zookeeper")
@@ -126,6 +127,10 @@ async def _check_zookeeper(
         f"  zookeeper  {ensemble}: cluster {found.cluster_id or 'ID unknown'}, "
         f"{counted(len(found.brokers), 'broker')} with a {protocol} listener"
     )
+    if len(ensemble.addresses) > 1:  # The session above needs only a majority.
+        for server in await read_server_statuses(ensemble, config):
+            if server.is_serving is False:
+                emit(f"  {'':<10} warning: {server.address} is unavailable: {server.detail}")
     expected = target.expect_cluster_id
     if None not in (expected, found.cluster_id) and found.cluster_id != expected:
         raise WrongClusterError(
