@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.health import PartitionClass
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.problems._catch_up_progress import CatchUpProgress
 from ktui.adapters.cluster.problems._replication_links import Isolation, count_awaiting, find_isolated_brokers
@@ -157,7 +157,10 @@ def _isolated_brokers(
     snapshot: ClusterSnapshot, running: set[int], behind: set[int]
 ) -> Mapping[int, Isolation]:
     """Return the isolated brokers. A single broker that lags, as after each restart, needs no look at the links."""
-    cut_off = {broker for broker in behind if _cut_off_since(snapshot, broker) is not None}
+    stale = {broker for broker in running if _cut_off_since(snapshot, broker) is not None}
+    if snapshot.mode is Mode.ZOOKEEPER and snapshot.controller is not None and len(stale) > 1:
+        stale.add(snapshot.controller.id)  # It is the common end of their broken links.
+    cut_off = stale & behind
     return find_isolated_brokers(snapshot.topics, running, cut_off) if cut_off or len(behind) > 1 else {}
 
 

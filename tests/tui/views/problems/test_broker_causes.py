@@ -98,6 +98,21 @@ def test_isolated_controller_is_the_cause_even_if_only_one_topic_has_traffic() -
     assert (cause.key, cause.effect.may_stall) == ("broker-isolated:1", 2)
 
 
+def test_controller_that_cannot_connect_to_its_peers_is_the_cause_although_they_reach_it() -> None:
+    rows = [partition(0, (1, 2, 3)), partition(1, (2, 3, 1), (2, 3)), partition(2, (3, 1, 2), (3, 2))]
+    snapshot = replace(
+        cluster(topic("orders", rows)),
+        mode=Mode.ZOOKEEPER,
+        quorum=None,
+        controller=Controller(1, 7, "zookeeper"),
+        faults=tuple(ReadFailure(_CUT_OFF, f"broker {each}", "stale", NOW) for each in (2, 3)),
+    )
+
+    (cause,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
+
+    assert (cause.key, cause.about.peers) == ("broker-isolated:1", (2, 3))
+
+
 def test_status_fails_for_a_fenced_broker_only_if_it_serves_stale_metadata() -> None:
     fenced = cluster(with_isr("orders", (1, 2)), states={3: BrokerState.FENCED})
     stale = replace(fenced, faults=(ReadFailure(_CUT_OFF, "broker 3", "stale", NOW),))
