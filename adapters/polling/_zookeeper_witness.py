@@ -78,7 +78,7 @@ class ZooKeeperWitnessPoller(Poller):
         if is_working:
             self.state.set_fault(self.what, _LOCATION, "only the brokers reach ZooKeeper")
         elif is_needed and is_working is None and self._has_held_back:
-            self.state.set_fault(self.what, _LOCATION, _ROUTE_UNCHECKED)
+            self.state.set_fault(self.what, _LOCATION, _ROUTE_UNCHECKED, is_urgent=True)
         else:
             self.state.clear_fault(self.what, _LOCATION)
         self._was_needed = is_needed

@@ -8,7 +8,7 @@ from typing import Final
 
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import (
-    _ROUTE_UNCHECKED,
+    _ZOOKEEPER_ROUTE,
     _ZOOKEEPER_SERVER,
     ZOOKEEPER_NOT_RESPONDING,
     BrokerState,
@@ -74,7 +74,7 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     since = fault.since if SourceName.ZOOKEEPER in snapshot.sources else None
     reason = fault.reason.removeprefix(ZOOKEEPER_NOT_RESPONDING).removeprefix(_RECORDED_PREFIX)
     if snapshot._only_ktui_lacks_zookeeper:
-        is_working = all(each.reason != _ROUTE_UNCHECKED for each in snapshot.faults)
+        is_working = not any(each.what == _ZOOKEEPER_ROUTE and each.is_urgent for each in snapshot.faults)
         yield Problem(
             kind,
             about,

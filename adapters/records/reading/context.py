@@ -270,9 +270,9 @@ class TailContext:
         if sentence not in self._notes:
             self.note(sentence)
 
-    def _withdraw_note(self, sentence: str) -> None:
+    def _withdraw_note(self, text: str) -> None:
         """Remove a note that no longer holds."""
-        self._notes = [note for note in self._notes if note != sentence]
+        self._notes = [note for note in self._notes if note != text]
         self.is_dirty = True
 
     def wake_delivery(self) -> None:
