@@ -40,11 +40,13 @@ def tail_filter(text: str) -> str:
     A single word becomes a key filter, unless it is a filter or a mistyped comparison, such as `size>1MB`. Any other
     text is in the filter syntax of `/`.
     """
-    from ktui.adapters.records.filters._key_words import is_comparison, key_filter_for
+    from ktui.adapters.records.filters._key_words import is_comparison, is_search_pattern, key_filter_for
     from ktui.adapters.records.filters.parser import parse_filter
 
     bare = text.strip()
-    is_plain = re.fullmatch(r"[^\s=~*^!<>\"'.(:][^\s=~*^!<>\"'(]*", bare) is not None
+    if is_search_pattern(bare):
+        return key_filter_for(bare) or bare
+    is_plain = re.fullmatch(r"[^\s=~*^!<>\"'.(:][^ =~*^!<>\"'(]*", bare) is not None
     written = f"key={bare}" if is_plain and bare != "tombstone" else bare
     try:
         parse_filter(written, now_ms=0)

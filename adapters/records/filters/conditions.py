@@ -218,6 +218,20 @@ class AnyContains(_Contains):
 
 
 @frozen
+class AnyMatches(AnyContains):
+    """A condition that a pattern matches in the key, the value or any header value. Every match contains `part`."""
+
+    pattern: re.Pattern[str]
+
+    def holds(self, record: RecordContents) -> bool:
+        """Return whether the pattern matches in the record's key, value or any header value."""
+        return any(
+            data is not None and self.part in data and safe_search(self.pattern, _decode_utf8(data))
+            for data in (record.key, record.value, *(value for _, value in record.headers))
+        )
+
+
+@frozen
 class DecodedValueCondition:
     """A wrapper that also tests a value or text condition against the schema-decoded value."""
 

@@ -50,6 +50,8 @@ def _condition_hints(conditions: Iterable[c.Condition]) -> Iterator[str]:
                 yield from _condition_hints((inner,))
             case c.AllOf(parts) | c.AnyOf(parts):
                 yield from _condition_hints(parts)
+            case c.AnyMatches(_, pattern):
+                yield from _regex_hints(pattern)
             case c.AnyContains(part):
                 yield from _search_text_hints(_decode_utf8(part), following)
             case c.KeyIs(bytes() as key):

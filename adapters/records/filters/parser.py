@@ -10,6 +10,7 @@ Grammar:
 Terms:
 
     c42  "a = b"                             text in the key, value or a header; quote spaces and operators
+    ord-3*  ~^ord-\d+                        a word with wildcards, or a regular expression, in the same places
     key=c42  key^=c4  key*=4  key~^c\d+$     equals, starts with, contains, regular expression
     key:int64=5  key:hex=00ff  key:int32=5  key:uuid=…      a key in another format
     key=null  value=null  tombstone                         a null key or value

@@ -31,6 +31,7 @@ from ktui.adapters.parsing.json_fields import (
 )
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.needles import regex_needles
 from ktui.adapters.records.filters.operands import compile_regex, parse_partition_list
 from ktui.adapters.records.filters.scanner import OPERATOR_FOLLOWS, FilterScanner, Operand
 from ktui.adapters.records.filters.traces import parse_trace_id, trace_id_encodings
@@ -56,8 +57,17 @@ _PARTITIONS: Final = re.compile(r"\d+(?:\s*[,-]\s*\d+)*(?![^\s)])")
 _ZONE: Final = re.compile(r"(?!(?:and|or|not)$)[A-Za-z]{2,5}")
 _MAX_TIME_WORDS: Final = 4
 """The maximum number of words in a time such as `2026-11-23 13:00 UTC`."""
-_INVALID_IN_WORD: Final = re.compile(r"[=<>~!^*|()\[\]{}\"'“”„\u2018\u2019«»≤≥≠]|^&+$|[,;]$")
+_INVALID_IN_WORD: Final = re.compile(r"[=<>~!^|()\[\]{}\"'“”„\u2018\u2019«»≤≥≠]|^[&*]+$|[,;]$")
 _OPERATOR_WORDS: Final = re.compile(r"(?i)(?:is|in|equals|contains|like|matches|between|before|after)\b")
+_REGEX_SEARCH: Final = re.compile(r"(!?)~(?=\S)")
+_WORD_START: Final = r"(?:(?<![0-9A-Za-z])|(?<=\\[nrt]))"
+"""The start of a word, which in JSON can follow an escaped line break or tab."""
+_WORD_END: Final = r"(?![0-9A-Za-z])"
+_WILDCARD: Final = r'[^\s"]*'
+_REST_OF_OPERAND: Final = re.compile(
+    r"(?i)(?:[^\S \r\n]+(?!(?:and|or|not|tombstone)\b|headers?\.)\w[\w.:/@-]*(?![^\s)])(?!\s*[!*^]?[=~<>]))+"
+)
+"""Plain words after a tab or a Unicode space. Those come from pasted data, so they continue an unquoted operand."""
 _DIGIT: Final = re.compile(r"\d")
 _RESERVED_NAME_HINTS: Final = {
     "key": "keys cannot be filtered by field; use key=K, key^=K, key*=K or key~REGEX",
@@ -120,6 +130,10 @@ def parse_term(words: FilterScanner, now: TimeContext) -> Term:
         return _parse_field_term(words, FieldPath((unquote_json(name[1]),)))
     if (pair := words.take(_JSON_PAIR)) is not None:
         return _parse_json_pair(words, pair)
+    if (search := words.take(_REGEX_SEARCH)) is not None:
+        pattern = compile_regex(_literal_text(words.read_operand("~", is_pattern=True)))
+        matches = c.AnyMatches(max(regex_needles(pattern), default=b""), pattern)
+        return _make_term(c.Negation(matches) if search[1] else matches)
     quoted = words.read_quoted()
     if quoted is not None:
         return _make_term(_substring_condition(c.AnyContains, unquote(quoted)))
@@ -152,7 +166,19 @@ def _parse_search_word(scanner: FilterScanner) -> Term:
     is_field = word.lower() in ("key", "value", "partition", "time") and scanner.peek(_OPERATOR_WORDS)
     if is_field or (word.lower() == "partition" and scanner.peek(_DIGIT)):
         scanner.fail(f"expected an operator such as = or ~ after {word}")
-    return _make_term(_substring_condition(c.AnyContains, word), TermEnd.WORD)
+    condition = _wildcard_condition(word) if "*" in word else _substring_condition(c.AnyContains, word)
+    return _make_term(condition, TermEnd.WORD)
+
+
+def _wildcard_condition(word: str) -> c.Condition:
+    """Build a condition that matches whole words, in which `*` stands for any text without spaces or quotes."""
+    start, end = "" if word[0] == "*" else _WORD_START, "" if word[-1] == "*" else _WORD_END
+    forms = []
+    for variant in escaped_variants(word):
+        parts = [part for part in variant.split("*") if part]
+        pattern = compile_regex(f"{start}{_WILDCARD.join(map(re.escape, parts))}{end}")
+        forms.append(c.AnyMatches(_encode_utf8(max(parts, key=len)), pattern))
+    return forms[0] if len(forms) == 1 else c.AnyOf(tuple(forms))
 
 
 def _parse_record_term(scanner: FilterScanner, field: re.Match[str], now: TimeContext) -> Term:
@@ -169,6 +195,8 @@ def _parse_record_term(scanner: FilterScanner, field: re.Match[str], now: TimeCo
     if base_operator not in allowed:
         raise ValueError(f"{label} supports =, !=, {', '.join(allowed[1:-1])} and ~, but not {operator}")
     operand = scanner.read_operand(f"{label}{operator}", is_pattern=base_operator == "~")
+    if not operand.is_quoted and (rest := _REST_OF_OPERAND.match(scanner.text, scanner.position)):
+        operand, scanner.position = Operand(operand.text + rest[0], is_quoted=False), rest.end()
     if not operand.is_quoted and base_operator == "=":
         _check_exact_operand(scanner, label, operand.text)
     if name.startswith("key"):

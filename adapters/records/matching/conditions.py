@@ -118,7 +118,9 @@ class ConditionRewriter:
     def _test_anywhere(self, raw: c.AnyContains, record: c.RecordContents) -> bool:
         if self._test_value(raw, record) or self._test_key_text(raw, record):
             return True
-        if not (self._detects_headers and record.headers and _SCALAR_TEXT.fullmatch(raw.part)):
+        if not (self._detects_headers and record.headers):
+            return False
+        if raw.part and not _SCALAR_TEXT.fullmatch(raw.part):
             return False
         return self._test_header(raw, c.PartialRecord(None, headers=record.headers))
 

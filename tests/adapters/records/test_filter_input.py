@@ -12,6 +12,7 @@ import pytest
 from ktui.adapters.records.filters.conditions import (
     AllOf,
     AnyContains,
+    AnyMatches,
     AnyOf,
     Condition,
     InTimeRange,
@@ -184,7 +185,7 @@ PIECES = [
 
 def texts_of(condition: Condition) -> list[bytes]:
     match condition:
-        case AnyContains(part):
+        case AnyContains(part) if not isinstance(condition, AnyMatches):
             return [part]
         case Negation(inner):
             return texts_of(inner)

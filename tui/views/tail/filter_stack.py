@@ -7,6 +7,7 @@ from functools import reduce
 from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters._wider import suggest_wider
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
@@ -30,14 +31,20 @@ class FilterStack:
         return " ".join(f"[{each.text}]" for each in self.filters) if self.filters[1:] else self.combined.text
 
     def add(self, new: Filter) -> FilterStack:
-        """Add a filter. It replaces those that it contradicts, such as a search for another key."""
+        """Add a filter. It replaces those that it contradicts, such as a search for another key, or widens."""
         if not new.text:
             return self
         kept = FilterStack((new,))
         for old in reversed(self.filters):
-            if old.text != new.text and kept.combined.intersect(old).contradiction is None:
+            if not _supersedes(new, old) and kept.combined.intersect(old).contradiction is None:
                 kept = FilterStack((old, *kept.filters))
         return kept
+
+
+def _supersedes(new: Filter, old: Filter) -> bool:
+    """Return whether a filter repeats another, or is what an empty result suggests in its place."""
+    suggestion = suggest_wider(old)
+    return new.text == old.text or (suggestion is not None and new.text == suggestion.text)
 
 
 def key_filter(record: Record, decoder: Decoder) -> str:

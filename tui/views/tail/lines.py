@@ -13,6 +13,7 @@ from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.records._account import START_GAPS, GapKind
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.plain import decode_prefix, decode_text
+from ktui.adapters.records.filters._wider import suggest_wider
 from ktui.adapters.records.filters.hints import syntax_hint
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import RecordWindow, TailCounts, TailSnapshot, TailState
@@ -478,6 +479,9 @@ def footnote_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line
     if view.account.older_note:
         lines.append((TextRun(view.account.older_note, Tone.MUTED),))
     lines += [(TextRun(safe(note), Tone.MUTED),) for note in reversed(view.notes)]
+    is_unexplained = has_no_matches and not (filter_hint or view.hints or view.has_undecoded or gaps)
+    if is_unexplained and (suggestion := suggest_wider(view.spec.filter)):
+        lines.append((TextRun(safe(str(suggestion)), Tone.ACCENT),))
     return tuple(lines[:2])
 
 
