@@ -1,8 +1,9 @@
-"""Deliver keys one at a time, each after the previous key has been fully handled.
+"""Deliver keys and clicks one at a time, each after the previous one has been fully handled.
 
 Textual passes a letter to the focused widget immediately, but runs a binding only after the key has bubbled up
 through several queues. When keys arrive together, the later ones would reach the previously focused widget. A
-screen that is still being composed has no focus at all, so keys sent to it are lost.
+screen that is still being composed has no focus at all, so keys sent to it are lost. Likewise, the second click
+of a double-click would reach a widget that the first is closing.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ from textual.command import CommandPalette
 from textual.message_pump import MessagePump
 
 from ktui.aliases import method_aliases
+from ktui.widgets.output._pointer import AimedEvent, PointerEvent, PointerGuard
 
 Result = TypeVar("Result")
 InputEvent = events.Key | events.Paste
@@ -45,7 +47,8 @@ class OrderedKeysApp(App[Result]):
 
     def __init__(self, *, ansi_color: bool | None = None) -> None:
         super().__init__(ansi_color=ansi_color)
-        self._keys: deque[InputEvent] = deque()
+        self._keys: deque[InputEvent | AimedEvent] = deque()
+        self._pointer = PointerGuard(self.CLICK_CHAIN_TIME_THRESHOLD)
         self._drain_task: asyncio.Task[None] | None = None
         self._key_queued = asyncio.Event()
         self.inputs = 0
@@ -54,7 +57,7 @@ class OrderedKeysApp(App[Result]):
     @property
     def has_waiting_keys(self) -> bool:
         """Return whether any keys or pastes are queued."""
-        return bool(self._keys)
+        return any(isinstance(event, InputEvent) for event in self._keys)
 
     def discard_queued_text(self) -> bool:
         """Discard the queued text and return True, or return False if a non-printable key is queued.
@@ -78,29 +81,51 @@ class OrderedKeysApp(App[Result]):
         return False
 
     async def on_event(self, event: events.Event) -> None:
-        """Queue a key or paste if earlier input is still being handled, and dispatch other events normally."""
+        """Queue a key, paste or click if earlier input is still being handled, and dispatch other events normally."""
         if isinstance(event, events.Key) and event.key == NEW_LINE:
             event = events.Key("enter", "\r")
         if isinstance(event, InputEvent | events.MouseDown) and not event.is_forwarded:
             self.inputs += 1
         if isinstance(event, InputEvent) and _should_queue(event):
-            must_wait = (
-                self._drain_task is not None
-                or self._is_screen_opening()
-                or self._must_wait_for_palette(event)
-            )
-            if must_wait:
-                self._keys.append(event)
-                self._key_queued.set()
-            if self._drain_task is None:
-                self._drain_task = asyncio.create_task(self._drain_key_queue(), name="keys in order")
-            if must_wait:
-                return
-        await super().on_event(event)
+            await self._dispatch_in_order(event)
+        elif isinstance(event, PointerEvent) and not event.is_forwarded:
+            aimed = AimedEvent(event, None if self._is_screen_opening() else self.screen)
+            if not isinstance(event, events.MouseMove):
+                await self._dispatch_in_order(aimed)
+            elif event.button and self._drain_task is not None:
+                self._queue_drag(aimed)
+            else:
+                await self._dispatch_input(aimed)
+        else:
+            await super().on_event(event)
 
-    async def _dispatch_input(self, event: InputEvent) -> None:
-        """Pass a dequeued key or paste to Textual's normal event handling."""
-        await super().on_event(event)
+    def _queue_drag(self, move: AimedEvent) -> None:
+        """Queue a drag behind its press. Only the newest position is kept, so that dragging builds no backlog."""
+        last = self._keys[-1] if self._keys else None
+        if isinstance(last, AimedEvent) and isinstance(last.event, events.MouseMove):
+            self._keys.pop()
+        self._keys.append(move)
+        self._key_queued.set()
+
+    async def _dispatch_in_order(self, event: InputEvent | AimedEvent) -> None:
+        """Dispatch input now, or queue it if earlier input is still being handled."""
+        must_wait = (
+            self._drain_task is not None or self._is_screen_opening() or self._must_wait_for_palette(event)
+        )
+        if self._drain_task is None:
+            self._drain_task = asyncio.create_task(self._drain_key_queue(), name="keys in order")
+        if must_wait:
+            self._keys.append(event)
+            self._key_queued.set()
+        else:
+            await self._dispatch_input(event)
+
+    async def _dispatch_input(self, event: InputEvent | AimedEvent) -> None:
+        """Pass input to Textual's normal event handling, unless it is a mouse event whose target has closed."""
+        if not isinstance(event, AimedEvent):
+            await super().on_event(event)
+        elif self.screen_stack and self._pointer.admits(event, self.screen):
+            await super().on_event(event.event)
 
     async def _drain_key_queue(self) -> None:
         """Dispatch queued keys one by one, waiting for each to be handled, until none are left."""
@@ -134,7 +159,7 @@ class OrderedKeysApp(App[Result]):
         """Return whether a screen is about to open or is not yet mounted."""
         return self.holds_keys() or not (self.screen_stack and self.screen.is_mounted)
 
-    def _must_wait_for_palette(self, event: InputEvent) -> bool:
+    def _must_wait_for_palette(self, event: InputEvent | AimedEvent) -> bool:
         """Return whether this key must wait for the command palette to finish searching.
 
         Otherwise the key would select a result of the previous query.
@@ -147,23 +172,25 @@ class OrderedKeysApp(App[Result]):
         )
 
     async def _settle(self) -> None:
-        """Wait until no messages are in flight between the focused widget and the app."""
+        """Wait until no messages are in flight between the focused or clicked widget and the app."""
         await _wait_for_queue(self)
-        quiet, before = 0, self._focus_ancestry()
+        quiet, before = 0, self._input_ancestry()
         for _ in range(MAX_ROUNDS):
             if quiet == QUIET_ROUNDS or not self.is_running:
                 return
             for pump in before:
                 await _wait_for_queue(pump)
-            chain = self._focus_ancestry()
+            chain = self._input_ancestry()
             is_quiet = chain == before and not any(pump.message_queue_size for pump in chain)
             quiet, before = (quiet + 1 if is_quiet else 0), chain
 
-    def _focus_ancestry(self) -> list[MessagePump]:
-        """Return the focused widget (or the screen) and its ancestors, innermost first."""
+    def _input_ancestry(self) -> list[MessagePump]:
+        """Return the clicked widget, the focused widget (or the screen) and their ancestors, innermost first."""
         if not self.screen_stack:
             return []
-        return [*(self.focused or self.screen).ancestors_with_self]
+        focused, pressed = (self.focused or self.screen).ancestors_with_self, self._pointer.pressed
+        clicked = pressed.ancestors_with_self if pressed is not None and pressed.is_attached else []
+        return [*(node for node in clicked if node not in focused), *focused]
 
 
 def _should_queue(event: InputEvent) -> bool:

@@ -6,8 +6,9 @@ from typing import ClassVar
 
 import pytest
 from textual import events, on
-from textual.app import ComposeResult
+from textual.app import ComposeResult, SystemCommand
 from textual.binding import Binding, BindingType
+from textual.command import CommandList
 from textual.pilot import Pilot
 
 from ktui.widgets.bars.filter_bar import FilterBar
@@ -115,3 +116,59 @@ async def test_dialog_opened_programmatically_receives_keystrokes_typed_before_i
         app.action_open_dialog()
         app.put("y", "e", "s", "enter")
         await until(pilot, lambda: app.dialog_results == [True])
+
+
+class ClickedApp(OpeningApp):
+    """Counts the clicks that reach its main screen, and the runs of its only palette command."""
+
+    CLICK_CHAIN_TIME_THRESHOLD = PATIENCE_S
+    clicks = runs = 0
+
+    def get_system_commands(self, screen):
+        yield SystemCommand("Run", "", lambda: setattr(self, "runs", self.runs + 1))
+
+    def on_click(self, event):
+        self.clicks += event.widget is self.screen_stack[0]
+
+    def click(self, x, y):
+        for kind in (events.MouseDown, events.MouseUp):
+            self.post_message(kind(None, x, y, 0, 0, 1, False, False, False))
+
+    async def double_click(self, pilot, place, passes):
+        """Click twice, this many passes of the event loop apart, and wait until both clicks were handled."""
+        self.click(*place)
+        for _ in range(passes):
+            await asyncio.sleep(0)
+        self.click(*place)
+        self.put("a")
+        await until(pilot, lambda: self.noted == 1)
+
+
+@pytest.mark.parametrize("passes", [0, 10, 30, 300])
+async def test_double_click_closes_a_notification_and_does_not_reach_what_is_below(passes):
+    app = ClickedApp()
+    async with app.run_test(notifications=True) as pilot:
+        app.notify("Times are shown in UTC.", timeout=PATIENCE_S)
+        await until(pilot, lambda: any(toast.region for toast in app.query("Toast")))
+        await app.double_click(pilot, app.query_one("Toast").content_region.offset, passes)
+        await until(pilot, lambda: not app.query("Toast"))
+        assert app.clicks == 0
+
+
+@pytest.mark.parametrize("passes", [0, 10, 300])
+@pytest.mark.parametrize("is_on_entry", [False, True])
+async def test_double_click_closes_the_palette_once(is_on_entry, passes):
+    app = ClickedApp()
+    async with app.run_test() as pilot:
+        await pilot.press("ctrl+p")
+        entries = app.screen.query_one(CommandList)
+        await until(pilot, lambda: entries.option_count == 1 and bool(entries.content_region))
+        await app.double_click(pilot, (3, entries.content_region.y if is_on_entry else 23), passes)
+        assert (len(app.screen_stack), app.runs, app.clicks) == (1, is_on_entry, 0)
+
+
+async def test_both_clicks_of_a_double_click_reach_a_widget_that_stays():
+    app = ClickedApp()
+    async with app.run_test() as pilot:
+        await app.double_click(pilot, (40, 12), 0)
+        assert app.clicks == 2
