@@ -6,7 +6,7 @@ from typing import Final
 
 from ktui.tui.console.state import ConsoleState
 from ktui.widgets.lines.lines_panel import LinesPanel
-from ktui.widgets.lines.segments import StatusSegment, arrange
+from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import TextRun, Tone
 from ktui.widgets.text.fitting import cut_start
 
@@ -21,21 +21,24 @@ class PinnedTail(LinesPanel):
     def follow(self, state: ConsoleState) -> None:
         """Show the pinned tail, or hide the pane if there is none or the Records screen shows it."""
         tail = state._tail
-        is_shown = tail is not None and tail.is_pinned and not tail.is_shown
+        if tail is None:
+            return
+        tail.divide_rate_limit()  # A tail can end by itself while no screen shows it.
         is_frozen = state.is_paused and self.display
-        self.set_class(is_shown, "-open")
-        if tail is None or not is_shown or is_frozen:
+        self.set_class(tail.has_pane, "-open")
+        if not tail.has_pane or is_frozen:
             return
         width, rows = self.app.size.width, min(_MAX_ROWS, max(_MIN_ROWS, self.app.size.height // 6))
-        title = arrange((StatusSegment((TextRun("──", Tone.RULE),)), *tail.title()), width)
-        records = tail.lines(width, rows)
+        title, *records = tail.pane(width, rows)
         self.show((title, *records, *[()] * (rows - len(records))))
 
 
 def tail_segments(state: ConsoleState, width: int) -> tuple[StatusSegment, ...]:
     """Return the header's note of a running tail. It is never dropped, because the tail puts load on the brokers."""
-    tail = state._tail
-    if tail is None or tail.is_shown or not tail.is_running:
+    topics = () if state._tail is None else state._tail.background_topics()
+    if not topics:
         return ()
-    text = f"tailing {cut_start(tail.topic, 20)}" if width >= _NAMES_TOPIC_FROM_WIDTH else "tailing"
+    text = f"tailing {cut_start(topics[0], 20)}" if width >= _NAMES_TOPIC_FROM_WIDTH else "tailing"
+    if len(topics) > 1:
+        text = f"{len(topics)} tails"
     return (StatusSegment((TextRun(text, Tone.ACCENT),), grow_right=True),)

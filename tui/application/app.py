@@ -53,6 +53,7 @@ from ktui.tui.themes.saved_theme import save_theme
 from ktui.tui.themes.themed_app import ThemedApp
 from ktui.tui.tty import terminal, unexpected_errors
 from ktui.tui.views import keys
+from ktui.tui.views._pin_changed import PinChanged
 from ktui.tui.views.messages import (
     Navigate,
     NewsArrived,
@@ -368,6 +369,11 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self.page_stack.forget(topic_location(event.name))
         if self.page_stack.here != before:
             await self.show_place(self.page_stack.here)
+
+    @on(PinChanged)
+    def _handle_pin_changed(self) -> None:
+        self.show_header(with_tabs=False)
+        self.show_keys()
 
     @on(OffersChanged)
     def _handle_offers_changed(self) -> None:

@@ -5,22 +5,23 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Protocol
 
 if TYPE_CHECKING:
-    from ktui.widgets.lines.segments import StatusSegment
     from ktui.widgets.text.cells import Line
 
 
 class BackgroundTail(Protocol):
-    """A tail that goes on while another screen is shown."""
-
-    is_pinned: bool
+    """The tails that continue while another screen is shown: that of the Records screen, and the pinned one."""
 
     @property
-    def topic(self) -> str: ...
+    def is_pinned(self) -> bool: ...
     @property
-    def is_running(self) -> bool: ...
-    @property
-    def is_shown(self) -> bool:
-        """Return whether the tail's own screen is displayed."""
+    def has_pane(self) -> bool:
+        """Return whether there is a pinned tail that does not already fill the screen."""
+
+    def background_topics(self) -> tuple[str, ...]:
+        """Return the topic of each running tail, except the one that fills the screen."""
+
+    def divide_rate_limit(self) -> None:
+        """Give each tail that is still reading an equal part of the rate limit."""
 
     def commands(self) -> frozenset[str]:
         """Return the names of the commands that act on the tail from any screen."""
@@ -28,5 +29,5 @@ class BackgroundTail(Protocol):
     def run_command(self, name: str) -> str:
         """Run one of those commands, and return a confirmation."""
 
-    def title(self) -> tuple[StatusSegment, ...]: ...
-    def lines(self, width: int, rows: int) -> tuple[Line, ...]: ...
+    def pane(self, width: int, rows: int) -> tuple[Line, ...]:
+        """Return the pin's title and up to `rows` more lines."""

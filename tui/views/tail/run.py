@@ -5,13 +5,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from concurrent.futures import Future
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.running_tail import RunningTail
 from ktui.adapters.records.search.topics import is_multi_topic
-from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.adapters.records.tail_snapshot import TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords, Start, StartOffsets
 from ktui.aliases import method_aliases
@@ -42,6 +43,8 @@ class TailRun:
         self._newest: TailSnapshot | None = None
         self._is_wake_pending = False
         self._is_stopped = False
+        self._readers = 1
+        """The number of tails that divide the rate limit of `spec`."""
         self._running: RunningTail | None = None
         self.failure: str | None = None
         """The reason why the tail could not be started, or None."""
@@ -76,7 +79,26 @@ class TailRun:
         self._running = future.result()
         if self._is_stopped:
             self._running.stop()
-        self._running.want(self.spec)
+        self._send_spec()
+
+    def _send_spec(self) -> None:
+        """Pass the spec to the tail if it has started, with this tail's part of the rate limit."""
+        spec = self.spec
+        if self._readers > 1 and spec.bytes_per_s is not None:
+            spec = replace(spec, bytes_per_s=spec.bytes_per_s // self._readers)
+        if self._running is not None:
+            self._running.want(spec)
+
+    def _share_rate_limit(self, readers: int) -> None:
+        """Use only this tail's part of a rate limit that applies to `readers` tails together."""
+        if readers != self._readers:
+            self._readers = readers
+            self._send_spec()
+
+    @property
+    def _is_reading(self) -> bool:
+        has_ended = self._newest is not None and self._newest.state is TailState.ENDED
+        return not (has_ended or self._is_stopped) and self.failure is None
 
     def _publish(self, snapshot: TailSnapshot) -> None:
         """Store a new snapshot and wake the screen."""
@@ -98,8 +120,7 @@ class TailRun:
         """Apply a new spec to the tail. If the tail is still starting, the spec is applied once it runs."""
         self.spec = spec
         self._is_stopped = False  # A new spec can restart a stopped tail, which only its snapshots reveal.
-        if self._running is not None:
-            self._running.want(spec)
+        self._send_spec()
 
     def stop(self) -> None:
         """Stop the tail, or have it stopped as soon as it has started."""

@@ -33,12 +33,13 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.resources.records import SelectedRecord
 from ktui.tui.screen_names import ScreenName
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views._pin_changed import PinChanged
 from ktui.tui.views.draw_throttle import DrawThrottle
 from ktui.tui.views.keys import RECORD_FILTER_KEY_HINTS
 from ktui.tui.views.messages import Navigate, Say
 from ktui.tui.views.tail import lines as tail_lines
 from ktui.tui.views.tail import search_lines
-from ktui.tui.views.tail._background import TailSummary
+from ktui.tui.views.tail._tails import ConsoleTails
 from ktui.tui.views.tail.filter_stack import FilterStack, key_filter
 from ktui.tui.views.tail.formats import FORMAT_COMMANDS, format_labels, with_format
 from ktui.tui.views.tail.queries import QueryRun, counting_by, query_labels
@@ -108,7 +109,7 @@ class TailView(View):
         self._footnotes = LinesPanel(wrap=True, classes="footnote")
         self._pacing = DrawThrottle(self, self._draw, state.monotonic)
         self._topic = ""
-        self._run: TailRun | None = None
+        self._tails = ConsoleTails(state, self, self._note_stop)
         self._tail: TailSnapshot | None = None
         self._filters = FilterStack()
         self._filter_draft = ""
@@ -128,11 +129,14 @@ class TailView(View):
         self._filter_error = ""
         self._command_record: Record | None = None
         """The record that a command from the record page acts on. It may be a neighbour that is not in the list."""
-        self._summary: TailSummary | None = None
         self._stop_timer: Timer | None = None
         self._restarts_when_shown = False
         self.away: str | None = None
         """The message that explains why the tail was stopped in the background, or None if it was not."""
+
+    @property
+    def _run(self) -> TailRun | None:
+        return self._tails.current
 
     def content(self) -> Sequence[Widget]:
         self._footnotes.display = False
@@ -161,15 +165,12 @@ class TailView(View):
 
     def _close(self) -> None:
         """Schedule the tail to stop, so that a quick look at a topic does not leave a consumer behind."""
-        if self._summary is not None and not self._summary.is_pinned:
+        if self._run is not None and not self._tails.is_shared:
             self._stop_timer = self.set_timer(HIDDEN_TIMEOUT_S, self._stop_if_hidden)
 
-    def _stop_from_elsewhere(self) -> None:
-        """Stop and unpin the tail at the user's request on another screen. Its records stay."""
-        if self._run is not None and self._summary is not None:
-            self._run.stop()
-            self._summary.is_pinned = False
-            self.away = f"Stopped. {self._resume_hint}"
+    def _note_stop(self) -> None:
+        """Say how to resume a tail that the user stopped from another screen. Its records stay."""
+        self.away = f"Stopped. {self._resume_hint}"
 
     @property
     def _resume_hint(self) -> str:
@@ -177,14 +178,13 @@ class TailView(View):
         return f"Press {self.state.key('follow')} to {action}."
 
     def on_unmount(self) -> None:
-        if self._run is not None:
-            self._run.stop()
+        for run in self._tails.runs:
+            run.stop()
 
     def _stop_if_hidden(self) -> None:
         """Stop the tail if it is still out of sight, and store a message that says how to resume it."""
         self._stop_timer = None
-        is_pinned = self._summary is not None and self._summary.is_pinned
-        if self._run is not None and not (self.is_shown or is_pinned or self._run._is_stopped):
+        if self._run is not None and not (self.is_shown or self._tails.is_shared or self._run._is_stopped):
             self._run.stop()
             self.away = f"Stopped after one minute in the background. {self._resume_hint}"
             self._restarts_when_shown = self.lines.is_following
@@ -212,9 +212,6 @@ class TailView(View):
         self._show_tail(location, spec, FilterStack().add(spec.filter), bool(location.start))
 
     def _show_tail(self, location: Location, spec: TailSpec, filters: FilterStack, has_start: bool) -> None:
-        if self._summary is not None and self._summary.is_pinned and spec.topic != self._topic:
-            self._summary.is_pinned = False
-            self.post_message(Say(f"This tail replaces the pinned tail of {self._summary.topic}."))
         self._topic, self._filters, self._has_chosen_start = spec.topic, filters, has_start
         self._start_location, self._is_changed_since, self._filter_draft = location, False, ""
         self.decoder.formats = spec.formats
@@ -226,20 +223,27 @@ class TailView(View):
         """Parse a start position relative to the current time. Raises `ValueError` if it is invalid."""
         return parse_start(text, round(self.state.now() * 1000), self.state.times.shown_zone)
 
-    def _start_tail(self, spec: TailSpec) -> None:
-        """Stop any running tail and start a new one with `spec`."""
-        if self._run is not None:
-            self._run.stop()
+    def _start_tail(self, spec: TailSpec, *, is_restart: bool = False) -> None:
+        """Replace the screen's tail with one for `spec`. A pinned tail continues, unless this restarts it."""
         self.away, self._restarts_when_shown = None, False
         self._tail = self._list.revision = self._list.in_full = None
         self.lines.empty_text = "Reading…"
-        self._run = QueryRun(self.state, spec, lambda run: self.post_message(self.Arrived(run)))
-        is_pinned = self._summary is not None and self._summary.is_pinned
-        self.state._tail = self._summary = TailSummary(
-            self.state, self.decoder, self._run, self, self._stop_from_elsewhere
-        )
-        self._summary.is_pinned = is_pinned
+        self._tails.open(spec, self._create_run, is_restart=is_restart)
+        self.state._tail = self._tails
         self._update_footer()
+        if self._tails.is_pinned:
+            self.post_message(PinChanged())
+
+    def _create_run(self, spec: TailSpec) -> TailRun:
+        return QueryRun(self.state, spec, lambda run: self.post_message(self.Arrived(run)))
+
+    def _change_tail(self, spec: TailSpec) -> None:
+        """Apply a new spec to the screen's tail, or to a copy of it if it is pinned."""
+        if self._tails.is_shared:
+            self._list.reset(is_search=is_multi_topic(self._topic))
+            self._start_tail(spec)
+        elif self._run is not None:
+            self._run.update_spec(spec)
 
     def _parse_filter(self, text: str) -> Filter | None:
         """Parse a filter expression. If it is invalid, store the error message for display and return None."""
@@ -271,7 +275,7 @@ class TailView(View):
         snapshot = run.take() if run is not None else None
         if snapshot is not None:
             self._tail = snapshot
-            if self._summary is not None and self._summary.is_running:  # A new filter can restart the tail.
+            if run is not None and run._is_reading:  # A new filter can restart the tail.
                 self.away, self._restarts_when_shown = None, False
             if snapshot.filter_revision != self._list.revision:
                 self._list.in_full = None
@@ -309,7 +313,7 @@ class TailView(View):
         self._follow_playback()
         run = self._run
         if run is not None and run.failure is not None and self._tail is None:
-            self._start_tail(run.spec)
+            self._start_tail(run.spec, is_restart=True)
         if self._list.is_outdated:
             self._list.look = None
         self._pacing.draw_now()
@@ -337,7 +341,8 @@ class TailView(View):
         if self.state.player is not None and self._run is not None:
             before, self._played_to = self._played_to, self.state.player.playing.at
             if self._played_to < before:
-                self._run.update_spec(self._run.spec.beginning_at(self._run.spec.start))
+                for run in self._tails.runs:
+                    run.update_spec(run.spec.beginning_at(run.spec.start))
 
     # Title, commands and selection
 
@@ -364,13 +369,12 @@ class TailView(View):
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels, with `produce` labelled "resend" while a record is selected, and
-        `pin-tail` labelled "unpin" while the tail is pinned.
+        `pin-tail` labelled with its current effect.
         """
         keys = dict(self.KEYS)
         if self._selected_record() is not None:
             keys["produce"] = "resend"
-        if self._summary is not None and self._summary.is_pinned:
-            keys["pin-tail"] = "unpin"
+        keys["pin-tail"] = self._tails.pin_label
         return keys
 
     def offered_commands(self) -> frozenset[str]:
@@ -417,7 +421,7 @@ class TailView(View):
                 self._is_export_cancelled = True
                 self.workers.cancel_group(self, "export")
             case "stop-reading" if self._run is not None:
-                self._run.stop()
+                self._tails.stop_current()
                 self._is_changed_since = True
             case "find-elsewhere" if (
                 selected := self.current_selection().resource_as(SelectedRecord)
@@ -434,7 +438,7 @@ class TailView(View):
                 self._restart()
             case "all-partitions" if self._run is not None and self._tail is not None:
                 reads_all = not self._tail.spec.reads_all_partitions
-                self._run.update_spec(replace(self._run.spec, reads_all_partitions=reads_all))
+                self._change_tail(replace(self._run.spec, reads_all_partitions=reads_all))
             case "export":
                 self.export_table(self._topic, "json")
 
@@ -452,7 +456,7 @@ class TailView(View):
         if isinstance(spec.start, StartOffsets) and self._tail.account.of_kind(GapKind.TOPIC_DELETED):
             spec = replace(spec, start=EARLIEST)  # The offsets belong to the deleted topic.
         self._list.reset(is_search=is_multi_topic(self._topic))
-        self._start_tail(spec)
+        self._start_tail(spec, is_restart=True)
         self.lines.follow()
         super().update_view()
 
@@ -486,7 +490,7 @@ class TailView(View):
                 raise CommandError(str(error)) from None
             self.lines.follow()
             self.away, self._has_chosen_start = None, True
-            self._run.update_spec(self._run.spec.beginning_at(start))
+            self._change_tail(self._run.spec.beginning_at(start))
             return f"Reading from {start}."
         return self._set_rate_limit(parse_rate_limit(argument))
 
@@ -499,15 +503,14 @@ class TailView(View):
 
     def change_pace(self, factor: float) -> str:
         """Divide the rate limit by `factor`, and return a message with the new limit."""
-        current = self._tail.spec.bytes_per_s if self._tail is not None else None
+        current = self._run.spec.bytes_per_s if self._run is not None else None
         if current is None:
             return "No rate limit is set. Type :rate-limit 10 to limit reads to 10 MB/s."
         return self._set_rate_limit(scale_rate_limit(current, factor))
 
     def _set_rate_limit(self, limit: int | None) -> str:
         """Set the rate limit in bytes per second, or remove it if None, and return a confirmation."""
-        if self._run is not None:
-            self._run.update_spec(replace(self._run.spec, bytes_per_s=limit))
+        self._tails.set_rate_limit(limit)
         return tail_lines.rate_limit_message(limit)
 
     def _toggle_following(self) -> None:
@@ -515,7 +518,7 @@ class TailView(View):
         snapshot, run = self._tail, self._run
         if self.away is not None and snapshot is not None and run is not None:
             start = run.spec.start if run.spec.query.latest_per_key else resume_position(snapshot)
-            self._start_tail(replace(run.spec, start=start))
+            self._start_tail(replace(run.spec, start=start), is_restart=True)
             self.lines.follow()
         elif self.lines.is_following:
             self._list.stop_following(snapshot)
@@ -581,7 +584,7 @@ class TailView(View):
         if filters.label != self._filters.label and self._run is not None:
             self._filters, self._is_changed_since = filters, True
             spec, wanted = self._run.spec, filters.combined
-            self._run.update_spec(
+            self._change_tail(
                 with_filter(spec, wanted) if spec.query.is_plain else replace(spec, filter=wanted)
             )
         super().update_view()

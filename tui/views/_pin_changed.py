@@ -1,0 +1,9 @@
+"""The message that makes the application redraw the pinned tail."""
+
+from __future__ import annotations
+
+from textual.message import Message
+
+
+class PinChanged(Message):
+    """A message that the Records screen has left or rejoined the pinned tail, whose pane must appear or go."""
