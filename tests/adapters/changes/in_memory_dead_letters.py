@@ -66,7 +66,7 @@ class InMemoryDeadLetters:
             self.admin.link.set_handler(api, handler)
 
     def make(self, topic: str, partitions: int = 1) -> None:
-        self.admin.put(topic, ((1,),) * partitions, topic_id=topic.encode().ljust(16, b".")[:16])
+        self.admin.put(topic, ((1,),) * partitions, topic_id=topic.encode().ljust(16, b".")[-16:])
 
     def put(self, place: Place, key: bytes | None, value: bytes | None, headers: Headers = ()) -> None:
         builder = DefaultRecordBatchBuilder(2, 0, 0, -1, -1, -1, 1 << 24)

@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
 import pytest
 
@@ -49,6 +49,7 @@ from tests.adapters.groups.causes import fact_builders
 from tests.adapters.latency.measurements import STALLING, activity, diagnosed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.clients.dead_letters import spring_headers
+from tests.support.naming import Naming, renamed, short
 from tests.support.queries import serve_records
 from tests.tui import group_builders as groups
 from tests.tui import states
@@ -66,6 +67,15 @@ from tests.tui.views.topic.sample_key_stats import STATS
 from tests.tui.views.topic.sample_producers import WRITER
 from tests.tui.views.upgrade_stubs import Check
 
+T = TypeVar("T")
+
+_NAMES: Final = frozenset(
+    {"orders", "payments", "invoices", "audit.log", "events"}
+    | {"billing", "archiver", "audit", "payer"}
+    | {"orders-to-s3", "payments-to-lake", "from-postgres"}
+    | {"ann", "alice", "bob"}
+)
+"""The topics, groups, connectors and users that a naming scheme applies to."""
 SUBJECTS: Final[Mapping[str, str | int]] = {
     "topic": "orders",
     "broker": 1,
@@ -98,6 +108,11 @@ _TRANSACTIONS: Final = TransactionsSnapshot(
 )
 
 
+def named(value: T, naming: Naming) -> T:
+    """Return a name, a `Location` or other data as a console that was filled with this naming scheme has it."""
+    return renamed(value, naming, _NAMES)
+
+
 def _returning(result: object) -> Callable[..., Awaitable[Any]]:
     async def fetch(*_: object, **__: object) -> object:
         return result
@@ -111,7 +126,7 @@ def _group_history() -> GroupHistory:
     return replace(found, past=replace(found.past, generations=(*found.past.generations, later)))
 
 
-def _stub_reads(monkeypatch: pytest.MonkeyPatch) -> None:
+def _stub_reads(monkeypatch: pytest.MonkeyPatch, naming: Naming) -> None:
     """Stub the responses to the requests that views send themselves."""
     moves = tuple(
         ReassignmentProgress(name, 0, 1, (3,), (2,), (1, 2, 3), copied, 5_000)
@@ -121,13 +136,6 @@ def _stub_reads(monkeypatch: pytest.MonkeyPatch) -> None:
         Quota({"user": "ann"}, {"producer_byte_rate": 1e6}),
         Quota({"user": "bob"}, {"consumer_byte_rate": 2e6}),
     )
-    stuck = (
-        fact_builders.part(
-            index, end=50, committed=7, unread=fact_builders.unread(7, 60), seen_from=fact_builders.NOW - 60
-        )
-        for index in (1, 2)
-    )
-    facts = fact_builders.group(*stuck, fact_builders.part(3, end=5, committed=9))
     for module, name, result in (
         (acls_view, "fetch_acls", RULES),
         (access, "fetch_acls", RULES),
@@ -146,30 +154,45 @@ def _stub_reads(monkeypatch: pytest.MonkeyPatch) -> None:
         (sampler, "sample_keys", STATS),
         (last_writes, "fetch_last_writes", {"invoices": round(NOW * 1_000) - 30_000, "audit.log": None}),
     ):
-        monkeypatch.setattr(module, name, _returning(result))
-    serve_records(monkeypatch, [record(0, b"ann"), record(1, b"ann"), record(2, b"bob")])
-    inspection = SimpleNamespace(group="billing", poll=_returning(facts))
+        monkeypatch.setattr(module, name, _returning(named(result, naming)))
+
+
+def _stub_checks(monkeypatch: pytest.MonkeyPatch, naming: Naming) -> None:
+    """Stub the readers and checks that views create."""
+    serve_records(monkeypatch, named([record(0, b"ann"), record(1, b"ann"), record(2, b"bob")], naming))
+    stuck = (
+        fact_builders.part(
+            index, end=50, committed=7, unread=fact_builders.unread(7, 60), seen_from=fact_builders.NOW - 60
+        )
+        for index in (1, 2)
+    )
+    facts = fact_builders.group(*stuck, fact_builders.part(3, end=5, committed=9))
+    inspection = SimpleNamespace(group=naming("billing"), poll=_returning(named(facts, naming)))
     monkeypatch.setattr(causes_view, "GroupInspection", lambda *_, **__: inspection)
     monkeypatch.setattr(upgrade_view, "UpgradeCheck", lambda *_: Check())
-    monkeypatch.setattr(review_view, "TopicReviewer", Reviewer(replace(REVIEW, findings=REVIEW.findings[:2])))
-    monkeypatch.setattr(MirrorMonitor, "check", _returning(PeerReport("prod", MIRROR_REPORT)))
+    monkeypatch.setattr(
+        review_view, "TopicReviewer", Reviewer(named(replace(REVIEW, findings=REVIEW.findings[:2]), naming))
+    )
+    monkeypatch.setattr(MirrorMonitor, "check", _returning(PeerReport("prod", named(MIRROR_REPORT, naming))))
     monkeypatch.setattr(poller, "StopCheck", Brokers().check)
     monkeypatch.setattr(poller, "fetch_current_quorum", quorum_of)
     worker = SimpleNamespace(
-        active_topics=_returning(("orders",)),
-        connector=_returning(SimpleNamespace(config={"tasks.max": "2", "topics": "orders"})),
+        active_topics=_returning((naming("orders"),)),
+        connector=_returning(SimpleNamespace(config={"tasks.max": "2", "topics": naming("orders")})),
     )
     monkeypatch.setattr(clusters, "worker_at", lambda *_: worker)
 
 
-def _cluster(directory: Path) -> SimpleNamespace:
+def _cluster(directory: Path, naming: Naming) -> SimpleNamespace:
     """Return a cluster with two causes of dead letters, one of which has two records."""
     dead_letters = with_dead_letters(FakeAdmin(), 0)
+    orders, dlq = named(("orders", DLQ), naming)
+    if naming is not short:
+        dead_letters.make(orders, 2)
+        dead_letters.make(dlq)
     for offset, error in enumerate(("a.Unknown", "a.Unknown", "b.Timeout")):
-        dead_letters.put(("orders", 1), b"c%d" % offset, b"{}")
-        dead_letters.put(
-            (DLQ, 0), b"c%d" % offset, b"{}", spring_headers("orders", 1, offset, error, "failed")
-        )
+        dead_letters.put((orders, 1), b"c%d" % offset, b"{}")
+        dead_letters.put((dlq, 0), b"c%d" % offset, b"{}", spring_headers(orders, 1, offset, error, "failed"))
     target = ConnectionConfig()
     return SimpleNamespace(
         target=target,
@@ -179,13 +202,13 @@ def _cluster(directory: Path) -> SimpleNamespace:
         pool=SilentPool(),
         poll=SimpleNamespace(rates=SimpleNamespace(borrowed_bytes=0.0)),
         log_level_timers=None,
-        transactions=SimpleNamespace(scan=_returning(_TRANSACTIONS)),
+        transactions=SimpleNamespace(scan=_returning(named(_TRANSACTIONS, naming))),
         zookeeper=None,
         controllers=None,
     )
 
 
-def _publish_state(ui: Console) -> None:
+def _publish_state(ui: Console, naming: Naming) -> None:
     """Publish a cluster that has lost broker 2 and fenced broker 3, with traffic, groups, connectors and events."""
     snapshot = without_broker_2(small())
     snapshot = replace(
@@ -197,8 +220,8 @@ def _publish_state(ui: Console) -> None:
     )
     connect = states.connectors()
     sink = groups.detail("connect-orders-to-s3", groups.part(0, 10, 500), groups.part(1, 20, 30))
-    ui.feed.publish(
-        snapshot,
+    state = SimpleNamespace(
+        snapshot=snapshot,
         rates=rates(
             {"orders": (900.5,) * 4, "payments": (80.0,) * 4, "invoices": (0.0,) * 4, 1: (500.0,) * 4},
             bytes_each={"orders": 10.0, "payments": 2_000.0, "invoices": 1.0},
@@ -215,6 +238,7 @@ def _publish_state(ui: Console) -> None:
         latency=LatencySnapshot(diagnosed(activity(remote=40), (), (STALLING, activity(local=9)))),
         timeline=states.healthy().timeline,
     )
+    ui.feed.publish(**named(vars(state), naming))
 
 
 def exported_files(extension: str = "*") -> list[Path]:
@@ -223,15 +247,23 @@ def exported_files(extension: str = "*") -> list[Path]:
 
 
 @asynccontextmanager
-async def filled_console(monkeypatch: pytest.MonkeyPatch, directory: Path) -> AsyncIterator[Console]:
-    """Run a console that is wide enough for most columns, with `directory` as the current directory."""
+async def filled_console(
+    monkeypatch: pytest.MonkeyPatch,
+    directory: Path,
+    naming: Naming = short,
+    size: tuple[int, int] = (160, 24),
+) -> AsyncIterator[Console]:
+    """Run a console with `directory` as the current directory. By default it is wide enough for most columns."""
     monkeypatch.chdir(directory)
-    _stub_reads(monkeypatch)
+    _stub_reads(monkeypatch, naming)
+    _stub_checks(monkeypatch, naming)
     with StubRegistry() as registry:
         for name in ("orders-value", "payments-value"):
-            registry.add_subject(name, {"type": "record", "name": name[:3], "fields": []})
-        async with console(size=(160, 24), cluster=_cluster(directory), schema_registry=registry.url) as ui:
+            registry.add_subject(named(name, naming), {"type": "record", "name": name[:3], "fields": []})
+        async with console(
+            size=size, cluster=_cluster(directory, naming), schema_registry=registry.url
+        ) as ui:
             ui.feed.cluster.pictures = SimpleNamespace(snapshot=lambda: ui.feed.picture.snapshot)
-            _publish_state(ui)
+            _publish_state(ui, naming)
             await ui.settle()
             yield ui
