@@ -29,7 +29,7 @@ from ktui.tui.console.recordings import OpenedRecording
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.snoozed_problems import SnoozedProblems, default_snooze_path
 from ktui.tui.problems.verdict import MAX_TITLE_WIDTH, health_verdict
-from ktui.tui.text.header import HeaderContext, _leaving_room_for_name, age_line, header_segments, stale_age
+from ktui.tui.text.header import HeaderContext, age_line, header_segments, stale_age
 from ktui.tui.text.replay import replay_line
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.tty.charset import Charset
@@ -234,7 +234,7 @@ class ConsoleState:
             spare = width - required_width(header_segments(self.snapshot, context))
             if spare > 0:
                 return self._header_context(MAX_TITLE_WIDTH + spare)
-        return _leaving_room_for_name(self.snapshot, context, width) if width else context
+        return context
 
     def _header_context(self, title_width: int) -> HeaderContext:
         """Return the header's data, with the worst problem's title shortened to `title_width`."""

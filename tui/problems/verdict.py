@@ -2,25 +2,35 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, fit_problem_title, problem_title
+from ktui.tui.problems.descriptions import (
+    MIN_NAME_WIDTH,
+    SEVERITY_SIGN,
+    SEVERITY_TONE,
+    fit_problem_title,
+    problem_title,
+)
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
 from ktui.widgets.text.cells import Tone
-from ktui.widgets.text.fitting import cut_start
+from ktui.widgets.text.fitting import cut, cut_start, text_width
 
 NOT_YET: Final = "○"
 LOCAL: Final = TimeFormatter()
 MAX_TITLE_WIDTH: Final = 40
 """The width to which the header shortens the worst problem's title, unless it has space to spare."""
+_NAME: Final = "{name}"
+_NAME_AND_VERB: Final = re.compile(r"^{name}\S* (is|has a|has) |( on)? {name}")
 
 
 def health_verdict(
@@ -44,9 +54,13 @@ def health_verdict(
         return HealthIndicator(f"STALE {age(silence_s)}", Tone.BAD)
     if worst is not None:
         more = len(problems.counted_problems) - 1
-        text = headline(_with_cluster_counts(worst, snapshot), times, now, title_width)
-        text += f" (+{number(more)} more)" if more else ""
-        return HealthIndicator(text, SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity])
+        worst, others = _with_cluster_counts(worst, snapshot), f" (+{number(more)} more)" if more else ""
+        return HealthIndicator(
+            headline(worst, times, now, title_width) + others,
+            SEVERITY_TONE[worst.severity],
+            SEVERITY_SIGN[worst.severity],
+            partial(_brief_headline, worst, others, times, now),
+        )
     if not snapshot.is_loaded:
         return HealthIndicator("loading topics…", Tone.MUTED, NOT_YET)
     snoozed_count = len(snoozed_root_problems(problems))
@@ -56,6 +70,29 @@ def health_verdict(
             f"OK so far (unknown: {format_unknown_areas(problems)}){suffix}", Tone.NORMAL, NOT_YET
         )
     return HealthIndicator(f"OK{suffix}", Tone.GOOD, OK_SYMBOL)
+
+
+def _brief_headline(problem: Problem, others: str, times: TimeFormatter, now: float, width: int) -> str:
+    """Return a headline with the fact first, such as `offline: …ledger.v1`, and as much else as fits `width`."""
+    about, effect = problem.about, problem.effect
+    anonymous = replace(
+        problem,
+        about=replace(
+            about,
+            topic=about.topic and _NAME,
+            group=about.group and _NAME,
+            connector=about.connector and _NAME,
+        ),
+        effect=replace(effect, topic=effect.topic and _NAME),
+    )
+    fact, has_name = _NAME_AND_VERB.subn("", headline(anonymous, times, now))
+    if text_width(fact) > width:
+        fact = re.sub(r" partitions? (is|are)| since .*", "", fact)
+    name = safe(about.topic or about.group or about.connector or effect.topic or "")
+    room = width - text_width(f"{fact}: {others}")
+    if has_name and room >= min(MIN_NAME_WIDTH, text_width(name)):
+        return f"{fact}: {cut_start(name, room)}{others}"
+    return fact + others if text_width(fact + others) <= width else cut(fact, width)
 
 
 def _with_cluster_counts(problem: Problem, snapshot: ClusterSnapshot) -> Problem:

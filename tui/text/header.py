@@ -15,9 +15,9 @@ from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.formats import UNKNOWN, age, spaced_rate
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
-from ktui.widgets.lines.segments import StatusSegment, required_width
+from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, TextRun, Tone
-from ktui.widgets.text.fitting import cut, text_width
+from ktui.widgets.text.fitting import cut, cut_middle, text_width
 
 BADGES: Final = {
     "red": Tone.BADGE_RED,
@@ -29,8 +29,10 @@ BADGES: Final = {
     "grey": Tone.BADGE_GREY,
 }
 PRODUCTION_COLOR: Final = "red"
-_ENVIRONMENT_RANK: Final = 3
-_MIN_VERDICT_WIDTH: Final = 20
+_MIN_NAME_WIDTH: Final = 13
+"""Twelve characters and an ellipsis."""
+_MIN_ENVIRONMENT_WIDTH: Final = 7
+_MIN_VERDICT_WIDTH: Final = 18
 
 
 @frozen
@@ -53,22 +55,17 @@ class HeaderContext:
 def header_segments(
     snapshot: ClusterSnapshot, around: HeaderContext, *, keeps_name: bool = False
 ) -> tuple[StatusSegment, ...]:
-    """Build the header's segments, ranked by the order in which they are dropped on a narrow screen.
+    """Build the header's segments, ranked by the order in which they give way on a narrow screen.
 
-    Health, brokers and data age (rank 0) always stay. The partition and topic counts are dropped first. With
-    `keeps_name`, the cluster's name and environment stay too, and the health text is cut instead.
+    The cluster's name, its environment and its health are shortened but never dropped, whatever `keeps_name`
+    says. The lock and the data's age always stay.
     """
-    parts = [StatusSegment((_badge(around.name, around),), rank=0 if keeps_name else 1)]
-    if around.environment:
-        parts.append(
-            StatusSegment((_badge(around.environment, around),), rank=0 if keeps_name else _ENVIRONMENT_RANK)
-        )
-    parts.append(StatusSegment((around.verdict.run,)))
+    parts = [*_identity_segments(around), _verdict_segment(around.verdict)]
     lock = _lock_indicator(around)
     if lock is not None:
-        parts.append(StatusSegment((lock,), rank=2, grow_right=True))
+        parts.append(StatusSegment((lock,), grow_right=True))
     if snapshot.brokers_loaded or snapshot.is_loaded:
-        parts.append(StatusSegment(_broker_count(snapshot), grow_right=True))
+        parts.append(StatusSegment(_broker_count(snapshot), rank=1, grow_right=True))
     if snapshot.knows_topics:
         topics, partitions = len(snapshot.topics), snapshot.topics.partition_count
         parts.append(StatusSegment(_muted_line(counted(topics, "topic")), rank=5, grow_right=True))
@@ -83,12 +80,31 @@ def header_segments(
     return tuple(parts)
 
 
-def _leaving_room_for_name(snapshot: ClusterSnapshot, context: HeaderContext, width: int) -> HeaderContext:
-    """Shorten the health text if it would push the cluster's name, environment or lock out of the header."""
-    kept = [part for part in header_segments(snapshot, context) if part.rank <= _ENVIRONMENT_RANK]
-    verdict = context.verdict
-    room = text_width(verdict.words) + width - required_width(kept)
-    return replace(context, verdict=replace(verdict, words=cut(verdict.words, max(room, _MIN_VERDICT_WIDTH))))
+def _identity_segments(context: HeaderContext) -> list[StatusSegment]:
+    """Return the badges with the cluster's name and environment."""
+    name, environment = safe(context.name), safe(context.environment or "")
+
+    def short_name(width: int) -> Line:
+        padding = text_width(_badge("", context).text)
+        return (_badge(cut_middle(name, max(_MIN_NAME_WIDTH, width - padding)), context),)
+
+    def short_environment(_width: int) -> Line:
+        is_long_production = is_production(environment) and len(environment) > len("PROD")
+        return (_badge("PROD" if is_long_production else cut(environment, _MIN_ENVIRONMENT_WIDTH), context),)
+
+    parts = [StatusSegment((_badge(name, context),), rank=3, shorten=short_name)]
+    if environment:
+        parts.append(StatusSegment((_badge(environment, context),), rank=3, shorten=short_environment))
+    return parts
+
+
+def _verdict_segment(verdict: HealthIndicator) -> StatusSegment:
+    def shorten(width: int) -> Line:
+        room = max(_MIN_VERDICT_WIDTH, width - text_width(f"{verdict.sign} "))
+        words = verdict.shorten(room) if verdict.shorten else cut(verdict.words, room)
+        return (replace(verdict, words=words).run,)
+
+    return StatusSegment((verdict.run,), rank=2, shorten=shorten)
 
 
 def _muted_line(text: str) -> Line:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from dataclasses import field
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot, is_denied_reason
@@ -22,6 +24,8 @@ class HealthIndicator:
     words: str
     tone: Tone
     sign: str = ALARM_SYMBOL
+    shorten: Callable[[int], str] | None = field(default=None, compare=False, repr=False)
+    """A function that rewords the text for fewer cells, if truncating it would lose the fact."""
 
     @property
     def run(self) -> TextRun:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from dataclasses import field, replace
 
 from ktui.frozen import frozen
 from ktui.widgets.text.cells import Line, TextRun
@@ -22,6 +23,8 @@ class StatusSegment:
     runs: Line
     rank: int = 0
     grow_right: bool = False
+    shorten: Callable[[int], Line] | None = field(default=None, compare=False, repr=False)
+    """A function that fits the segment in fewer cells, as far as it can. Such a segment is never dropped."""
 
 
 def arrange(segments: Sequence[StatusSegment], width: int) -> Line:
@@ -29,12 +32,7 @@ def arrange(segments: Sequence[StatusSegment], width: int) -> Line:
 
     The right-aligned group is truncated last.
     """
-    visible = [segment for segment in segments if cell_width(segment.runs)]
-    while required_width(visible) > width:
-        least_important = max(range(len(visible)), key=lambda index: (visible[index].rank, index))
-        if visible[least_important].rank == 0:
-            break
-        del visible[least_important]
+    visible = _fitting([segment for segment in segments if cell_width(segment.runs)], width)
     left = _join_with_gaps([segment.runs for segment in visible if not segment.grow_right])
     right = cut_line(_join_with_gaps([segment.runs for segment in visible if segment.grow_right]), width)
     if not right:
@@ -42,6 +40,31 @@ def arrange(segments: Sequence[StatusSegment], width: int) -> Line:
     available = width - cell_width(right)
     shown = cut_line(left, max(0, available - GAP))
     return (*shown, TextRun(" " * (available - cell_width(shown))), *right)
+
+
+def _fitting(segments: Sequence[StatusSegment], width: int) -> list[StatusSegment]:
+    """Shorten or drop segments, highest rank first, and return the cells that remain to the shortened ones."""
+    kept = dict(enumerate(segments))
+    shortened: list[tuple[int, Callable[[int], Line]]] = []
+
+    def spare() -> int:
+        return width - required_width(list(kept.values()))
+
+    def resize(index: int, shorten: Callable[[int], Line]) -> None:
+        whole, room = segments[index], cell_width(kept[index].runs) + spare()
+        kept[index] = whole if room >= cell_width(whole.runs) else replace(whole, runs=shorten(room))
+
+    for index in sorted(kept, key=lambda index: (segments[index].rank, index), reverse=True):
+        if spare() >= 0:
+            break
+        if shorten := segments[index].shorten:
+            resize(index, shorten)
+            shortened.append((index, shorten))
+        elif segments[index].rank:
+            del kept[index]
+    for index, shorten in reversed(shortened):
+        resize(index, shorten)
+    return list(kept.values())
 
 
 def required_width(segments: Sequence[StatusSegment]) -> int:

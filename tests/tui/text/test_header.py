@@ -13,8 +13,10 @@ from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.brokers.rows import rows
 from ktui.tui.views.overview.broker_panel import broker_panel
 from ktui.tui.views.overview.facts import OverviewFacts
-from ktui.widgets.lines.segments import arrange
+from ktui.widgets.lines.segments import StatusSegment, arrange
 from ktui.widgets.text.cells import Tone, plain
+from ktui.widgets.text.cells import line as text_line
+from tests.support.naming import LONG_NAMINGS, Naming, renamed
 from tests.tui.builders import NOW, small, topic, without_broker_2
 
 OK = topic("orders", 2)
@@ -54,11 +56,34 @@ def test_the_header_shows_a_dead_broker_and_its_impact() -> None:
     assert "✕ orders is under min ISR" in line
 
 
-@pytest.mark.parametrize("width", range(50, 120, 3))
+@pytest.mark.parametrize("width", range(60, 120, 3))
 def test_header_shows_the_worst_problem_and_the_broker_count_at_every_width(width: int) -> None:
     line = shown(without_broker_2(small()), width, environment="production")
-    for part in ("2/3 brokers", "orders is under min ISR", "live"):
+    for part in ("2/3 brokers", "under min ISR", "live"):
         assert part in line
+
+
+@pytest.mark.parametrize("naming", LONG_NAMINGS)
+@pytest.mark.parametrize(("unlocked_s", "lock"), [(None, "locked"), (850.0, "UNLOCKED 14m")])
+def test_header_keeps_the_cluster_the_badge_the_lock_and_the_fact_with_long_names(
+    naming: Naming, unlocked_s: float | None, lock: str
+) -> None:
+    snapshot = renamed(without_broker_2(small()), naming, frozenset({"orders"}))
+    context = HeaderContext(
+        "payments-platform-core-eu-west-1-primary-blue",
+        "production",
+        is_locked=unlocked_s is None,
+        unlocked_s=unlocked_s,
+        age=age_line(0.1, 1.0),
+        verdict=health_verdict(snapshot, ProblemDetector().check(snapshot, now=NOW)),
+    )
+    segments = (*header_segments(snapshot, context), StatusSegment(text_line("tailing"), grow_right=True))
+    for width in range(60, 200):
+        line = plain(arrange(segments, width))
+        name, badge, *_ = line.split()
+        assert (name[:6], name[-6:], badge[:4].lower(), len(line)) == ("paymen", "y-blue", "prod", width)
+        assert lock in line
+        assert "under min ISR" in line or width < 72
 
 
 def test_narrow_header_drops_its_least_important_details_first() -> None:
@@ -67,7 +92,6 @@ def test_narrow_header_drops_its_least_important_details_first() -> None:
     assert " ".join(wide.split()) == whole
     assert "partitions" not in shown(small(), 78, environment="production", is_read_only=True)
     assert "topics" not in shown(small(), 64, environment="production", is_read_only=True)
-    assert "production" not in shown(small(), 50, environment="production", is_read_only=True)
     assert shown(small(), 60, environment="production").startswith(" local ")
 
 
