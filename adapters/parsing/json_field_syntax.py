@@ -27,9 +27,9 @@ _NUMBER: Final = re.compile(r"-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?")
 _FRACTION: Final = re.compile(r"-?\.\d+")
 _GROUPED_DIGITS: Final = re.compile(r"[-+]?\d[\d.,_']*[,_'][\d.,_']*")
 _DATE_PREFIX: Final = re.compile(r"\d{4}-\d\d")
-"""The start of an ISO date. Such dates sort chronologically as strings."""
+"""The start of an ISO date."""
 _RESERVED_CHARACTERS: Final = re.compile(r"[=<>~!^*|,;()\[\]{}\"'“”„\u2018\u2019«»]")
-_CONSTANTS: Final[dict[str, Literal]] = {"true": True, "false": False, "null": None, "none": None}
+_CONSTANTS: Final[dict[str, Literal]] = {"true": True, "false": False, "null": None}
 _EXPECTED: Final = "expected a number, true, false, null or a quoted string"
 
 
@@ -70,6 +70,8 @@ def parse_bare_literal(word: str, *, is_ordered: bool) -> Literal:
 
     `is_ordered` means that the word follows < or >, where the only strings allowed are dates.
     """
+    if word == "None":  # Python's null. NONE and none are common enum symbols.
+        return None
     if word.lower() in _CONSTANTS:
         return _CONSTANTS[word.lower()]
     if _NUMBER.fullmatch(word):

@@ -9,9 +9,12 @@ import json
 import operator
 import re
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from dataclasses import field
+from datetime import UTC, tzinfo
 from enum import Enum
 from typing import Any, Final
 
+from ktui.adapters.parsing._comparison import Comparator
 from ktui.adapters.parsing.safe_regex import safe_search
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -58,7 +61,10 @@ class FieldPath:
         """Return the values that the path selects. A field name applied to an array is looked up in each element."""
         found: Sequence[object] = (value,)
         for step in self.steps:
-            found = [inner for outer in found for inner in _apply_step(outer, step)]
+            if type(step) is str and len(found) == 1 and type(only := found[0]) is dict:
+                found = [only.get(step, ABSENT)]  # The usual case, which a search runs for every record.
+            else:
+                found = [inner for outer in found for inner in _apply_step(outer, step)]
         return found
 
 
@@ -77,43 +83,39 @@ class FieldExists:
 
 @frozen
 class FieldComparison:
-    """A condition that compares a field with a literal. Values of different types are simply unequal.
+    """A condition that compares a field with a literal, by the rules in `_comparison.py`.
 
-    A numeric string is converted when it is compared with a number, because Protobuf's 64-bit integers and
-    decimals are written as strings, and users type `"5"`. If the path selects several values, one match is
-    enough, but `!=` requires that none is equal.
+    If the path selects several values or an array, one match is enough, but `!=` requires that none is equal.
     """
 
     path: FieldPath
     sign: str
     """The operator: a key of COMPARISONS, or `!=`."""
     literal: Literal
+    _typed: str = field(default="", kw_only=True)
+    """The literal as it was typed without quotes, because `1.10` and `TRUE` can also be strings."""
+    _zone: tzinfo | None = field(default=UTC, kw_only=True)
+    _comparator: Comparator = field(init=False, compare=False, repr=False)
+
+    def __post_init__(self) -> None:
+        text = self.literal if isinstance(self.literal, str) else self._typed or json.dumps(self.literal)
+        compare = COMPARISONS["==" if self.sign == "!=" else self.sign]
+        object.__setattr__(self, "_comparator", Comparator(compare, self.literal, text, self._zone))
 
     def holds(self, value: object) -> bool:
         """Return whether the JSON value satisfies the condition."""
-        if self.sign == "!=":
-            return not any(self._compare(found, "==") for found in self.path.select(value))
-        return any(self._compare(found, self.sign) for found in self.path.select(value))
+        return bool(self._find(value)) is not (self.sign == "!=")
 
-    def _compare(self, value: object, operator_symbol: str) -> bool:
-        """Return the result of comparing one selected value with the literal."""
-        if value is ABSENT:
-            value = None
-        literal: object = self.literal
-        if isinstance(value, str) and type(literal) in (int, float):
-            value = try_parse_json(value)
-        elif isinstance(literal, str) and type(value) in (int, float):
-            literal = try_parse_json(literal)
-        if not _have_same_json_type(value, literal):
-            return False
-        if value is None or isinstance(value, bool):
-            return operator_symbol == "==" and value == literal
-        return COMPARISONS[operator_symbol](value, literal)
+    def _find(self, value: object) -> bool | None:
+        """Return the result of `_test_any`, before `!=` negates it. An array that contains null is not null."""
+        return _test_any(
+            self._comparator.test, self.path.select(value), opens_arrays=self.literal is not None
+        )
 
 
 @frozen
 class FieldRegexMatch:
-    """The condition `.field ~ "regex"`, which searches anywhere in a string or in the text of a number."""
+    """The condition `.field ~ "regex"`, which searches in the text of a scalar or of an array's elements."""
 
     path: FieldPath
     pattern: re.Pattern[str]
@@ -122,9 +124,18 @@ class FieldRegexMatch:
 
     def holds(self, value: object) -> bool:
         """Return whether the JSON value satisfies the condition."""
-        texts = (str(item) if type(item) in (int, float) else item for item in self.path.select(value))
-        has_match = any(isinstance(text, str) and safe_search(self.pattern, text) for text in texts)
-        return has_match is not self.is_opposite
+        return bool(self._find(value)) is not self.is_opposite
+
+    def _find(self, value: object) -> bool | None:
+        """Return the result of `_test_any`, before `!~` negates it."""
+        return _test_any(self._search, self.path.select(value), opens_arrays=True)
+
+    def _search(self, value: object) -> bool | None:
+        if isinstance(value, str):
+            return safe_search(self.pattern, value)
+        if isinstance(value, dict):
+            return None
+        return value is not None and safe_search(self.pattern, str(value).lower())
 
 
 Expression = FieldExists | FieldComparison | FieldRegexMatch
@@ -183,12 +194,18 @@ def _find_recursively(name: str, value: object) -> Iterator[object]:
             stack.extend(current)
 
 
-def _have_same_json_type(found: object, literal: object) -> bool:
-    """Return whether two values are both booleans, both numbers, both strings or both null."""
-    if isinstance(found, bool) or isinstance(literal, bool):
-        return isinstance(found, bool) and isinstance(literal, bool)
-    if isinstance(literal, int | float):
-        return isinstance(found, int | float)
-    if isinstance(literal, str):
-        return isinstance(found, str)
-    return found is None
+def _test_any(
+    test: Callable[[object], bool | None], values: Sequence[object], *, opens_arrays: bool
+) -> bool | None:
+    """Return True if any value passes the test, or else None if any could not be compared, or else False."""
+    result: bool | None = False
+    pending = [*values]
+    while pending:
+        value = pending.pop()
+        if opens_arrays and isinstance(value, list):
+            pending += value
+        elif outcome := test(None if value is ABSENT else value):
+            return True
+        elif outcome is None:
+            result = None
+    return result

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from itertools import pairwise
 from typing import Final
 
-from ktui.adapters.parsing.json_fields import FieldRegexMatch
+from ktui.adapters.parsing.json_fields import FieldComparison, FieldRegexMatch
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.filters.filter import Filter
 
@@ -58,6 +58,8 @@ def _condition_hints(conditions: Iterable[c.Condition]) -> Iterator[str]:
                 yield from _key_list_hints(_decode_utf8(key))
             case c.KeyMatches(pattern) | c.ValueMatches(pattern) | c.HeaderMatches(_, pattern):
                 yield from _regex_hints(pattern)
+            case c.JsonCondition(FieldComparison(_, "==", "none" | "NONE" as word)):
+                yield f"{word} was compared as text; for a null or missing field, write null"
             case c.JsonCondition(FieldRegexMatch(_, pattern)):
                 yield from _regex_hints(pattern)
 

@@ -22,7 +22,6 @@ from ktui.adapters.parsing.json_field_syntax import (
     unquote_json,
 )
 from ktui.adapters.parsing.json_fields import (
-    Expression,
     FieldComparison,
     FieldExists,
     FieldPath,
@@ -123,13 +122,13 @@ def parse_term(words: FilterScanner, now: TimeContext) -> Term:
     if words.take(_TOMBSTONE) is not None:
         return _make_term(c.ValueIs(None))
     if words.peek(_PATH) is not None:
-        return _parse_field_term(words, _parse_path(words, words.text))
+        return _parse_field_term(words, _parse_path(words, words.text), now)
     if (bare := words.take(_BARE_PATH)) is not None:
-        return _parse_field_term(words, _parse_bare_path(words, bare[0].strip()))
+        return _parse_field_term(words, _parse_bare_path(words, bare[0].strip()), now)
     if (name := words.take(_QUOTED_NAME)) is not None:
-        return _parse_field_term(words, FieldPath((unquote_json(name[1]),)))
+        return _parse_field_term(words, FieldPath((unquote_json(name[1]),)), now)
     if (pair := words.take(_JSON_PAIR)) is not None:
-        return _parse_json_pair(words, pair)
+        return _parse_json_pair(words, pair, now)
     if (search := words.take(_REGEX_SEARCH)) is not None:
         pattern = compile_regex(_literal_text(words.read_operand("~", is_pattern=True)))
         matches = c.AnyMatches(max(regex_needles(pattern), default=b""), pattern)
@@ -338,7 +337,7 @@ def _parse_bare_path(scanner: FilterScanner, text: str) -> FieldPath:
     return path
 
 
-def _parse_field_term(scanner: FilterScanner, path: FieldPath) -> Term:
+def _parse_field_term(scanner: FilterScanner, path: FieldPath, now: TimeContext) -> Term:
     """Parse the operator and operand after a JSON field path. Without an operator, the field only has to exist."""
     operator = scanner.read_operator()
     if operator is None:
@@ -354,36 +353,36 @@ def _parse_field_term(scanner: FilterScanner, path: FieldPath) -> Term:
         return _make_term(c.JsonCondition(matches), TermEnd.OPERAND)
     start = scanner.position
     operand = scanner.read_operand(operator)
-    expression, kind = _build_comparison(scanner, path, "==" if operator == "=" else operator, operand, start)
-    return _make_term(c.JsonCondition(expression), kind)
+    comparison = _build_comparison(scanner, path, "==" if operator == "=" else operator, operand, start, now)
+    kind = (
+        TermEnd.TEXT
+        if isinstance(comparison.literal, str) and operand.text.lower() != "none"
+        else TermEnd.NUMBER
+    )
+    return _make_term(c.JsonCondition(comparison), TermEnd.OPERAND if operand.is_quoted else kind)
 
 
 def _build_comparison(
-    scanner: FilterScanner, path: FieldPath, operator: str, operand: Operand, start: int
-) -> tuple[Expression, TermEnd]:
-    """Build the expression that compares a field with an operand, and return it with the kind of the operand."""
+    scanner: FilterScanner, path: FieldPath, operator: str, operand: Operand, start: int, now: TimeContext
+) -> FieldComparison:
+    """Build the expression that compares a field with an operand. An error quotes the text from `start`."""
     if operand.is_quoted:
-        return FieldComparison(path, operator, unquote_json(operand.text)), TermEnd.OPERAND
+        return FieldComparison(path, operator, unquote_json(operand.text), _zone=now.zone)
     try:
         literal = parse_bare_literal(operand.text, is_ordered=operator[0] in "<>")
     except ValueError as error:
         scanner.position = start
         scanner.fail(str(error))
-    return FieldComparison(path, operator, literal), TermEnd.TEXT if isinstance(
-        literal, str
-    ) else TermEnd.NUMBER
+    typed = "" if isinstance(literal, str) else operand.text
+    return FieldComparison(path, operator, literal, _typed=typed, _zone=now.zone)
 
 
-def _parse_json_pair(scanner: FilterScanner, pair: re.Match[str]) -> Term:
+def _parse_json_pair(scanner: FilterScanner, pair: re.Match[str], now: TimeContext) -> Term:
     """Parse a pasted JSON pair such as `"status": "failed"` into a term that matches at any depth of the value."""
-    try:
-        literal = (
-            unquote_json(pair[2]) if pair[2][0] in "\"'" else parse_bare_literal(pair[2], is_ordered=False)
-        )
-    except ValueError as error:
-        scanner.fail(str(error))
-    name = RecursiveStep(unquote_json(pair[1]))
-    return _make_term(c.JsonCondition(FieldComparison(FieldPath((name,)), "==", literal)), TermEnd.OPERAND)
+    path = FieldPath((RecursiveStep(unquote_json(pair[1])),))
+    operand = Operand(pair[2], is_quoted=pair[2][0] in "\"'")
+    comparison = _build_comparison(scanner, path, "==", operand, pair.start(2), now)
+    return _make_term(c.JsonCondition(comparison), TermEnd.OPERAND)
 
 
 def _is_null(operand: Operand) -> bool:

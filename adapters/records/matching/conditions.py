@@ -29,6 +29,7 @@ class ConditionRewriter:
         self.key_conditions: list[c.Condition] = []
         self.fields: list[FieldTest] = []
         self.tests_keys = self.tests_values = self.seeks_number = self.seeks_binary_header = False
+        self._not_json = 0
         self._documents: tuple[c.RecordContents | None, list[object]] = (None, [])
 
     def rewrite(self, condition: c.Condition) -> c.Condition:
@@ -148,7 +149,8 @@ class ConditionRewriter:
         else:
             document = try_parse_json(as_json(reading))
         if document is ABSENT:
-            values.read(record)  # This counts the value if it is undecodable.
+            # `read` counts the value if it is undecodable.
+            self._not_json += values.read(record) is None and is_text(record.value or b"")
             return []
         if reading is None or values.envelope is None:
             return [document]

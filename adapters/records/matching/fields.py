@@ -1,4 +1,4 @@
-"""Tests a field condition against decoded values, and finds out why it never applies."""
+"""Tests a field condition against decoded values, and finds out where it does not apply."""
 
 from __future__ import annotations
 
@@ -8,10 +8,12 @@ from difflib import get_close_matches
 from itertools import islice
 from typing import Final
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.json_fields import (
     ABSENT,
     Expression,
     FieldComparison,
+    FieldExists,
     FieldPath,
     FieldRegexMatch,
     PathStep,
@@ -37,19 +39,40 @@ class FieldTest:
         self._is_negative = (comparison is not None and comparison.sign == "!=") or (
             isinstance(expression, FieldRegexMatch) and expression.is_opposite
         )
-        self._examined = 0
+        self._find = expression.holds if isinstance(expression, FieldExists) else expression._find
+        self._examined = self._uncompared = 0
+        self._last_uncompared: Sequence[object] = ()
         self._is_present = self._is_comparable = self._has_envelope = False
         self._paths: dict[tuple[str, ...], bool] = {}
         """The paths in the first values, and whether each held a string of JSON."""
 
     def holds(self, documents: Sequence[object]) -> bool:
         """Test the views of one value: as displayed, and then inside its Connect envelope if it has one."""
+        views = documents
         if len(documents) > 1 and self._path.steps:
-            documents = [document for document in documents if self._select(document)] or documents[:1]
-        if not self._is_comparable:
-            for document in documents:
-                self._observe(document)
-        return (all if self._is_negative else any)(map(self._expression.holds, documents))
+            views = [document for document in documents if self._select(document)] or documents[:1]
+        is_uncompared = False
+        for view in views:
+            if not self._is_comparable:
+                self._observe(view)
+            if outcome := self._find(view):
+                self._is_comparable |= self._is_present
+                return not self._is_negative
+            is_uncompared |= outcome is None
+        # A record is tested again if another condition had to wait.
+        if is_uncompared and documents is not self._last_uncompared:
+            self._uncompared += 1
+            self._last_uncompared = documents
+        return self._is_negative
+
+    def _describe_uncompared(self) -> str | None:
+        """Return a sentence that counts the values to which the literal did not apply, or None if there were none."""
+        if not self._uncompared:
+            return None
+        return (
+            f"{counted(self._uncompared, 'value')} could not be compared, because {format_path(self._path)} has "
+            f"another type or format. Such values count as {'different' if self._is_negative else 'not matching'}."
+        )
 
     def _select(self, document: object) -> list[object]:
         return [value for value in self._path.select(document) if value is not ABSENT]
@@ -57,8 +80,9 @@ class FieldTest:
     def _observe(self, document: object) -> None:
         for value in self._select(document):
             self._is_present = True
-            number = try_parse_json(value) if isinstance(value, str) else value
-            self._is_comparable |= not self._wants_number or type(number) in (int, float)
+            self._is_comparable |= not self._wants_number or any(
+                map(_is_numeric, value if isinstance(value, list) else (value,))
+            )
         if self._examined < _MAX_EXAMINED_VALUES:
             self._examined += 1
             if isinstance(document, dict) and document.keys() == {"schema", "payload"}:
@@ -73,7 +97,10 @@ class FieldTest:
         envelope = " With --value-format auto, ktui unwraps Connect's envelope and decodes its decimals."
         advice = envelope if self._has_envelope and not is_unwrapped else ""
         if self._is_present:
-            return f"The field {name} was never a number.{advice}"
+            count = (
+                f", so {counted(self._uncompared, 'value')} could not be compared" if self._uncompared else ""
+            )
+            return f"The field {name} was never a number{count}.{advice}"
         return f"No record had the field {name}.{self._suggest() if names_fields else ''}{advice}"
 
     def _suggest(self) -> str:
@@ -87,6 +114,10 @@ class FieldTest:
         if close := close or get_close_matches(format_path(self._path), names.values(), n=1, cutoff=0.75):
             return f" Did you mean {close[0]}?"
         return f" Fields include {', '.join(islice(names.values(), _MAX_LISTED_FIELDS))}." if names else ""
+
+
+def _is_numeric(value: object) -> bool:
+    return type(try_parse_json(value) if isinstance(value, str) else value) in (int, float)
 
 
 def format_path(path: FieldPath) -> str:

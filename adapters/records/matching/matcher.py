@@ -203,7 +203,7 @@ class DisplayMatcher:
         return bool(is_typed_as_stored) or self._survey.explain() is None
 
     def explain(self, *, has_matches: bool) -> Iterator[str]:
-        """Yield sentences about undecodable data and, if nothing matched, about the keys and fields."""
+        """Yield sentences about data that was not compared and, if nothing matched, about the keys and fields."""
         for reader in self._readers:
             for reason, _ in reader.reasons.most_common(1):
                 if count := reader.undecodable:
@@ -215,15 +215,23 @@ class DisplayMatcher:
                     yield f"{amount} could not be decoded{mostly} {reason}."
                 elif not has_matches:
                     yield f"The {reader.part}s were read as numbers, but {reason}."
-        if has_matches:
-            return
-        if not (self._keys.process or self._has_key_schema) and (keys := self._survey.explain()):
+        if not (has_matches or self._keys.process or self._has_key_schema) and (
+            keys := self._survey.explain()
+        ):
             yield keys
+        yield from dict.fromkeys(self._explain_fields(has_matches=has_matches))
+
+    def _explain_fields(self, *, has_matches: bool) -> Iterator[str]:
+        # The names inside a masked value can be data themselves.
+        names_fields, is_unwrapped = not self._commands.has_masks, self._values.is_interpreting
         for field in self._rewriter.fields:
-            # The names inside a masked value can be data themselves.
-            names_fields = not self._commands.has_masks
-            if hint := field.explain(names_fields=names_fields, is_unwrapped=self._values.is_interpreting):
+            hint = (
+                None if has_matches else field.explain(names_fields=names_fields, is_unwrapped=is_unwrapped)
+            )
+            if hint := hint or field._describe_uncompared():
                 yield hint
-        is_field_missing = any(not field._is_present for field in self._rewriter.fields)
+        is_field_missing = not has_matches and any(not field._is_present for field in self._rewriter.fields)
         if is_field_missing and (key_filter := key_filter_for(self.filter.text)):
             yield f"To search for this key instead, use {key_filter}."
+        if count := self._rewriter._not_json:
+            yield f"{counted(count, 'value')} could not be compared, because field conditions need JSON."

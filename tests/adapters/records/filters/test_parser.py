@@ -63,7 +63,7 @@ def test_each_kind_of_filter_condition_accepts_a_matching_record(text: str) -> N
         ".customer > 5",
         ".total == 150",
         ".amount > 120",
-        '.tags == "a"',
+        '.tags == "c"',
         ".tags[2]",
         ".old",
         "!key=c42",

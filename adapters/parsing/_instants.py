@@ -1,0 +1,53 @@
+"""Reads the times in record fields, which are ISO 8601 text or epoch numbers, as nanoseconds since the epoch."""
+
+from __future__ import annotations
+
+import re
+from datetime import UTC, datetime, tzinfo
+from decimal import Decimal
+from typing import Final
+
+_ISO_TIME: Final = re.compile(
+    r"""(\d{4}-\d\d-\d\d (?:[Tt\ ]\d\d (?::\d\d (?::\d\d)?)?)?) (?:(?<=:\d\d:\d\d)[.,](\d+))?
+        (?:\ ?([Zz]|UTC|GMT) | (?<=.{13})\ ?([+-]\d\d(?::?\d\d)?))?
+        (?:\[[\w/+-]+\])?  # Java's ZonedDateTime appends the region.""",
+    re.VERBOSE | re.ASCII,
+)
+_NS_PER_S: Final = 10**9
+_EPOCH_UNITS: Final = tuple(
+    (10**8 * per_second, 10**10 * per_second, _NS_PER_S // per_second)
+    for per_second in (10**3, 1, 10**6, 10**9)
+)
+"""The range from 1973 to 2286 in each unit, with the unit's nanoseconds. The ranges do not overlap."""
+
+
+def parse_instant(text: str, zone: tzinfo | None) -> int | None:
+    """Return the instant of an ISO date or time, or None for other text. `zone` applies if the text names none."""
+    match = _ISO_TIME.fullmatch(text)
+    if match is None:
+        return None
+    clock, fraction, utc, offset = match.groups()
+    try:
+        if offset or (utc and len(clock) > len("2026-03-01")):
+            at = datetime.fromisoformat(clock + (offset or "Z"))
+        else:
+            at = datetime.fromisoformat(clock).replace(tzinfo=UTC if utc else zone)
+        whole = int(at.timestamp()) * _NS_PER_S
+    except (ValueError, OverflowError):
+        return None
+    return whole + int(fraction[:9].ljust(9, "0")) if fraction else whole
+
+
+def names_zone(text: str) -> bool:
+    """Return whether the text is an ISO time with a zone or a UTC offset."""
+    match = _ISO_TIME.fullmatch(text)
+    return match is not None and bool(match[3] or match[4])
+
+
+def epoch_instant(number: float | Decimal) -> int | None:
+    """Return the instant of epoch seconds, milliseconds, microseconds or nanoseconds, or None if no unit fits."""
+    for first, end, unit_ns in _EPOCH_UNITS:
+        if first <= number < end:
+            # A float stands for its shortest decimal form, not for its binary value.
+            return int((Decimal(repr(number)) if isinstance(number, float) else number) * unit_ns)
+    return None
