@@ -8,7 +8,9 @@ from typing import Any, ClassVar, Final
 
 import click
 
-from ktui.tui.cli.exits import write_error
+from ktui.tui.cli._option_values import given_values
+from ktui.tui.cli.context_keys import FORWARDED_ARG_COUNT
+from ktui.tui.cli.exits import print_note, write_error
 
 CONNECTION_FLAGS: Final = (
     "--bootstrap-server", "--command-config", "--server-config", "--profile", "--via", "--bootstrap-controller",
@@ -48,7 +50,19 @@ class CliCommand(click.Command):
     """The shared options, by the heading under which they follow the command's own options."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        return super().parse_args(ctx, self.native_args(ctx, args))
+        forwarded = 0 if isinstance(self, click.Group) else ctx.meta.get(FORWARDED_ARG_COUNT, 0)
+        typed = self.native_args(ctx, args[forwarded:])
+        rest = super().parse_args(ctx, self.native_args(ctx, args))
+        if not ctx.resilient_parsing:
+            self._check_repeats(ctx, typed)
+        return rest
+
+    def _check_repeats(self, ctx: click.Context, args: list[str]) -> None:
+        """Warn about each option that lost a value. The values are omitted, because a URL may contain a password."""
+        for option, before, after in given_values(ctx, args):
+            if len(before | after) > 1:
+                names = "/".join((*option.opts, *option.secondary_opts))
+                print_note(f"{names} was specified more than once. Only the last value is used.")
 
     def native_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Return the arguments with the flags of Kafka's own tools translated. Raises UsageError."""

@@ -16,11 +16,11 @@ from click.core import ParameterSource
 from ktui import __version__
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.gc_tuning import collect_rarely, collect_with_short_pauses
+from ktui.tui.cli.context_keys import FORWARDED_ARG_COUNT, ROOT_ARGUMENTS
 from ktui.tui.cli.exits import exit_code_for, exit_process, print_error, report_internal_error
 from ktui.tui.cli.help_pages import CONNECTION_FLAGS, LOG_FLAGS, CommandGroup, write_section
 from ktui.tui.cli.metrics_option import metrics_option
 from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
-from ktui.tui.cli.repeated_options import FORWARDED_ARG_COUNT, ROOT_ARGUMENTS
 from ktui.tui.cli.screens import SCREENS, SYNONYMS
 
 _CONSOLE_OPTIONS: Final = (

@@ -1,4 +1,4 @@
-"""No command that changes something silently drops a value of a repeated option."""
+"""No command silently drops a value of a repeated option."""
 
 from __future__ import annotations
 
@@ -116,3 +116,46 @@ def test_option_repeated_with_conflicting_values_is_refused(line: str) -> None:
 )
 def test_repeated_option_is_accepted_in_harmless_cases_such_as_identical_values(line: str) -> None:
     assert not isinstance(parse(line.split()).command, click.Group)
+
+
+def conflicting_uses(option: click.Option) -> list[str]:
+    """Return the words that give an option two different values, or none for a plain flag."""
+    if option.is_flag:
+        return [option.opts[0], option.secondary_opts[0]] if option.secondary_opts else []
+    first, second = two_values(option)
+    return [option.opts[0], first, option.opts[-1], second]
+
+
+@pytest.mark.parametrize("name", ["", *sorted(COMMANDS)])
+def test_every_repeated_option_is_combined_refused_or_reported(
+    name: str, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # Without validation, the same two values suit every option.
+    monkeypatch.setattr(click.Parameter, "process_value", lambda self, context, value: value)
+    command = COMMANDS.get(name) or command_line()
+    for option in command.get_params(click.Context(command)):
+        if not isinstance(option, click.Option) or option.multiple or not (words := conflicting_uses(option)):
+            continue
+        try:
+            command.make_context(name, words)
+            report = capsys.readouterr().err
+        except click.UsageError as error:
+            report = error.message
+        assert (option.opts[-1] in report, report.count("more than once")) == (True, 1), option.opts
+
+
+@pytest.mark.parametrize(
+    ("line", "notes"),
+    [
+        ("-p a topic list -p b", 1),
+        ("-p a -p b topic list", 1),
+        ("--schema-registry http://a tail t --schema-registry http://b", 1),
+        ("tail t --from-beginning --from -5", 1),
+        ("--schema-registry http://a -p a tail t -p a --json --json --key a --key b", 0),
+    ],
+)
+def test_only_a_lost_value_is_reported_and_only_once(
+    line: str, notes: int, capsys: pytest.CaptureFixture[str]
+) -> None:
+    parse(line.split())
+    assert capsys.readouterr().err.count("more than once") == notes

@@ -36,7 +36,12 @@ _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of t
 
 @click.command(cls=CliCommand)
 @click.argument("topics", metavar="TOPIC...", nargs=-1, required=True)
-@click.option("--key", metavar="KEY", help="Show only records with exactly this key.")
+@click.option(
+    "--key",
+    metavar="KEY",
+    multiple=True,
+    help="Show only records with exactly this key (repeatable: any of the keys).",
+)
 @click.option(
     "--key-regex",
     metavar="REGEX",
@@ -162,7 +167,7 @@ def tail(
     With several topics or a pattern such as 'order*', records are merged in timestamp order. Topics with no matches
     are listed at the end.
 
-    With --key, ktui samples records to infer the producers' partitioner. If it succeeds, it reads only that key's
+    With one --key, ktui samples records to infer the producers' partitioner. If it succeeds, it reads only that key's
     partition. Sampling can be wrong, so use --all-partitions to be certain.
     """
     from ktui.adapters.common.decoded_text import TextForm
@@ -194,7 +199,7 @@ def _parse_field_options(texts: tuple[str, ...]) -> tuple[RecordField, ...]:
 def build_tail_spec(
     *,
     topic: str,
-    key: str | None,
+    key: str | tuple[str, ...] | None,
     key_regex: str | None,
     key_format: str,
     where: tuple[str, ...],
@@ -209,14 +214,15 @@ def build_tail_spec(
     value_format: str = "text",
 ) -> TailSpec:
     """Build a `TailSpec` from the command-line options. Raises UsageError if they are invalid or contradictory."""
-    if key is not None and key_regex is not None:
+    keys = (key,) if isinstance(key, str) else tuple(dict.fromkeys(key or ()))
+    if keys and key_regex is not None:
         raise click.UsageError(_TWO_KEY_OPTIONS)
     now_ms = time.time_ns() // 1_000_000
     filters = []
     if partitions:
         filters.append(Filter((), _parse_option(parse_partition_list, ",".join(partitions))))
-    if key is not None:
-        filters.append(Filter((_key_condition(key, key_format),)))
+    if choices := tuple(_key_condition(each, key_format) for each in keys):
+        filters.append(Filter((conditions.AnyOf(choices),) if choices[1:] else choices))
     if key_regex is not None:
         filters.append(Filter((conditions.KeyMatches(_parse_option(compile_regex, key_regex)),)))
     if trace is not None:
