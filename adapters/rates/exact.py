@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import field
 from typing import Final
 
@@ -77,6 +77,12 @@ class ExactRates:
     def expect_next(self, broker: int, next_in_s: float) -> None:
         """Keep a broker's rates until its next reading is overdue."""
         self._intervals_s[broker] = next_in_s
+
+    def _forget(self, brokers: Iterable[int]) -> None:
+        """Discard the readings of brokers that have gone missing, so that their last rates do not outlive them."""
+        for broker in brokers:
+            self._before.pop(broker, None)
+            self._rates.pop(broker, None)
 
     def snapshot(self, clock: float) -> Mapping[int, BrokerRates]:
         """Return the rates that are recent enough to use, by broker ID."""

@@ -282,6 +282,9 @@ class RatesPoller(Poller):
             broker.id: is_complete and self._is_responding(broker.id, broker.state)
             for broker in snapshot.brokers
         }
+        self.store.exact._forget(
+            broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING
+        )
         if self._can_repeat_frame(began, brokers):
             self._repeated_ticks += 1
             await run_steps(self.store.repeat(at, clock))

@@ -13,6 +13,7 @@ from ktui.adapters.client.requests.offsets.table import DecodedOffsets
 from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.exact import BrokerCounters
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.sampling import busy_topics as hot
 from ktui.adapters.rates.sampling import idle_poller as quiet
@@ -407,3 +408,16 @@ async def test_partition_rate_history_is_kept_for_up_to_twenty_off_screen_topics
         history = cluster.rates.store.partitions.snapshot()
         assert len(history) == min(count, 20)
         assert all(rate > 0 for rate in history["t0"][-1].values)
+
+
+async def test_byte_rates_from_metrics_end_when_their_broker_goes_missing() -> None:
+    async with watched(topic("a", (1, 2))) as cluster:
+        now = time.monotonic()
+        for broker in (1, 2):
+            cluster.rates.store.exact.update(broker, BrokerCounters(0, 0), now - 1)
+            cluster.rates.store.exact.update(broker, BrokerCounters(100, 100), now)
+        assert (await cluster.tick()).exact.keys() == {1, 2}
+        cluster.leaders.missing.add(2)
+        view = await cluster.tick()
+        assert view.bytes_per_s(2) is view.bytes_out_per_s(2) is None
+        assert view.bytes_out_per_s(1) == pytest.approx(100)
