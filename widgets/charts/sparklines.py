@@ -1,8 +1,8 @@
-"""Text sparklines with a zero baseline, in which zeros, lower bounds, past rates and gaps all look different."""
+"""Text sparklines with a zero baseline, each in one style: solid bars, or shaded ones for a lower bound."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import KW_ONLY
 from enum import StrEnum
 from functools import lru_cache
@@ -12,7 +12,7 @@ from typing import Final
 
 from ktui.frozen import frozen
 from ktui.lower_bound import LowerBound
-from ktui.past_rate import PastEstimate, PastRate, of_same_kind
+from ktui.past_rate import of_same_kind
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit
 
@@ -57,12 +57,6 @@ class SparkShape:
 SQUEEZED: Final = SparkShape()
 _RAMPS: Final = {Glyphs.BLOCKS: "▁▂▃▄▅▆▇█", Glyphs.ASCII: "_.-=+*#"}
 _LOWER_BOUND_RAMPS: Final = {Glyphs.BLOCKS: "⣀⣤⣶⣿", Glyphs.ASCII: ",;/%"}
-_PAST_RAMPS: Final = {Glyphs.BLOCKS: "⡀⡄⡆⡇", Glyphs.ASCII: "_:!|"}
-_RAMPS_BY_KIND: Final[Mapping[type, Mapping[Glyphs, str]]] = {
-    LowerBound: _LOWER_BOUND_RAMPS,
-    PastEstimate: _LOWER_BOUND_RAMPS,
-    PastRate: _PAST_RAMPS,
-}
 _GAPS: Final = {Glyphs.BLOCKS: "·", Glyphs.ASCII: " "}
 _PADDING: Final = " "
 _IDLE_CHARACTERS: Final = frozenset((_PADDING, *_GAPS.values(), *(ramp[0] for ramp in _RAMPS.values())))
@@ -76,19 +70,20 @@ def render_sparkline(
     """Return a sparkline of exactly `width` cells, with the newest on the right.
 
     `top` is the value of a full cell, and defaults to the highest cell. The lowest character is reserved for
-    zero. Spaces pad the left until there are enough samples.
+    zero. Spaces pad the left until there are enough samples. The whole line is shaded while its newest value is a
+    lower bound. Otherwise lower bounds are gaps, because solid bars would show a dip that may not have happened.
     """
     cells = _cell_values(values, width, shape)
     highest = top or _highest(cells)
-    text = "".join([_cell_character(value, highest, shape.glyphs) for value in cells])
+    is_partial = isinstance(next((value for value in reversed(cells) if value is not None), None), LowerBound)
+    ramp, gap = (_LOWER_BOUND_RAMPS if is_partial else _RAMPS)[shape.glyphs], _GAPS[shape.glyphs]
+    text = "".join(
+        gap
+        if value is None or (isinstance(value, LowerBound) and not is_partial)
+        else ramp[_level(value, highest, len(ramp) - 1)]
+        for value in cells
+    )
     return text.rjust(max(0, width), _PADDING)
-
-
-def _cell_character(value: float | None, highest: float, glyphs: Glyphs) -> str:
-    if value is None:
-        return _GAPS[glyphs]
-    ramp = _RAMPS_BY_KIND.get(type(value), _RAMPS)[glyphs]
-    return ramp[_level(value, highest, len(ramp) - 1)]
 
 
 def colour_sparkline(drawn: str) -> Line:

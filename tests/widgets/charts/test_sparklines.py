@@ -5,6 +5,7 @@ from math import inf, nan
 import pytest
 
 from ktui.lower_bound import LowerBound
+from ktui.past_rate import PastEstimate, PastRate
 from ktui.widgets.charts.sparklines import (
     Aggregation,
     Glyphs,
@@ -133,5 +134,10 @@ async def test_rates_and_sparklines_line_up_across_table_rows() -> None:
 
 
 def test_sparkline_draws_a_lower_bound_differently_from_an_equal_exact_value() -> None:
-    assert render_sparkline((8.0, LowerBound(8), LowerBound(0), 0.0, None), 5) == "█⣿⣀▁·"
+    assert render_sparkline((8.0, LowerBound(8), LowerBound(0), 0.0, None), 5) == "█··▁·"
+    assert render_sparkline((8.0, 0.0, LowerBound(8), None), 4) == "⣿⣀⣿·"
+
+
+def test_past_and_live_rates_are_drawn_in_one_style() -> None:
+    assert render_sparkline((PastRate(0), PastRate(8), PastEstimate(8), 8.0), 4) == "▁███"
     assert rate_cell("8", (8.0, 8.0)) != rate_cell("8", (LowerBound(8), 8.0))
