@@ -5,7 +5,7 @@ from __future__ import annotations
 from array import array
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from copy import copy
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from heapq import nlargest
 from math import inf
@@ -82,6 +82,8 @@ class RatesSnapshot:
     unmeasured: UnmeasuredPartitions | None = None
     past: PastTraffic | None = None
     """The traffic before the first samples. Only a console adds it, for display, and no rate here includes it."""
+    application_totals: SeriesSnapshot[int | ClusterKey] = field(default=EMPTY_TOTAL_SERIES, kw_only=True)
+    """`totals` without Kafka's internal topics. It is empty in recordings of earlier releases."""
     _has_lower_bounds: bool = field(default=False, init=False, repr=False)
 
     @cached_property
@@ -93,6 +95,12 @@ class RatesSnapshot:
         view = copy(self)
         object.__setattr__(view, "_has_lower_bounds", True)
         return view
+
+    @cached_property
+    def _of_applications(self) -> RatesSnapshot | None:
+        """Return a view with lower bounds whose totals leave out internal topics, or None if it was not recorded."""
+        totals = self.application_totals
+        return replace(self, totals=totals).with_lower_bounds if totals.slots else None
 
     def messages_per_s(self, topic: str) -> float | None:
         """Return a topic's smoothed message rate, as shown beside its sparkline."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence, Set
 from typing import Final
 
+from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.activity import ActivityTracker
 from ktui.adapters.rates.exact import ExactRates
@@ -70,6 +71,7 @@ class RateStore:
     def __init__(self, *, memory_bytes: int = MEMORY_BYTES, tiers: Sequence[HistoryTier] = TIERS) -> None:
         self.topics: KeyedSeries[str] = KeyedSeries(tiers)
         self.totals = RateTotals()
+        self._application_totals = RateTotals()
         self.partitions = PartitionHistory()
         self.sizes = RecordSizes()
         self.exact = ExactRates()
@@ -87,7 +89,22 @@ class RateStore:
         """Record a tick's samples for topics, partitions, brokers and the cluster, yielding to the event loop."""
         self.topics.begin()
         sums = TickSums(self.sizes)
-        for number, track in enumerate(list(tracks.values()), 1):
+        internal = [tracks[name] for name in sorted(INTERNAL_TOPICS) if name in tracks]
+        others = [track for name, track in tracks.items() if name not in INTERNAL_TOPICS]
+        yield from self._record_topics(others, tick, sums)
+        self._application_totals.update(sums, tick.brokers, tick.seconds)
+        yield from self._record_topics(internal, tick, sums)
+        self.totals.update(sums, tick.brokers, tick.seconds)
+        self.partitions.put(tracks, tick.at, tick.clock, tick.began)
+        totals_bytes = self.totals.slots.frames.bytes + self._application_totals.slots.frames.bytes
+        available_bytes = self._memory_bytes - self.partitions.bytes - totals_bytes
+        self._limits = tier_limits(self._tiers, len(self.topics), available_bytes)
+        yield
+        yield from self._push_frames(tick.at, tick.clock)
+
+    def _record_topics(self, tracks: Iterable[TopicRateTracker], tick: Tick, sums: TickSums) -> Steps[None]:
+        """Record the rates of these topics, and add them to `sums`."""
+        for number, track in enumerate(tracks, 1):
             max_age_s = tick.patience_s(track)
             since = tick.clock - max_age_s if max_age_s else tick.began
             sampled_at = track.sampled_at()
@@ -95,12 +112,6 @@ class RateStore:
             sums.add(track, since, is_fresh=sampled_at > since)
             if number % TOPICS_PER_STEP == 0:
                 yield
-        self.totals.update(sums, tick.brokers, tick.seconds)
-        self.partitions.put(tracks, tick.at, tick.clock, tick.began)
-        available_bytes = self._memory_bytes - self.partitions.bytes - self.totals.slots.frames.bytes
-        self._limits = tier_limits(self._tiers, len(self.topics), available_bytes)
-        yield
-        yield from self._push_frames(tick.at, tick.clock)
 
     def repeat(self, at: float, clock: float) -> Steps[None]:
         """Repeat the previous frame for a tick without traffic, yielding to the event loop.
@@ -114,6 +125,7 @@ class RateStore:
         """Append the current frames to the histories of the totals and the topics."""
         full = [tier.count for tier in self.totals.slots.frames.tiers]
         yield from self.totals.slots.end(at, clock, full)
+        yield from self._application_totals.slots.end(at, clock, full)
         yield from self.topics.end(at, clock, self._limits)
 
     def _record_topic(self, track: TopicRateTracker, tick: Tick, since: float, sampled_at: float) -> None:
@@ -260,4 +272,5 @@ class RateStore:
             exact=self.exact.snapshot(clock),
             pins_left_out=self.partitions.left_out,
             unmeasured=self.totals.unmeasured,
+            application_totals=self._application_totals.slots.snapshot(),
         )

@@ -22,6 +22,8 @@ from ktui.adapters.recordings.tables import from_little_endian, little_endian
 
 HistoryEdit = SlotBackfill | SlotWipe
 _CLUSTER_KEY: Final = "cluster"
+_APPLICATIONS: Final = "applications"
+"""An optional field, which earlier releases neither write nor read."""
 _TOPIC_MAPS: Final = ("quiet", "record_sizes")
 
 
@@ -31,6 +33,7 @@ def encode_rates(view: RatesSnapshot, blobs: Blobs) -> Any:
         **_encode_header(view, EMPTY_RATES),
         "topics": _encode_history(view.topics, blobs),
         "totals": _encode_history(view.totals, blobs),
+        _APPLICATIONS: _encode_history(view.application_totals, blobs),
         "partitions": [[name, _encode_samples(frames, blobs)] for name, frames in view.partitions.items()],
         **{map_name: _encode_map_delta(getattr(view, map_name), {}) for map_name in _TOPIC_MAPS},
     }
@@ -44,6 +47,10 @@ def decode_rates(written: Any, blobs: Sequence[bytes]) -> RatesState:
             totals=ReplayedHistory.from_snapshot(_decode_history(written["totals"], blobs)),
             partitions={name: _decode_samples(encoded, blobs) for name, encoded in written["partitions"]},
         )
+        if _APPLICATIONS in written:
+            state.application_totals = ReplayedHistory.from_snapshot(
+                _decode_history(written[_APPLICATIONS], blobs)
+            )
         _apply_header(state, written)
         _apply_map_deltas(state, written)
     except (TypeError, ValueError, KeyError, IndexError) as error:
@@ -62,10 +69,14 @@ def encode_rates_delta(
 
     The notes list the edits that were made to earlier samples in the meantime.
     """
+    total_notes = tuple(total_notes)  # Both kinds of totals have the same slots, and so the same edits.
     return {
         **_encode_header(view, before),
         "topics": _encode_history_delta(view.topics, before.topics, topic_notes, blobs),
         "totals": _encode_history_delta(view.totals, before.totals, total_notes, blobs),
+        _APPLICATIONS: _encode_history_delta(
+            view.application_totals, before.application_totals, total_notes, blobs
+        ),
         "partitions": [
             [name, _append_array(frames[-1].values, blobs)]
             for name, frames in view.partitions.items()
@@ -84,6 +95,8 @@ def apply_rates_delta(state: RatesState, written: Any, blobs: Sequence[bytes]) -
         _apply_header(state, written)
         _apply_history_delta(state, state.topics, written["topics"], blobs)
         _apply_history_delta(state, state.totals, written["totals"], blobs)
+        if _APPLICATIONS in written:
+            _apply_history_delta(state, state.application_totals, written[_APPLICATIONS], blobs)
         state.add_partitions(
             state.at, state.clock, {name: _read_array(index, blobs) for name, index in written["partitions"]}
         )
@@ -311,7 +324,7 @@ def _apply_history_delta(
 ) -> None:
     """Apply the output of `_encode_history_delta` to a rate history, adding one sample."""
     if encoded["slots"] is not None:
-        are_totals = history is state.totals
+        are_totals = history is not state.topics
         removed = set(encoded["gone"])
         slots = {key: slot for key, slot in history.slots.items() if _encode_key(key) not in removed}
         history.set_slots({**slots, **_decode_slots(encoded["slots"], are_totals=are_totals)})

@@ -95,6 +95,9 @@ class RatesState:
     total_record_sizes: Mapping[int | ClusterKey, float] = field(default_factory=dict)
     exact: Mapping[int, BrokerRates] = field(default_factory=dict)
     unmeasured: UnmeasuredPartitions | None = None
+    application_totals: ReplayedHistory[int | ClusterKey] = field(
+        default_factory=ReplayedHistory, kw_only=True
+    )
 
     @property
     def history_budget_bytes(self) -> int:
@@ -120,4 +123,5 @@ class RatesState:
             self.revision, self.at, self.clock, self.own, self.active_period_s, self.shortened,
             self.began, self.stopped, self.topics.snapshot(), self.totals.snapshot(), dict(self.partitions),
             self.quiet, self.record_sizes, self.total_record_sizes, self.exact, unmeasured=self.unmeasured,
+            application_totals=self.application_totals.snapshot(),
         )  # fmt: skip

@@ -23,13 +23,22 @@ class ProduceRates(NamedTuple):
 
 def split_produce_rate(rates: RatesSnapshot) -> ProduceRates:
     """Split the cluster's current message rate into application traffic and internal traffic."""
-    total = rates.with_lower_bounds.per_s(CLUSTER)
     internal = sum(rates.with_lower_bounds.per_s(name) or 0.0 for name in INTERNAL_TOPICS)
-    return ProduceRates(None if total is None else _subtract_internal(total, internal), internal)
+    applications = rates._of_applications
+    total = (applications or rates.with_lower_bounds).per_s(CLUSTER)
+    if total is None:
+        return ProduceRates(None, internal)
+    if applications is None:
+        return ProduceRates(_subtract_internal(total, internal), internal)
+    # Each average restarts at its own time, so the cluster's would differ from the sum of the brokers'.
+    brokers = (applications.per_s(key) or 0.0 for key in applications.totals.slots if key is not CLUSTER)
+    return ProduceRates(derived_from([total], sum(brokers)), internal)
 
 
 def application_history(rates: RatesSnapshot, span_s: float) -> tuple[RatePoint, ...]:
     """Return the cluster's message rate history over `span_s` seconds, excluding internal topics."""
+    if rates._of_applications is not None:
+        return rates._of_applications.history(CLUSTER, span_s)
     internal: dict[float, float] = {}
     for name in INTERNAL_TOPICS:
         for timestamp, value in rates.with_lower_bounds.history(name, span_s):

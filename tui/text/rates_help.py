@@ -17,7 +17,7 @@ THROUGHPUT_HELP: Final = (
     "Messages per second (msg/s) is the rate at which end offsets grow, so it counts records that all "
     "in-sync replicas have. Transaction markers and aborted records are included. Compaction, retention and "
     "record deletion do not lower end offsets, so a rate is never negative.",
-    "Broker rates and the cluster chart include internal topics. The header does not.",
+    "The header and the Overview leave out internal topics. The Brokers screen and charts include them.",
     "A rate marked ≥ leaves out partitions that could not be measured, and its chart is shaded. "
     "Unknown periods are dotted.",
     "Each rate is a five-second average, which restarts when the rate changes by more than half.",

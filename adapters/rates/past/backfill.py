@@ -22,9 +22,12 @@ def backfill_query(snapshot: ClusterSnapshot, now_ms: int) -> TrafficQuery:
     """Return the automatic query for the last minutes. A broker's series has the partitions that it leads now."""
     series: defaultdict[RateKey, list[TopicPartition]] = defaultdict(list)
     for topic in snapshot.topics:
-        totals: list[RateKey] = [CLUSTER] if topic.name in INTERNAL_TOPICS else [CLUSTER, APPLICATIONS]
+        is_internal = topic.name in INTERNAL_TOPICS
         for index, leader in enumerate(column(topic.table, Column.LEADER)):
             partition = topic.name, index
+            totals: list[RateKey] = (
+                [CLUSTER] if is_internal else [CLUSTER, APPLICATIONS, (APPLICATIONS, leader)]
+            )
             for key in (topic.name, leader, *totals):
                 series[key].append(partition)
             if snapshot.topics.partition_count <= _MAX_PARTITION_SERIES:

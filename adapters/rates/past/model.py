@@ -15,7 +15,10 @@ from ktui.past_rate import PastEstimate, PastRate
 BACKFILL_MS: Final = 300_000
 """The period that a console fills in by itself, which is as much as the Overview chart shows."""
 APPLICATIONS: Final = "*"
-"""The key of the series that sums all topics except Kafka's own. No topic can have this name."""
+"""The key of the series that sums all topics except Kafka's own. No topic can have this name.
+
+`(APPLICATIONS, broker)` is the part that a broker leads.
+"""
 
 
 class Doubt(IntFlag):

@@ -31,6 +31,7 @@ def comparable_rates(view: RatesSnapshot) -> dict[str, Any]:
         ),
         "topics": comparable_series(view.topics),
         "totals": comparable_series(view.totals),
+        "applications": comparable_series(view.application_totals),
         "partitions": {
             name: [(f.at, f.clock, bits(f.values)) for f in frames]
             for name, frames in view.partitions.items()

@@ -19,7 +19,7 @@ from ktui.adapters.cluster.problems._witnesses import diagnosed_health
 from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth, voter_health
 from ktui.frozen import frozen
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.cells.rates import shared_scale_max, sparkline_samples
+from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.formats import UNKNOWN, number, rate
 from ktui.tui.text.labels import CONTROLLER_SYMBOL, CORDONED_LABEL, MODE_LABELS, release_label
 from ktui.tui.text.node_states import node_label, node_symbol
@@ -29,8 +29,9 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.sources import POLLING_FALLBACK_LABEL, describe_metadata_source
 from ktui.tui.text.unsupported import CONTROLLER_UNSUPPORTED
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES, is_controller, total_disk_space
+from ktui.tui.views.overview._broker_rates import broker_rate, broker_samples
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
-from ktui.widgets.charts.sparklines import render_sparkline
+from ktui.widgets.charts.sparklines import peak, render_sparkline
 from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, fit, fit_line, text_width
@@ -75,7 +76,10 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     has_controller = bool(cluster_rows) and max(1, len(snapshot.brokers)) < rows
     title = (TextRun("Brokers", Tone.TITLE), *(() if has_controller else _controller_summary(snapshot)))
     widths = _column_widths(snapshot, brokers, width, title)
-    top = shared_scale_max(facts.rates, (broker.id for broker in brokers), max(0, widths.spark - 1))
+    cells = max(1, widths.spark - 1)
+    top = max(
+        (peak(broker_samples(facts.rates, broker.id, cells), cells) for broker in brokers), default=None
+    )
     spare = rows - max(1, len(brokers)) - len(cluster_rows) - 1
     shown = [
         PanelRow(_broker_line(facts, broker, widths, top, width), RowLink(_broker_location(broker)))
@@ -85,11 +89,18 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     if omitted:
         shown.append(PanelRow((TextRun(f"and {omitted:,} more", Tone.MUTED),), RowLink(BROKERS)))
     if spare >= 0:
-        shown += [PanelRow(), *cluster_rows]
+        shown += [PanelRow(_internal_note(facts, width)), *cluster_rows]
     else:
         shown += cluster_rows[: max(0, rows - len(shown))]
     headings = f"leaders{'msg/s':>{_NUMBER_WIDTH}}{'disk':>{widths.spark + widths.disk}}"
     return Panel(title, (TextRun(headings, Tone.MUTED),), tuple(shown))
+
+
+def _internal_note(facts: OverviewFacts, width: int) -> Line:
+    """Explain why the brokers in an older recording add up to more than the cluster."""
+    if facts.rates._of_applications is not None or not split_produce_rate(facts.rates).internal:
+        return ()
+    return (TextRun("msg/s includes internal topics".rjust(width), Tone.MUTED),)
 
 
 def _health(facts: OverviewFacts, broker: Broker) -> NodeHealth:
@@ -135,11 +146,9 @@ def _broker_line(
     if broker.state is not BrokerState.UP or cell_width(state) > widths.state:
         return (*name, *state) if cell_width((*name, *state)) <= width else (*name[:-1], *state)
     leaders = number(share.leaders) if snapshot.knows_topics else UNKNOWN
-    per_s, cells = rate(facts.rates.with_lower_bounds.per_s(broker.id)), widths.spark - 1
+    per_s, cells = rate(broker_rate(facts.rates, broker.id)), widths.spark - 1
     spark = (
-        render_sparkline(sparkline_samples(facts.rates, broker.id, cells), cells, top=top)
-        if cells > 0
-        else ""
+        render_sparkline(broker_samples(facts.rates, broker.id, cells), cells, top=top) if cells > 0 else ""
     )
     disk = _disk_usage(snapshot, broker)
     return (
