@@ -16,7 +16,7 @@ from ktui.tui.text.events import (
     event_group_tone,
 )
 from ktui.tui.text.formats import rate
-from ktui.tui.text.sanitise import safe
+from ktui.tui.text.names import short_name
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
 from ktui.tui.views.overview.traffic import recent_activity_changes
 from ktui.widgets.panels.panel import Panel, PanelRow
@@ -24,6 +24,8 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
 _MAX_TITLE_WIDTH: Final = 26
+_MIN_NAME_WIDTH: Final = 16
+_ACTIVITY_WIDTH: Final = len(" 12:00:00   went idle  was 1,000 msg/s")
 EVENTS: Final = Location(ScreenName.EVENTS)
 
 
@@ -41,7 +43,7 @@ class _PanelEvent(NamedTuple):
 
 def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the Events panel from the `rows` most recent events."""
-    events = sorted(_recent_events(facts, rows), key=lambda event: -int(event.sort_at))[:rows]
+    events = sorted(_recent_events(facts, rows, width), key=lambda event: -int(event.sort_at))[:rows]
     since = facts.timeline.since
     if since is not None and events and isinstance(facts.timeline, TimelineWithHistory):
         since = min(since, events[-1].at)
@@ -55,7 +57,7 @@ def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     return Panel((TextRun("Events", Tone.TITLE),), notes, tuple(shown))
 
 
-def _recent_events(facts: OverviewFacts, limit: int) -> Iterator[_PanelEvent]:
+def _recent_events(facts: OverviewFacts, limit: int, width: int) -> Iterator[_PanelEvent]:
     """Yield the latest event groups, then the topics that recently went idle or became active.
 
     Each of the three categories contributes at most `limit` events.
@@ -71,11 +73,14 @@ def _recent_events(facts: OverviewFacts, limit: int) -> Iterator[_PanelEvent]:
             group.started_at, label, effects, RowLink(EVENTS, group.id), sort_at, group.is_observed
         )
     for direction, phrase in (("stopped", "went idle"), ("began", "became active")):
-        for change in recent_activity_changes(facts.rates, direction, facts.now)[:limit]:
+        changes = recent_activity_changes(facts.rates, direction, facts.now)[:limit]
+        names = tuple(change.topic for change in changes)
+        for change in changes:
             if is_internal(facts.snapshot.topics, change.topic):
                 continue
             before = f"was {rate(change.before)} msg/s" if change.before else ""
-            label = TextRun(f"{safe(change.topic)} {phrase}")
+            name = short_name(change.topic, names, max(_MIN_NAME_WIDTH, width - _ACTIVITY_WIDTH))
+            label = TextRun(f"{name} {phrase}")
             link = RowLink(Location(ScreenName.TOPIC, change.topic), direction)
             yield _PanelEvent(change.at, label, before, link, change.at)
 

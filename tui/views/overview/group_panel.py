@@ -1,10 +1,11 @@
-"""The Consumer groups panel of the overview: lagging groups first, then the names of those that keep up."""
+"""The Consumer groups panel of the overview: lagging groups first, then the others, by row if there is room."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
@@ -13,11 +14,19 @@ from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.cells.lag_cells import CATCHES_UP, is_behind, is_keeping_up, time_lag_cell
-from ktui.tui.text.formats import number, rate
+from ktui.tui.cells.lag_cells import (
+    CATCHES_UP,
+    NO_MEMBERS,
+    READING,
+    is_behind,
+    is_keeping_up,
+    lag_cell,
+    status_cell,
+    time_lag_cell,
+)
+from ktui.tui.text.formats import UNKNOWN, number, rate
 from ktui.tui.text.internal_topics import no_groups_reason
 from ktui.tui.text.names import short_name
-from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.panels.panel import Panel, PanelRow
@@ -26,9 +35,8 @@ from ktui.widgets.text.fitting import fit
 
 MAX_POLLED_GROUPS: Final = 50
 """The maximum number of groups whose members and lag are requested. A cluster may have thousands."""
-_LAG_WIDTH: Final = 11
+_MIN_LAG_WIDTH: Final = 6
 _TIME_LAG_WIDTH: Final = 5
-_STATUS_WIDTH: Final = 24
 _MIN_NAME_WIDTH: Final = 8
 GROUPS: Final = Location(ScreenName.GROUPS)
 _STATUS_LABELS: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
@@ -39,6 +47,15 @@ _STATUS_LABELS: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
     LagStatus.REWIND: ("rewound", Tone.WARN),
     LagStatus.WARNING: ("falling behind", Tone.WARN),
 }
+
+
+class _GroupRow(NamedTuple):
+    """A group's name and its formatted cells."""
+
+    name: str
+    status: TextRun
+    lag: TextRun
+    time_lag: TextRun
 
 
 @lru_cache(maxsize=1)
@@ -68,7 +85,7 @@ def groups_to_poll(view: GroupsSnapshot) -> GroupInterest:
 
 
 def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
-    """Build the Consumer groups panel, with a row for each lagging group that fits."""
+    """Build the Consumer groups panel, with a row for each group that fits, worst first."""
     groups = facts.groups
     title = TextRun("Consumer groups", Tone.TITLE)
     if not groups.listed:
@@ -76,19 +93,8 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
             (title,), rows=(PanelRow((TextRun(_no_groups_message(facts), Tone.MUTED),), RowLink(GROUPS)),)
         )
     lagging = lagging_groups(groups)
-    current = (group.name for group in groups.listed[:MAX_POLLED_GROUPS] if not groups.is_stale(group))
-    keeping_up = [name for name in current if _is_known_to_keep_up(groups.details.get(name))]
-    listed = tuple(detail.name for detail in lagging[:rows])
-    shown = [
-        PanelRow(_lagging_group_line(detail, listed, width), _group_link(detail)) for detail in lagging[:rows]
-    ]
-    unknown = [name for name in _unmeasured_groups(facts) if name not in listed and name not in keeping_up]
-    if unknown and len(shown) < rows and (shown or keeping_up or not groups.stale_coordinators):
-        names = f"lag unknown: {', '.join(map(safe, unknown))}"
-        shown.append(PanelRow((TextRun(names, Tone.WARN),), RowLink(GROUPS)))
-    if keeping_up and len(shown) < rows:
-        names = f"keeping up: {', '.join(map(safe, keeping_up))}"
-        shown.append(PanelRow((TextRun(names, Tone.MUTED),), RowLink(GROUPS)))
+    shown = _panel_rows(_ranked_rows(facts, rows), len(groups.listed), len(lagging), width, rows)
+    has_columns = bool(shown)
     if not shown:
         text = f"{counted(len(groups.listed), 'group')}, {_no_lag_reason(groups)}"
         shown = [PanelRow((TextRun(text, Tone.MUTED),), RowLink(GROUPS))]
@@ -100,7 +106,64 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
             TextRun(f" of {count}", Tone.MUTED),
         )
     headings = TextRun(f"lag{fit('time', _TIME_LAG_WIDTH + 1, Align.RIGHT)}", Tone.MUTED)
-    return Panel((title, *counts), (headings,) if lagging else (), tuple(shown))
+    return Panel((title, *counts), (headings,) if has_columns else (), tuple(shown))
+
+
+def _ranked_rows(facts: OverviewFacts, limit: int) -> list[_GroupRow]:
+    """Return up to `limit` lagging groups, then those whose lag is unknown, then the other polled groups.
+
+    The list is empty if nothing is known about any group, because one sentence can then give the reason.
+    """
+    groups = facts.groups
+    rows = {detail.name: _lagging_row(detail) for detail in lagging_groups(groups)[:limit]}
+    polled = groups.listed[:MAX_POLLED_GROUPS]
+    details = {group.name: groups.details.get(group.name) for group in polled if not groups.is_stale(group)}
+    unmeasured = [name for name in _unmeasured_groups(facts) if not _is_known_to_keep_up(details.get(name))]
+    has_lag = any(
+        detail is not None and detail.lag is not None and not detail.is_partial for detail in details.values()
+    )
+    if not (rows or has_lag or (unmeasured and not groups.stale_coordinators)):
+        return []
+    unknown = TextRun(UNKNOWN, Tone.MUTED)
+    for name in unmeasured:
+        rows.setdefault(name, _GroupRow(name, TextRun("lag unknown", Tone.WARN), unknown, unknown))
+    for name, detail in details.items():
+        rows.setdefault(name, _other_row(name, detail))
+    return list(rows.values())
+
+
+def _panel_rows(
+    ranked: Sequence[_GroupRow], total: int, lagging: int, width: int, rows: int
+) -> list[PanelRow]:
+    """Format the groups that fit. The last row counts the others, unless a lagging group needs it."""
+    if not ranked or rows < 1:
+        return []
+    listed = ranked[: rows if total <= rows or max(1, lagging) >= rows else rows - 1]
+    lines = _group_lines(listed, tuple(sorted(row.name for row in ranked)), width)
+    shown = [
+        PanelRow(line, RowLink(Location(ScreenName.GROUP, row.name)))
+        for row, line in zip(listed, lines, strict=True)
+    ]
+    if len(listed) < min(rows, total):
+        others = Counter(row.status for row in ranked[len(listed) :] if row.status.text not in ("", READING))
+        states = (TextRun(f"  {count} {status.text}", status.tone) for status, count in others.items())
+        more = TextRun(f"and {number(total - len(listed))} more{':' if others else ''}", Tone.MUTED)
+        shown.append(PanelRow((more, *states), RowLink(GROUPS)))
+    return shown
+
+
+def _group_lines(rows: Sequence[_GroupRow], names: tuple[str, ...], width: int) -> Iterator[Line]:
+    """Yield a line for each group. Its name gets the cells that the status and the numbers leave free."""
+    lag_width = max(_MIN_LAG_WIDTH, *(len(row.lag.text) + 1 for row in rows))
+    free = width - lag_width - _TIME_LAG_WIDTH - 2
+    name_width = max(_MIN_NAME_WIDTH, free - max(len(row.status.text) for row in rows))
+    for row in rows:
+        yield (
+            TextRun(fit(short_name(row.name, names, name_width), name_width) + " "),
+            TextRun(fit(row.status.text, free - name_width), row.status.tone),
+            TextRun(fit(row.lag.text, lag_width, Align.RIGHT), row.lag.tone),
+            TextRun(f" {row.time_lag.text:>{_TIME_LAG_WIDTH}}", row.time_lag.tone),
+        )
 
 
 def _unmeasured_groups(facts: OverviewFacts) -> Iterator[str]:
@@ -145,17 +208,12 @@ def _no_lag_reason(groups: GroupsSnapshot) -> str:
     return "loading…" if has_committed else "no committed offsets"
 
 
-def _group_link(detail: GroupDetail) -> RowLink:
-    """Return a row key that opens the group's page."""
-    return RowLink(Location(ScreenName.GROUP, detail.name))
-
-
 def _is_known_to_keep_up(detail: GroupDetail | None) -> bool:
     """Return whether the group's details are loaded and show that it is keeping up."""
     return detail is not None and is_keeping_up(detail)
 
 
-def _lagging_group_line(detail: GroupDetail, listed: tuple[str, ...], width: int) -> Line:
+def _lagging_row(detail: GroupDetail) -> _GroupRow:
     """Format a lagging group's name, status, lag and time lag."""
     is_catching_up = detail.status is LagStatus.OK and (detail.trend or 0) < 0
     status, tone = _STATUS_LABELS.get(
@@ -165,14 +223,13 @@ def _lagging_group_line(detail: GroupDetail, listed: tuple[str, ...], width: int
         status, tone = "records lost", Tone.BAD
     if detail.status is LagStatus.WARNING and detail.trend and detail.trend > 0:
         status += f", +{rate(detail.trend)}/s"
-    lag, time_lag = number(detail.lag), f" {time_lag_cell(detail).text:>{_TIME_LAG_WIDTH}}"
-    available = width - len(time_lag)
-    name_width = max(_MIN_NAME_WIDTH, available - _STATUS_WIDTH - _LAG_WIDTH - 1)
-    remaining = available - name_width - 1
-    status_width = min(_STATUS_WIDTH, remaining - len(lag) - 1)
-    return (
-        TextRun(fit(short_name(detail.name, listed, name_width), name_width) + " "),
-        TextRun(fit(status, status_width), tone),
-        TextRun(fit(lag, remaining - status_width, Align.RIGHT), Tone.TITLE),
-        TextRun(time_lag, Tone.TITLE),
-    )
+    lag, time_lag = TextRun(number(detail.lag), Tone.TITLE), TextRun(time_lag_cell(detail).text, Tone.TITLE)
+    return _GroupRow(detail.name, TextRun(status, tone), lag, time_lag)
+
+
+def _other_row(name: str, detail: GroupDetail | None) -> _GroupRow:
+    """Format a group that is not known to lag. An empty group says so without waiting for a lag status."""
+    status = status_cell(detail)
+    if status.text == READING and detail is not None and not has_members(detail):
+        status = TextRun(NO_MEMBERS, Tone.MUTED)
+    return _GroupRow(name, status, lag_cell(detail), time_lag_cell(detail))

@@ -49,6 +49,7 @@ _SURGE_WIDTH: Final = 6
 _SIZE_WIDTH: Final = 11
 """The width of the size column, which fits `1,005 bytes`."""
 _TITLE_PADDING: Final = 6
+_MIN_SPARK_WIDTH: Final = 12
 _SPARK_SHARE: Final = 0.4
 CHART: Final = Location(ScreenName.CHART)
 TOPICS: Final = Location(ScreenName.TOPICS, aspect="busiest")
@@ -146,12 +147,13 @@ def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     busiest = [busy for busy in facts.busiest if busy.name not in names]
     if not busiest and not stopped:
         return largest_topics_panel(facts, width, rows)
-    spark_width = int(width * _SPARK_SHARE)
+    listed = tuple(sorted((*names, *(busy.name for busy in busiest))))
+    free = width - 2 * _NUMBER_WIDTH - _SURGE_WIDTH - 1
+    spark_width = min(int(width * _SPARK_SHARE), max(_MIN_SPARK_WIDTH, free - max(map(len, listed))))
     scale_max = None
     if facts.has_common_scale:
         scale_max = shared_scale_max(facts.rates, [busy.name for busy in busiest], spark_width)
-    name_width = max(0, width - spark_width - 2 * _NUMBER_WIDTH - _SURGE_WIDTH - 1)
-    listed = (*(change.topic for change in stopped), *(busy.name for busy in busiest))[:rows]
+    name_width = max(0, free - spark_width)
 
     def label(name: str) -> str:
         return fit(short_name(name, listed, name_width), name_width) + " "

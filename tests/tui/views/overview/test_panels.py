@@ -288,15 +288,19 @@ def test_group_is_shown_as_keeping_up_only_if_it_has_members_and_a_reachable_coo
     names = listed("dead", "Empty"), listed("live"), listed("stale", coordinator=2)
     groups = view(*names, details=details, stale_coordinators=frozenset({2}))
     assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == [
-        "lag unknown: stale",
-        "keeping up: live",
+        "stale lag unknown ? ?",
+        "dead no members 4 1s",
+        "live keeping up 4 1s",
     ]
+    assert (
+        lines(group_panel(facts(small(), groups=groups), 70, 2))[1] == "and 2 more: 1 no members 1 keeping up"
+    )
 
 
 def test_group_panel_shows_lag_as_unknown_while_a_partition_leader_is_down() -> None:
     groups = view(listed("billing"), details={"billing": detail("billing", part(0, 5, None))})
     assert lines(group_panel(facts(without_broker_2(small()), groups=groups), 70, 8)) == [
-        "lag unknown: billing"
+        "billing lag unknown ? ?"
     ]
 
 
@@ -314,7 +318,8 @@ def test_group_panel_lists_lagging_groups_before_those_that_are_caught_up() -> N
     assert lines(panel) == [
         "report no consumers 4,000 2h",
         "billing falling behind, +12/s 50 1m",
-        "keeping up: calm",
+        "calm keeping up 0 0s",
+        "unread …",
     ]
     narrow = group_panel(facts(small(), groups=groups), 38, 8)
     assert [plain(row.line).split()[-2:] for row in narrow.rows[:2]] == [["4,000", "2h"], ["50", "1m"]]
@@ -491,4 +496,4 @@ def test_overview_events_keep_their_order_when_the_clock_is_set_back() -> None:
 def test_group_panel_says_no_members_if_the_only_group_is_empty_and_has_no_lag() -> None:
     idle = detail("idle", part(0, 5, 5, member=None), members=())
     groups = view(listed("idle", "Empty"), details={"idle": idle})
-    assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == ["1 group, no members"]
+    assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == ["idle no members 0 0s"]
