@@ -358,7 +358,10 @@ class ChangeExecutor:
         rollback = (
             None if file is None else format_rollback_command(file, self._target, outcome.rollback_options)
         )
-        return replace(outcome, saved_to=saved_to, notes=notes, rollback_command=rollback)
+        is_backed_up = bool(saved_to) and all(definition.backup for definition in plan.definitions)
+        return replace(
+            outcome, saved_to=saved_to, notes=notes, rollback_command=rollback, is_backed_up=is_backed_up
+        )
 
     async def _enforce_guards(self, plan: ChangePlan, typed: str | None) -> None:
         """Raise if a guard, a missing permission, the confirmation or the final recheck forbids the change.

@@ -135,6 +135,8 @@ class ChangeOutcome:
     """The `ktui` command that plans a rollback from that file, on the same cluster."""
     rollback_options: tuple[str, ...] = ()
     """The throttle and limits in that command."""
+    is_backed_up: bool = False
+    """Whether the records of the deleted topics were saved too."""
 
     @property
     def is_done(self) -> bool:

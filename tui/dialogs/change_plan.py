@@ -7,6 +7,8 @@ from typing import Final
 
 from ktui.adapters.changes.change import ChangeSubject, SubjectKind
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
+from ktui.adapters.changes.restores.request import RESTORE_FIELDS, RestoreTopic
+from ktui.tui.dialogs._field_names import with_field_names
 from ktui.tui.text.disk_chart import concentration_lines, disk_chart
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
@@ -41,7 +43,7 @@ def _iter_plan_lines(plan: ChangePlan, cluster: str, environment: str | None, wi
     """Yield the lines of a plan, putting the warnings before the facts if there are many facts."""
     yield target_line(plan.subject.text, cluster, environment)
     yield from refusal_lines(plan)
-    facts = [line(safe(fact)) for fact in plan.facts]
+    facts = [line(_console_text(fact, plan)) for fact in plan.facts]
     warnings = list(warning_lines(plan))
     chart = (*disk_chart(plan.disks, plan.disk_limit, width), *concentration_lines(plan.concentration))
     # A long list of facts would push the rest off the screen.
@@ -51,15 +53,22 @@ def _iter_plan_lines(plan: ChangePlan, cluster: str, environment: str | None, wi
         yield line(TextRun(f"To undo: {safe(plan.undo)}", Tone.MUTED))
 
 
+def _console_text(sentence: str, plan: ChangePlan) -> str:
+    """Sanitise a sentence of a plan. A restore's advice names the fields of its form instead of options."""
+    return safe(
+        with_field_names(sentence, RESTORE_FIELDS) if isinstance(plan.change, RestoreTopic) else sentence
+    )
+
+
 def warning_lines(plan: ChangePlan) -> Iterator[Line]:
     """Return one line for each warning in the plan."""
-    return ((TextRun(f"▲ {safe(warning)}", Tone.WARN),) for warning in plan.warnings)
+    return ((TextRun(f"▲ {_console_text(warning, plan)}", Tone.WARN),) for warning in plan.warnings)
 
 
 def refusal_lines(plan: ChangePlan) -> Iterator[Line]:
     """Yield one line for each reason that the plan cannot be applied."""
     for refusal in plan.refusals:
-        yield (TextRun(f"✕ {safe(refusal.sentence)}", Tone.BAD),)
+        yield (TextRun(f"✕ {_console_text(refusal.sentence, plan)}", Tone.BAD),)
 
 
 def is_successful(outcome: ChangeOutcome) -> bool:
@@ -72,10 +81,14 @@ def outcome_lines(outcome: ChangeOutcome) -> tuple[Line, ...]:
     tone = Tone.GOOD if is_successful(outcome) else Tone.WARN
     lines: list[Line] = [(TextRun(safe(outcome.sentence), tone),)]
     lines += [line(safe(note)) for note in outcome.notes]
-    if len(outcome.saved_to) == 1:
-        lines.append(line("Use :recreate to restore it, empty unless it was backed up."))
-    elif outcome.saved_to:
-        lines.append(line("Use :recreate TOPIC to restore them, empty unless they were backed up."))
+    if outcome.saved_to:
+        command, topic = (
+            (":recreate", "the topic") if len(outcome.saved_to) == 1 else (":recreate TOPIC", "a topic")
+        )
+        effect = (
+            f"restore {topic} from its backup" if outcome.is_backed_up else f"create {topic} again, empty"
+        )
+        lines.append(line(f"Use {command} to {effect}."))
     if outcome.rollback_path is not None:
         lines.append(line(TextRun(f"Rollback file: {safe(str(outcome.rollback_path))}", Tone.MUTED)))
     return tuple(lines)

@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -111,5 +112,6 @@ def test_recreate_command_is_suggested_after_deletion_if_the_topic_definitions_w
     saved = ChangeOutcome(OutcomeState.DONE, "Deleted.", saved_to=(Path("/a"), Path("/b")))
     assert texts(outcome_lines(saved)) == [
         "Deleted.",
-        "Use :recreate TOPIC to restore them, empty unless they were backed up.",
+        "Use :recreate TOPIC to create a topic again, empty.",
     ]
+    assert "from its backup" in texts(outcome_lines(replace(saved, is_backed_up=True)))[-1]
