@@ -1,0 +1,89 @@
+"""Random keys, clicks, pastes and resizes neither crash nor freeze a console on a real cluster."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+from contextlib import closing
+
+import pytest
+from confluent_kafka import Consumer, Producer, TopicPartition
+
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.tui.actions.screens import SCREENS
+from tests.support.clients.independent import Librdkafka
+from tests.support.patience import PROCESS_PATIENCE_S, SERVER_PATIENCE_S
+from tests.support.programs.random_input import Run
+from tests.support.shards import TESTS
+
+pytestmark = [pytest.mark.integration, pytest.mark.kraft]
+
+LONG_RUNS, LONG_RUN_ACTIONS = 10, 2_000
+LONG_NAME = "prod.payments.eu-west-1.settlement-events-enriched-by-risk.v2"
+
+
+def fill(address, topic):
+    """Write records, and return a group that has read some of them."""
+    producer, group = Producer({"bootstrap.servers": address}), f"{topic}.consumer"
+    for number in range(200):
+        producer.produce(topic, json.dumps({"n": number}), f"k{number % 7}", number % 3)
+    assert producer.flush(SERVER_PATIENCE_S) == 0
+    with closing(Consumer({"bootstrap.servers": address, "group.id": group})) as consumer:
+        consumer.committed([TopicPartition(topic, 0)], SERVER_PATIENCE_S)  # Waits for the coordinator.
+        consumer.commit(offsets=[TopicPartition(topic, 0, 5)], asynchronous=False)
+    return group
+
+
+def play(sandbox, topic, directory, **options):
+    """Run the program in a new directory, and return the dialogs that it reached."""
+    address, nodes = sandbox.bootstrap_servers, sandbox.status().nodes
+    ports = [port for node in nodes for port in (node.port, node.controller_port) if port]
+    run = Run(
+        address=address,
+        ports=ports,
+        topic=topic,
+        group=fill(address, topic),
+        freeze_s=PROCESS_PATIENCE_S,
+        **options,
+    )
+    directory.mkdir()
+    inherited = {name: value for name, value in os.environ.items() if not name.startswith("XDG_")}
+    done = subprocess.run(
+        [sys.executable, "-u", "-m", Run.__module__, json.dumps(run)],
+        env={**inherited, "HOME": str(directory), "TMPDIR": str(directory), "PYTHONPATH": str(TESTS.parent)},
+        cwd=directory, capture_output=True, text=True, check=False,
+    )  # fmt: skip
+    last_lines = done.stdout.splitlines()[-20:]
+    if done.returncode:
+        pytest.fail("\n".join((f"seed {run.seed}", *last_lines, done.stderr)), pytrace=False)
+    reached = json.loads(last_lines[-1])
+    assert not reached["errors"], "\n".join(reached["errors"])
+    assert set(reached["screens"]) == {screen.name for screen in SCREENS}
+    return reached["dialogs"]
+
+
+@pytest.mark.combined_nodes
+def test_console_survives_brief_random_input_on_every_screen(cluster, new_topic, tmp_path):
+    assert play(cluster, new_topic(3), tmp_path / "home", seed=0, actions=170, applies_changes=False)
+
+
+@pytest.mark.matrix
+@pytest.mark.parametrize("seed", range(LONG_RUNS), ids="seed{}".format)
+def test_console_survives_long_random_input_with_real_changes(seed, tmp_path):
+    seed += LONG_RUNS * int(os.environ.get("KTUI_TEST_SEED", "0"))
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", brokers=1, controllers=1, is_combined=True)
+    sandbox = Sandbox(spec, is_guarded=True)
+    try:
+        sandbox.up()
+        client = Librdkafka(sandbox.bootstrap_servers)
+        for name in (LONG_NAME, LONG_NAME.replace("west-1", "west-2"), "x" * 249):
+            client.create(name, 3, 1)
+        dialogs = play(
+            sandbox, LONG_NAME, tmp_path / "home", seed=seed, actions=LONG_RUN_ACTIONS, applies_changes=True
+        )
+        assert len(dialogs) >= 5
+    finally:
+        sandbox.down()
