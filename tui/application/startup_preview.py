@@ -30,7 +30,8 @@ from ktui.tui.views.topics.rows import (
     title,
 )
 from ktui.widgets.lines.segments import arrange
-from ktui.widgets.tables.columns import lay_out
+from ktui.widgets.tables._name_layout import lay_out_names
+from ktui.widgets.tables._names import TableNames
 from ktui.widgets.tables.table_lines import GUTTER, header_line, row_runs
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.escapes import to_ansi
@@ -92,14 +93,18 @@ class StartupPreview:
             rates=RateRenderer(spark_width=spark_width),
         )
         rows, column = TopicRows(initial_topic_index(topics), look), default_sort_column(topics)
-        placed = lay_out(
-            columns(spark_width, TopicColumnWidths.from_snapshot(state.snapshot)), width - GUTTER
+        names = TableNames(rows)
+        placed = lay_out_names(
+            columns(spark_width, TopicColumnWidths.from_snapshot(state.snapshot)),
+            width - GUTTER,
+            column,
+            names,
         )
         yield title(rows.count, len(topics) if rows.count == len(topics) else None)
-        yield (header_line(placed, (column, column in GREATEST_FIRST)),)
+        yield (header_line(placed, (column, column in GREATEST_FIRST), names),)
         for number in range(min(rows.count, self._rows - TOP - BOTTOM - 2)):
             row = rows.row(number)
-            runs = row_runs(row, placed, width, is_selected=not number)
+            runs = row_runs(row, placed, width, is_selected=not number, names=names)
             yield tuple(TextRun(run.text, row.tone) if run.tone is Tone.NORMAL else run for run in runs)
 
 

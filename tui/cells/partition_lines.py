@@ -11,7 +11,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.tui.cells.partition_cells import BrokerStates, describe_impact, isr_cell, leader_cell, replicas_cell
 from ktui.tui.text._partition_states import partition_state_text
 from ktui.tui.text.formats import number
-from ktui.tui.text.names import short_name
+from ktui.tui.text.names import short_partition
 from ktui.widgets.text.cells import Cell, Line, TextRun, Tone, as_line
 from ktui.widgets.text.fitting import fit_line
 
@@ -61,13 +61,13 @@ def partition_lines(
     )
     max_rows = max(1, height - 1)
     shown = ranked if max(len(ranked), of) <= max_rows else ranked[: max(1, max_rows - 1)]
-    names = tuple(f"{name}-{index}" for _, name, index, _ in shown)
+    names = tuple(dict.fromkeys(name for _, name, _, _ in ranked))
     name_width = (_COLUMNS[0].width if width >= WIDE else _COLUMNS[0].narrow) - 1
     lines = [
         _header_line(width),
         *(
             _partition_line(
-                short_name(f"{name}-{index}", names, name_width),
+                short_partition(name, index, names, name_width),
                 topic,
                 index,
                 states,

@@ -12,6 +12,7 @@ from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, next_st
 from ktui.tui.problems.lines import KeyLookup, next_step_phrase, short_effect
 from ktui.tui.problems.verdict import format_unknown_areas
 from ktui.tui.text.events import describe_consequences, describe_outcome, event_group_title, event_group_tone
+from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.panels.panel import Panel, PanelRow
@@ -125,6 +126,8 @@ def others_panel(
     width, rows = size
     steps = [(safe(summary.name), step) for summary in others if (step := _next_step_line(summary, key))]
     name_width = min(max((text_width(name) for name, _ in steps), default=0), width // 4)
+    names = tuple(name for name, _ in steps)
+    steps = [(short_name(name, names, name_width), step) for name, step in steps]
     lines: list[Line] = [(TextRun(f"{fit(name, name_width)}  ", Tone.TITLE), *step) for name, step in steps][
         :rows
     ]

@@ -22,7 +22,7 @@ class OrderedTopics:
         self.known = known
         """The number of topics whose sort value was known, and the number of topics that were sorted."""
         self._order = order
-        self._topics = topics
+        self.topics = topics
 
     @property
     def count(self) -> int:
@@ -31,7 +31,7 @@ class OrderedTopics:
 
     def at(self, row: int) -> Topic | None:
         """Return the topic at a row, or None if it has been deleted since the sort."""
-        return self._topics.get(self._order.keys[row])
+        return self.topics.get(self._order.keys[row])
 
     def name_at(self, row: int) -> str:
         """Return the topic name at a row."""

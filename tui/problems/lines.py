@@ -11,6 +11,7 @@ from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Se
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.problems._partition_counts import impact_counts
 from ktui.tui.problems.descriptions import (
+    MIN_NAME_WIDTH,
     SEVERITY_SIGN,
     SEVERITY_TONE,
     _manual_steps,
@@ -26,8 +27,9 @@ from ktui.tui.text.formats import number
 from ktui.tui.text.read_failures import zookeeper_error
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text._names_in_text import fit_text
 from ktui.widgets.text.cells import Line, TextRun, Tone
-from ktui.widgets.text.fitting import cell_width, fit, text_width
+from ktui.widgets.text.fitting import cell_width, cut_start, fit, text_width
 
 KeyLookup = Callable[[str], str]
 """A function that returns the user's key for a command name."""
@@ -55,8 +57,14 @@ def short_effect(effect: ProblemImpact, width: int | None = None) -> str:
     parts: list[str] = []
     for count, state in impact_counts(effect):
         quantity = counted(count, "partition") if state == "offline" else number(count)
-        by_name = topic is not None and not parts
-        parts.append(f"{topic if by_name else quantity} {state}")
+        if topic is None or parts:
+            parts.append(f"{quantity} {state}")
+        elif width is None or text_width(f"{topic} {state}") <= width:
+            parts.append(f"{topic} {state}")
+        elif (room := width - len(f"{state}: , …")) >= MIN_NAME_WIDTH:
+            parts.append(f"{state}: {cut_start(topic, room)}")
+        else:
+            parts.append(f"{number(count)} {state}")
     text = ", ".join(parts)
     while width is not None and len(parts) > 1 and text_width(text) > width:
         parts.pop()
@@ -238,7 +246,7 @@ def problem_summary_lines(problems: Sequence[Problem], width: int, key: HintLook
                 ),
                 SEVERITY_TONE[problem.severity],
             ),
-            TextRun(f"  {fit(effect, effect_width)}  "),
+            TextRun(f"  {fit(fit_text(effect, effect_width), effect_width)}  "),
             *step,
         )
         for problem, effect, step in zip(problems, effects, steps, strict=True)

@@ -23,8 +23,9 @@ from ktui.frozen import frozen
 from ktui.tui.problems.descriptions import next_step
 from ktui.tui.problems.recovery import describe_recovery, describe_step
 from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text._names_in_text import fit_text
 from ktui.widgets.text.cells import Line, TextRun, Tone
-from ktui.widgets.text.fitting import cut, text_width
+from ktui.widgets.text.fitting import text_width
 
 LABEL_WIDTH: Final = 11
 INDENT: Final = 3
@@ -63,7 +64,7 @@ def _labeled_line(label: str, texts: tuple[str, ...], width: int) -> Line:
     """Format a label with the first text that fits the width, or with the last text truncated."""
     available = width - INDENT - LABEL_WIDTH
     text = next((text for text in texts if text_width(text) <= available), texts[-1])
-    return (TextRun(f"{'':{INDENT}}{label:<{LABEL_WIDTH}}", Tone.TITLE), TextRun(cut(text, available)))
+    return (TextRun(f"{'':{INDENT}}{label:<{LABEL_WIDTH}}", Tone.TITLE), TextRun(fit_text(text, available)))
 
 
 def summarize_outage(

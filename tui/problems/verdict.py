@@ -8,6 +8,7 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
@@ -19,11 +20,12 @@ from ktui.tui.problems.descriptions import (
     problem_title,
 )
 from ktui.tui.text.formats import age, number
+from ktui.tui.text.names import short_topic
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
 from ktui.widgets.text.cells import Tone
-from ktui.widgets.text.fitting import cut, cut_start, text_width
+from ktui.widgets.text.fitting import ELLIPSIS, cut, cut_start, text_width
 
 NOT_YET: Final = "○"
 LOCAL: Final = TimeFormatter()
@@ -55,12 +57,11 @@ def health_verdict(
     if worst is not None:
         more = len(problems.counted_problems) - 1
         worst, others = _with_cluster_counts(worst, snapshot), f" (+{number(more)} more)" if more else ""
-        return HealthIndicator(
-            headline(worst, times, now, title_width) + others,
-            SEVERITY_TONE[worst.severity],
-            SEVERITY_SIGN[worst.severity],
-            partial(_brief_headline, worst, others, times, now),
-        )
+        brief = partial(_brief_headline, worst, others, snapshot.topics, times, now)
+        text = headline(worst, times, now, title_width) + others
+        if ELLIPSIS in text and (worst.about.topic or worst.effect.topic):
+            text = brief(title_width + len(others))
+        return HealthIndicator(text, SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity], brief)
     if not snapshot.is_loaded:
         return HealthIndicator("loading topics…", Tone.MUTED, NOT_YET)
     snoozed_count = len(snoozed_root_problems(problems))
@@ -72,7 +73,9 @@ def health_verdict(
     return HealthIndicator(f"OK{suffix}", Tone.GOOD, OK_SYMBOL)
 
 
-def _brief_headline(problem: Problem, others: str, times: TimeFormatter, now: float, width: int) -> str:
+def _brief_headline(
+    problem: Problem, others: str, topics: TopicMap, times: TimeFormatter, now: float, width: int
+) -> str:
     """Return a headline with the fact first, such as `offline: …ledger.v1`, and as much else as fits `width`."""
     about, effect = problem.about, problem.effect
     anonymous = replace(
@@ -88,10 +91,11 @@ def _brief_headline(problem: Problem, others: str, times: TimeFormatter, now: fl
     fact, has_name = _NAME_AND_VERB.subn("", headline(anonymous, times, now))
     if text_width(fact) > width:
         fact = re.sub(r" partitions? (is|are)| since .*", "", fact)
-    name = safe(about.topic or about.group or about.connector or effect.topic or "")
+    name = safe(about.group or about.connector or about.topic or effect.topic or "")
     room = width - text_width(f"{fact}: {others}")
     if has_name and room >= min(MIN_NAME_WIDTH, text_width(name)):
-        return f"{fact}: {cut_start(name, room)}{others}"
+        label = cut_start(name, room) if about.group or about.connector else short_topic(name, topics, room)
+        return f"{fact}: {label}{others}"
     return fact + others if text_width(fact + others) <= width else cut(fact, width)
 
 

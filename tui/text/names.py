@@ -2,24 +2,45 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from functools import lru_cache
 
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.tui.text.sanitise import safe
-from ktui.widgets.text.distinct_names import cut_distinct
+from ktui.widgets.text._labels import Labels
+from ktui.widgets.text._name_index import NameIndex
 from ktui.widgets.text.fitting import cut_middle, text_width
 
 Clip = Callable[[str, int], str]
 
 
 def short_name(name: str, among: tuple[str, ...], width: int, clip: Clip = cut_middle) -> str:
-    """Escape a name and truncate it to `width` cells with `clip`, unless it would look like another of `among`."""
+    """Escape a name and shorten it to the words that differ from the others of `among`, or else with `clip`."""
     text = safe(name)
     if text_width(text) <= width:
         return text
-    return _short_names(tuple(map(safe, among)), width, clip).get(text) or clip(text, width)
+    labels = _labels(among)
+    return labels.label(text, width) if labels.index.forks(text) else clip(text, width)
+
+
+def short_partition(topic: str, index: int, among: tuple[str, ...], width: int) -> str:
+    """Format `topic-index` in `width` cells, so that the topic differs from the other topics of `among`."""
+    return _labels(among).suffixed_label(safe(topic), f"-{index}", width)
+
+
+def short_topic(name: str, topics: TopicMap, width: int) -> str:
+    """Escape a topic's name and shorten it to the words that differ from the cluster's other topics."""
+    text = safe(name)
+    if text_width(text) <= width:
+        return text
+    return _topic_labels(tuple(chunk.names for chunk in topics.chunks)).label(text, width)
+
+
+@lru_cache(maxsize=1)
+def _topic_labels(names: tuple[tuple[str, ...], ...]) -> Labels:
+    return Labels(NameIndex(names))
 
 
 @lru_cache(maxsize=64)
-def _short_names(names: tuple[str, ...], width: int, clip: Clip) -> Mapping[str, str]:
-    return cut_distinct(names, width, clip)
+def _labels(names: tuple[str, ...]) -> Labels:
+    return Labels(NameIndex([tuple(map(safe, set(names)))]))

@@ -15,6 +15,7 @@ from ktui.tui.views.table_view import TableView
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
 from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text._names_in_text import shorten_names
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width
 
@@ -104,5 +105,5 @@ class DetailedTableView(TableView):
 
 def heading(title: Sequence[TextRun], width: int) -> Line:
     """Return a horizontal rule of `width` cells that contains a title."""
-    left = (TextRun("─ ", Tone.RULE), *title, TextRun(" "))
+    left = (TextRun("─ ", Tone.RULE), *shorten_names(tuple(title), width - len("─  ")), TextRun(" "))
     return (*left, TextRun("─" * max(0, width - cell_width(left)), Tone.RULE))

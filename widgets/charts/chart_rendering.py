@@ -28,7 +28,9 @@ from ktui.widgets.charts.marks import (
 )
 from ktui.widgets.charts.plotting import AxesFrame, Curve, InkPiece, PlottingUnavailableError, plot
 from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.text._names_in_text import fit_text
 from ktui.widgets.text.cells import Align, Tone
+from ktui.widgets.text.distinct_names import cut_distinct
 from ktui.widgets.text.fitting import cut, fit, text_width
 
 AXIS_LINES: Final = 2
@@ -42,6 +44,9 @@ MIN_WIDTH: Final = 32
 MIN_HEIGHT: Final = 8
 ROWS_PER_LEGEND_LINE: Final = 8
 SENTENCE_LINES: Final = 2
+_MIN_LEGEND_NAME_WIDTH = 24
+_LEGEND_FACTS_WIDTH = 12
+"""The cells of a legend entry's symbol, value and spacing."""
 ITEM_SPACING: Final = 2
 EARLIER_COLUMNS: Final = 3
 LEGEND_SYMBOLS: Final = {Glyphs.BLOCKS: "━", Glyphs.ASCII: "*"}
@@ -102,8 +107,8 @@ def _chart_lines(data: ChartData, width: int, height: int, glyphs: Glyphs) -> tu
 
 def _message_lines(data: ChartData, message: str, width: int, height: int) -> tuple[ChartLine, ...]:
     """Return the lines that show a message instead of the chart, under the title if there is space."""
-    title: ChartLine = ((cut(data.title, width), Tone.TITLE),)
-    message_line: ChartLine = ((cut(message, width), Tone.MUTED),)
+    title: ChartLine = ((fit_text(data.title, width), Tone.TITLE),)
+    message_line: ChartLine = ((fit_text(message, width), Tone.MUTED),)
     return (title, (), message_line) if height > SENTENCE_LINES else (message_line,)
 
 
@@ -115,7 +120,7 @@ def _title_line(data: ChartData, span: tuple[float, float], width: int) -> Chart
         (label for label in labels if text_width(title) + ITEM_SPACING + text_width(label) <= width),
         labels[-1],
     )
-    title = cut(title, width - text_width(times) - ITEM_SPACING)
+    title = fit_text(title, width - text_width(times) - ITEM_SPACING)
     return (title, Tone.TITLE), (fit(times, width - text_width(title), Align.RIGHT), Tone.MUTED)
 
 
@@ -126,7 +131,12 @@ def _legend_lines(data: ChartData, width: int, max_lines: int, glyphs: Glyphs) -
     """
     count = len(data.series)
     unit: list[InkPiece] = [(data.unit, Tone.MUTED)] if data.unit else []
-    entries = [_legend_entry(data, number, glyphs) for number in range(count)]
+    per_line = max(1, -(-count // max(1, max_lines)))
+    room = (width - text_width(data.unit)) // per_line - _LEGEND_FACTS_WIDTH
+    labels = cut_distinct((series.name for series in data.series), max(_MIN_LEGEND_NAME_WIDTH, room))
+    entries = [
+        _legend_entry(data, number, labels[data.series[number].name], glyphs) for number in range(count)
+    ]
     for listed in range(count, 0, -1):
         more: list[InkPiece] = [(f"+{count - listed} more", Tone.MUTED)] if listed < count else []
         lines = _wrap_pieces([*unit, *entries[:listed], *more], width)
@@ -135,14 +145,14 @@ def _legend_lines(data: ChartData, width: int, max_lines: int, glyphs: Glyphs) -
     return _wrap_pieces([*unit, *entries[:1]], width)[:max_lines]
 
 
-def _legend_entry(data: ChartData, number: int, glyphs: Glyphs) -> InkPiece:
+def _legend_entry(data: ChartData, number: int, name: str, glyphs: Glyphs) -> InkPiece:
     """Return the legend text (symbol, name and latest value) and the ink of series `number`."""
     series = data.series[number]
     newest = NO_SAMPLE_TEXT if series.newest is None else data.number(float(series.newest))
     if isinstance(series.newest, LowerBound):
         newest = f"≥{newest}"
     symbol = series_letter(number, len(data.series)) or LEGEND_SYMBOLS[glyphs]
-    return f"{symbol} {series.name} {newest}", number
+    return f"{symbol} {name} {newest}", number
 
 
 def _wrap_pieces(pieces: Sequence[InkPiece], width: int) -> list[ChartLine]:

@@ -131,7 +131,7 @@ def rate_column(
 ) -> ColumnSpec:
     """Return the spec of a column of rate cells, with its title aligned over the numbers."""
     heading = fit(title, number_width, Align.RIGHT)
-    return ColumnSpec(key, heading, number_width + 1 + spark_width, rank=rank)
+    return ColumnSpec(key, heading, number_width + 1 + spark_width, rank=rank, spark_width=spark_width)
 
 
 def _cell_values(values: Values, width: int, shape: SparkShape) -> Sequence[float | None]:

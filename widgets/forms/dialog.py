@@ -14,11 +14,15 @@ from textual.screen import ModalScreen
 from textual.widget import Widget
 
 from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.text._names_in_text import fit_text
 
 Result = TypeVar("Result")
 MIN_BODY_HEIGHT = 2
 WIDE_TERMINAL_COLUMNS = 140
 """The terminal width from which dialogs are wider, unless another widget is to their left."""
+_BOX_WIDTHS = (76, 120)
+"""The widths that the style sheet gives to a normal and a wide box."""
+_TITLE_MARGIN = 6
 _FRAME_WIDTH = 5
 """The cells that the border, the padding and a scrollbar take from a box."""
 
@@ -89,10 +93,10 @@ class Dialog(SafeModalScreen[Result]):
 
     def make_box(self, title: str, *parts: Widget) -> Vertical:
         """Create the dialog's titled box around the given widgets."""
-        box = Vertical(
-            *parts, id="box", classes="wide" if self.app.size.width >= WIDE_TERMINAL_COLUMNS else ""
-        )
-        box.border_title = Content(title)
+        is_wide = self.app.size.width >= WIDE_TERMINAL_COLUMNS
+        box = Vertical(*parts, id="box", classes="wide" if is_wide else "")
+        width = min(self.app.size.width, _BOX_WIDTHS[is_wide])
+        box.border_title = Content(fit_text(title, width - _TITLE_MARGIN))
         return box
 
     @property

@@ -11,6 +11,7 @@ from textual.scroll_view import ScrollView
 from textual.strip import Strip
 
 from ktui.widgets.tables.regions import line_regions
+from ktui.widgets.text._names_in_text import shorten_names
 from ktui.widgets.text.cells import Line
 from ktui.widgets.text.fitting import wrap_line
 from ktui.widgets.text.painting import line_strip
@@ -143,7 +144,8 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
         old = self._painted.get(y)
         if old and old[0] == content:
             return old[1]
-        strip = line_strip(content, width, self._tones)
+        is_sentence = any(" " in run.text for run in content)
+        strip = line_strip(shorten_names(content, width) if is_sentence else content, width, self._tones)
         self._painted[y] = (content, strip)
         return strip
 

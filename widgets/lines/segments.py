@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import field, replace
 
 from ktui.frozen import frozen
+from ktui.widgets.text._names_in_text import shorten_names
 from ktui.widgets.text.cells import Line, TextRun
 from ktui.widgets.text.fitting import cell_width, cut_line
 
@@ -36,9 +37,9 @@ def arrange(segments: Sequence[StatusSegment], width: int) -> Line:
     left = _join_with_gaps([segment.runs for segment in visible if not segment.grow_right])
     right = cut_line(_join_with_gaps([segment.runs for segment in visible if segment.grow_right]), width)
     if not right:
-        return cut_line(left, width)
+        return cut_line(shorten_names(left, width), width)
     available = width - cell_width(right)
-    shown = cut_line(left, max(0, available - GAP))
+    shown = cut_line(shorten_names(left, available - GAP), max(0, available - GAP))
     return (*shown, TextRun(" " * (available - cell_width(shown))), *right)
 
 

@@ -136,8 +136,6 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._stays_on_top = False
         self._rows: dict[int, Row] = {}
         """The rows that have been read from the model, by position."""
-        self._distinguished: tuple[range, int] | None = None
-        """The positions and the width for which the truncated names were last compared."""
         self._key: Hashable | None = None
         self._index = -1
         self._highlighted_key: Hashable | None = None
@@ -258,6 +256,9 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         anchor = self._scroll_anchor()
         self._model = model
         self._forget_rows()
+        if self._painter.label_among(model):
+            # An unchanged row may get another label. The strips stay, to find the lines that need a refresh.
+            self._painted = {y: _RenderedLine(painted.strip) for y, painted in self._painted.items()}
         self._restore_cursor()
         self._is_repaint_deferred = True
         if self.virtual_size.height != model.count + HEADER_HEIGHT:
@@ -382,7 +383,6 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._invalidate_if_resized(self._content_size.width)
         painted = self._painted.get(y)
         if painted is None:
-            self._distinguish_names()
             painted = self._painted[y] = self._paint(y, None)
         return painted.strip
 
@@ -400,7 +400,6 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """Discard everything that was derived from the model's rows and the marks."""
         self._rows.clear()
         self._row_cache.clear()
-        self._distinguished = None
 
     def _row_at(self, position: int) -> Row:
         """Return the row at a position with its mark, reading it from the model only once."""
@@ -412,17 +411,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
             row = self._rows[position] = replace(row, marked=True) if row.key in self._marks else row
         return row
 
-    def _distinguish_names(self) -> None:
-        """Make sure that no two visible names look the same, and repaint the table if that changes any of them."""
-        positions, width = self._visible_positions, self._painted_width
-        if (positions, width) != self._distinguished:
-            if self._painter.distinguish_names([self._row_at(position) for position in positions], width):
-                self._repaint_all()
-            self._distinguished = (positions, width)
-
     def _repaint_all(self) -> None:
         """Clear the line caches and refresh the whole table."""
-        self._distinguished = None
         self._clear_line_caches()
         self.refresh()
 
@@ -430,7 +420,6 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """Render the given screen lines (all by default) and refresh those that changed."""
         width, height = self._content_size
         self._invalidate_if_resized(width)
-        self._distinguish_names()
         if lines is None:  # Drop lines below the viewport: they would be stale if the table grew again.
             self._painted = {y: painted for y, painted in self._painted.items() if y < height}
         changed: list[int] = []

@@ -76,7 +76,7 @@ class ColumnSpec:
     The column can shrink to `min_width` (0 means no shrinking) and grow to `max_width` (0 means no limit). If
     the columns do not fit, the highest `rank` is dropped first, and rank 0 is never dropped. A column with
     `leaves` is shown only if that many cells remain beyond the minimum widths. With `holds_names`, long text is
-    truncated in the middle, because names can differ at either end.
+    shortened to the words in which the rows differ, and the column is widened if those do not fit.
     """
 
     key: str
@@ -97,6 +97,10 @@ class ColumnSpec:
     """The column's name in messages and exports, if neither its title nor its key is suitable."""
     unit: str = ""
     """The unit of the exact values, such as `bytes`, if the name does not imply it."""
+    spark_width: int = 0
+    """The number of cells at the end that hold a sparkline, which gives way to long names."""
+    yields_to_names: bool = False
+    """Whether the column is dropped despite a rank of 0, if names cannot be told apart otherwise."""
 
     @property
     def name(self) -> str:

@@ -14,7 +14,7 @@ def test_truncation_keeps_the_distinguishing_part_of_similar_names() -> None:
         "payments.settlement.us.events.v2",
         "orders.settlement.events.v3",
     ]
-    assert [*cut_distinct(names, 16).values()] == ["paym…nt.eu.even…", "paym…nt.us.even…", "orders.…vents.v3"]
+    assert [*cut_distinct(names, 16).values()] == ["payments…eu…v2", "payments…us…v2", "orders…events.v3"]
 
 
 @pytest.mark.parametrize("width", [4, 8, 16, 30])

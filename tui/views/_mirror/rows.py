@@ -21,7 +21,7 @@ COLUMNS: Final = (
     ColumnSpec("lag", "LAG", 9, Align.RIGHT),
     ColumnSpec("time-lag", "TIME LAG", 8, Align.RIGHT, rank=2, label="time lag", unit="s"),
     ColumnSpec("lost", "LOST", 7, Align.RIGHT, rank=1),
-    ColumnSpec("duplicates", "DUPLICATES", 10, Align.RIGHT),
+    ColumnSpec("duplicates", "DUPLICATES", 10, Align.RIGHT, yields_to_names=True),
     ColumnSpec("missed", "MISSED", 8, Align.RIGHT),
     ColumnSpec("state", "STATE", 40, grow=True, min_width=19, holds_status=True),
 )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterable, Sequence
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.connectors.model import Connector
@@ -15,16 +15,17 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.connectors.lines import state_cell, tasks_cell, topics_text
 from ktui.tui.views.connectors.order import connector_severity_key
+from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("name", "CONNECTOR", 24, grow=True, min_width=16, holds_names=True),
     ColumnSpec("state", "STATE", 14),
-    ColumnSpec("since", "SINCE", 8),
+    ColumnSpec("since", "SINCE", 8, yields_to_names=True),
     ColumnSpec("tasks", "TASKS", 16, min_width=14),
     ColumnSpec("behind", "TIME LAG", 9, Align.RIGHT, unit="s"),
-    ColumnSpec("lag", "LAG", 11, Align.RIGHT, min_width=9),
+    ColumnSpec("lag", "LAG", 11, Align.RIGHT, min_width=9, yields_to_names=True),
     ColumnSpec("kind", "TYPE", 6, rank=1),
     ColumnSpec("topics", "TOPICS", 24, grow=True, min_width=10, rank=2),
     ColumnSpec("worker", "WORKER", 22, min_width=14, rank=3),
@@ -33,9 +34,16 @@ CONNECT_CLUSTER_COLUMN: Final = ColumnSpec("connect", "CONNECT", 26, min_width=1
 """The extra column that is shown when there are several Kafka Connect clusters."""
 SORTS: Final = ("state", "behind", "lag", "name")
 GREATEST_FIRST: Final = frozenset({"behind", "lag"})
+_NAMES: Final[Mapping[str, Callable[[Connector], str]]] = {
+    "name": lambda connector: safe(connector.name),
+    "topics": lambda connector: topics_text(connector),
+    "worker": lambda connector: connector.worker,
+    "connect": lambda connector: connector.connect,
+}
+"""The text of each column that has names."""
 
 
-class ConnectorRows:
+class ConnectorRows(NamedRows):
     """The row model of the connector list. Rows are built on demand and use each connector's key."""
 
     def __init__(
@@ -50,6 +58,10 @@ class ConnectorRows:
     @property
     def count(self) -> int:
         return len(self.connectors)
+
+    def column_names(self, key: str) -> NameParts:
+        text = _NAMES.get(key)
+        return [sorted(set(map(text, self.connectors)))] if text else ()
 
     def index_of(self, key: Hashable) -> int | None:
         return self._index_by_key.get(key) if isinstance(key, str) else None

@@ -34,7 +34,7 @@ def cause_columns(causes: CauseReport | None) -> tuple[ColumnSpec, ...]:
     return (
         ColumnSpec("count", "COUNT", max(5, digits), Align.RIGHT),
         ColumnSpec("waiting", "PENDING", max(7, digits), Align.RIGHT),
-        ColumnSpec("from", "SOURCE", min(32, max(6, longest)), min_width=12),
+        ColumnSpec("from", "SOURCE", min(32, max(6, longest)), min_width=12, holds_names=True),
         ColumnSpec("cause", "CAUSE", 40, grow=True, min_width=22),
         ColumnSpec("first", "FIRST", 8, rank=1),
         ColumnSpec("last", "LAST", 8),

@@ -18,8 +18,11 @@ from ktui.tui.text.events import (
     format_entry_time,
 )
 from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.events.rows import EventTimeFormat, is_expandable, split_event_text
+from ktui.widgets.text._labels import Labels
+from ktui.widgets.text._name_index import NameIndex
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width, wrap_line
 
@@ -68,14 +71,23 @@ def event_group_lines(story: EventGroup, look: EventTimeFormat, width: int, heig
     shown = story.size if story.size <= available else available - 1
     entries = [story.entry(index) for index in range(shown)]
     cells = [(entry, *split_event_text(entry)) for entry in entries]
-    subject_width = max([_MIN_SUBJECT_WIDTH, *(text_width(subject) for _, subject, _ in cells)])
+    times = [f"{_INDENT}{format_entry_time(entry, look.times, look.now)}  " for entry in entries]
+    facts_width = max(
+        (len(time) + 2 + text_width(cell[2]) for time, cell in zip(times, cells, strict=True)), default=0
+    )
+    room = max(width // 4, width - facts_width)
+    labels = Labels(
+        NameIndex([list({safe(entry.topic) if entry.topic else subject for entry, subject, _ in cells})])
+    )
+    subjects = [labels.partition_label(subject, room) for _, subject, _ in cells]
+    subject_width = max([_MIN_SUBJECT_WIDTH, *map(text_width, subjects)])
     lines: list[Line] = [
         (
-            TextRun(f"{_INDENT}{format_entry_time(entry, look.times, look.now)}  ", Tone.MUTED),
+            TextRun(time, Tone.MUTED),
             TextRun(fit(subject, subject_width)),
             TextRun(f"  {description}", _detail_tone(entry.kind)),
         )
-        for entry, subject, description in cells
+        for time, subject, (entry, _, description) in zip(times, subjects, cells, strict=True)
     ]
     remaining = story.size - shown
     if remaining:

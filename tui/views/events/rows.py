@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Final
 
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.timeline.changes import ChangeBlock
@@ -19,6 +20,7 @@ from ktui.adapters.timeline.kinds import UNCLEAN
 from ktui.adapters.timeline.milestones import with_milestones
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
+from ktui.tui.cells._names import topic_names
 from ktui.tui.cells.values import time_cell
 from ktui.tui.console._saved.history import TimelineWithHistory
 from ktui.tui.lists.name_filter import NameFilter
@@ -34,6 +36,7 @@ from ktui.tui.text.events import (
 )
 from ktui.tui.text.formats import number
 from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
@@ -85,10 +88,14 @@ class FilteredEventGroups:
 
 
 @method_aliases(at="event_at")
-class EventRows:
+class EventRows(NamedRows):
     """The row model of the event table: groups newest first, with each expanded group's events below it."""
 
-    def __init__(self, chosen: FilteredEventGroups, look: EventTimeFormat) -> None:
+    def __init__(
+        self, chosen: FilteredEventGroups, look: EventTimeFormat, topics: TopicMap | None = None
+    ) -> None:
+        self._topics = topics
+        """The topics from which a shortened name must differ."""
         self.chosen = chosen
         self._time_format = look
         self._starts: list[int] = []
@@ -127,6 +134,9 @@ class EventRows:
         if entry_index is None:
             return self._group_row(group)
         return self._entry_row(group, entry_index)
+
+    def column_names(self, key: str) -> NameParts:
+        return topic_names(self._topics) if self._topics else ()
 
     def index_of(self, key: Hashable) -> int | None:
         """Return the row index for a group ID or a (group ID, event index) key, or None if it is not listed."""

@@ -91,7 +91,9 @@ class EventsView(DetailedTableView):
         """Filter the timeline incrementally and build its row model."""
         state = self.state
         groups = yield from self._search.select(state.timeline, self._expanded, state.times)
-        return events.EventRows(groups, events.EventTimeFormat(state.times, state.now()))
+        return events.EventRows(
+            groups, events.EventTimeFormat(state.times, state.now()), state.snapshot.topics
+        )
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the list of events in the selected group, or the untruncated text of a single event."""

@@ -10,6 +10,7 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupType
 from ktui.tui.cells.lag_cells import committed_cell, is_behind, part_lag_cell, time_lag_cell
 from ktui.tui.text.formats import number
+from ktui.tui.text.names import short_partition
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.detailed_table import heading
@@ -76,7 +77,8 @@ def _partition_table(parts: Sequence[GroupPartition], available_height: int) -> 
     shown = worst if len(worst) < available_height else worst[: max(1, available_height - 2)]
     longest = max(cell_width((TextRun(_partition_name(part)),)) for part in shown)
     name_width = min(_MAX_NAME_WIDTH, max(_MIN_NAME_WIDTH, longest + 1))
-    lines = (_header_line(name_width), *(_partition_line(part, name_width) for part in shown))
+    topics = tuple(sorted({part.topic for part in parts}))
+    lines = (_header_line(name_width), *(_partition_line(part, topics, name_width) for part in shown))
     remaining = len(worst) - len(shown)
     return (*lines, (_INDENT, TextRun(f"and {number(remaining)} more", Tone.MUTED))) if remaining else lines
 
@@ -97,7 +99,7 @@ def _partition_name(part: GroupPartition) -> str:
     return f"{safe(part.topic)}-{part.index}"
 
 
-def _partition_line(part: GroupPartition, name_width: int) -> Line:
+def _partition_line(part: GroupPartition, topics: tuple[str, ...], name_width: int) -> Line:
     """Format a partition's name, committed offset, end offset, lag, time lag and consumer."""
     member = part.member
     cells = (
@@ -108,7 +110,8 @@ def _partition_line(part: GroupPartition, name_width: int) -> Line:
     )
     fitted = (run for cell in cells for run in fit_line(cell, _NUMBER_WIDTH, Align.RIGHT))
     client = "" if member is None else f"  {safe(member.client_id)}"
-    return (TextRun("   " + fit(_partition_name(part), name_width)), *fitted, TextRun(client, Tone.MUTED))
+    name = short_partition(part.topic, part.index, topics, name_width)
+    return (TextRun("   " + fit(name, name_width)), *fitted, TextRun(client, Tone.MUTED))
 
 
 def _header_line(name_width: int) -> Line:

@@ -10,6 +10,7 @@ from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.common.formats import counted
 from ktui.adapters.groups._topology import Topology
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, LagStatus, Member
+from ktui.tui.cells._names import names_or_count
 from ktui.tui.cells.group_cells import group_state, group_type_label, state_cell
 from ktui.tui.cells.lag_cells import (
     NONE,
@@ -27,14 +28,15 @@ from ktui.tui.text._subscriptions import subscription_terms
 from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.groups.notes import RetentionLookup, offset_warnings
+from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 PARTITION_COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 20, grow=True, min_width=12, holds_names=True),
     ColumnSpec("partition", "PART", 5, Align.RIGHT),
-    ColumnSpec("committed", "COMMITTED", 13, Align.RIGHT, min_width=9),
-    ColumnSpec("end", "END", 13, Align.RIGHT, min_width=9),
+    ColumnSpec("committed", "COMMITTED", 13, Align.RIGHT, min_width=9, yields_to_names=True),
+    ColumnSpec("end", "END", 13, Align.RIGHT, min_width=9, yields_to_names=True),
     ColumnSpec("lag", "LAG", 11, Align.RIGHT, min_width=8),
     ColumnSpec("behind", "TIME LAG", 8, Align.RIGHT, unit="s"),
     ColumnSpec("trend", "TREND", 9, Align.RIGHT, min_width=8, rank=2, unit="per s"),
@@ -118,7 +120,7 @@ def title(name: str, group: GroupListing | None) -> Line:
     return (TextRun(safe(quote_if_padded(name)), Tone.TITLE), *kind)
 
 
-class GroupPartitionRows:
+class GroupPartitionRows(NamedRows):
     """The row model of a group's partitions, keyed by topic and partition index.
 
     Rows are built on demand, because a group can have thousands of partitions.
@@ -133,7 +135,7 @@ class GroupPartitionRows:
         is_stale: bool = False,
     ) -> None:
         self._is_empty, self._is_stale = is_empty, is_stale
-        topics = set(filter(matches, {part.topic for part in parts}))
+        self._topics = topics = set(filter(matches, {part.topic for part in parts}))
         self._parts = [part for part in parts if part.topic in topics]
 
     @property
@@ -146,6 +148,14 @@ class GroupPartitionRows:
             TextRun("unknown", Tone.WARN) if self._is_stale else status_cell(part, is_empty=self._is_empty)
         )
         return _partition_row(part, status)
+
+    def column_names(self, key: str) -> NameParts:
+        if key == "topic":
+            return [sorted(self._topics)]
+        members = (part.member for part in self._parts if part.member)
+        if key in ("client", "host"):
+            return [sorted({member.host if key == "host" else member.client_id for member in members})]
+        return ()
 
     def index_of(self, key: Hashable) -> int | None:
         return self._index_by_key.get(key)
@@ -209,7 +219,11 @@ def _member_row(member: Member) -> Row:
         text_cell(member.client_id),
         TextRun(safe(member.host), Tone.MUTED),
         TextRun(count),
-        TextRun(UNKNOWN if assigned is None else assigned_text(member), Tone.MUTED),
+        names_or_count(
+            TextRun(UNKNOWN if assigned is None else assigned_text(member), Tone.MUTED),
+            sorted(assigned or ()),
+            "topic",
+        ),
         TextRun(_subscription_text(member), Tone.MUTED),
         TextRun(safe(member.instance_id or NONE), Tone.MUTED),
         text_cell(member.id, Tone.MUTED),

@@ -29,6 +29,7 @@ from ktui.tui.cells.lag_cells import (
 from ktui.tui.cells.rates import SparkWidths
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
@@ -40,8 +41,8 @@ def columns(spark_width: int) -> tuple[ColumnSpec, ...]:
         ColumnSpec("state", "STATE", 19, min_width=14, holds_status=True),
         ColumnSpec("behind", "TIME LAG", 9, Align.RIGHT, unit="s"),
         ColumnSpec("lag", "LAG", 12, Align.RIGHT, min_width=9),
-        ColumnSpec("trend", "TREND", 9, Align.RIGHT, min_width=8, unit="per s"),
-        ColumnSpec("past", "LAG 10 MIN", spark_width, label="peak lag"),
+        ColumnSpec("trend", "TREND", 9, Align.RIGHT, min_width=8, unit="per s", yields_to_names=True),
+        ColumnSpec("past", "LAG 10 MIN", spark_width, label="peak lag", spark_width=spark_width),
         ColumnSpec("reads", "CONSUMED", 8, Align.RIGHT, rank=3, unit="per s"),
         ColumnSpec("written", "PRODUCED", 8, Align.RIGHT, rank=3, unit="per s"),
         ColumnSpec("left", "CATCH-UP", 8, Align.RIGHT, rank=2, unit="s"),
@@ -61,7 +62,7 @@ GROUPS_PER_STEP: Final = 2_000
 STALE_SYMBOL: Final = TextRun("▲", Tone.WARN)
 
 
-class GroupRows:
+class GroupRows(NamedRows):
     """The row model of the group list. Rows are built on demand and keyed by group name."""
 
     def __init__(
@@ -71,6 +72,7 @@ class GroupRows:
         self._snapshot = view
         self._spark_width = spark_width
         self._index_by_name: dict[str, int] | None = None
+        self._names: list[str] | None = None
 
     @property
     def count(self) -> int:
@@ -80,6 +82,15 @@ class GroupRows:
         group = self.groups[index]
         return group_row(group, self._snapshot.details.get(group.name), self._snapshot, self._spark_width)
 
+    def column_names(self, key: str) -> NameParts:
+        if key != "name":
+            return ()
+        if self._names is None:
+            # The snapshot's order does not change with the sort, so the table keeps its labels.
+            listed = self._snapshot.listed
+            self._names = [group.name for group in (listed if len(listed) == self.count else self.groups)]
+        return [self._names]
+
     def index_of(self, key: Hashable) -> int | None:
         if self._index_by_name is None:
             self._index_by_name = {group.name: row for row, group in enumerate(self.groups)}
@@ -88,7 +99,7 @@ class GroupRows:
     def over(self, view: GroupsSnapshot, spark_width: int) -> GroupRows:
         """Return a model with the same groups in the same order, but with details from a newer snapshot."""
         rows = GroupRows(self.groups, view, spark_width)
-        rows._index_by_name = self._index_by_name
+        rows._index_by_name, rows._names = self._index_by_name, self._names
         return rows
 
 

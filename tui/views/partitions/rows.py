@@ -11,6 +11,7 @@ from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
+from ktui.tui.cells._names import listed_topic_names
 from ktui.tui.cells.partition_cells import (
     BrokerStates,
     RecentChanges,
@@ -25,6 +26,7 @@ from ktui.tui.cells.values import size_cell
 from ktui.tui.lists.selection import PartitionIndex
 from ktui.tui.text._partition_states import partition_state_text
 from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
@@ -44,8 +46,8 @@ def columns(spark_width: int, name_width: int = 60) -> tuple[ColumnSpec, ...]:
         ColumnSpec("isr", "ISR", 5, Align.RIGHT),
         ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=1, label="min isr"),
         ColumnSpec("epoch", "EPOCH", 6, Align.RIGHT, rank=1, leaves=min(7, max(0, name_width - 16))),
-        rates.message_rate_column(spark_width),
-        ColumnSpec(SIZE, "SIZE", 6, Align.RIGHT, min_width=5, unit="bytes"),
+        replace(rates.message_rate_column(spark_width), yields_to_names=True),
+        ColumnSpec(SIZE, "SIZE", 6, Align.RIGHT, min_width=5, unit="bytes", yields_to_names=True),
         ColumnSpec("health", "HEALTH", 16, holds_status=True),
     )
 
@@ -77,7 +79,7 @@ class PartitionRowContext:
     """The broker whose replica sizes are shown, or None to show the size on each leader."""
 
 
-class PartitionRows:
+class PartitionRows(NamedRows):
     """A table model that builds partition rows on demand from a partition index."""
 
     def __init__(
@@ -98,6 +100,9 @@ class PartitionRows:
     def row(self, index: int) -> Row:
         topic, number = self.at(index)
         return partition_row(topic, partition_at(topic.table, number), self._context)
+
+    def column_names(self, key: str) -> NameParts:
+        return listed_topic_names(self.index) if key == "topic" else ()
 
     def index_of(self, key: Hashable) -> int | None:
         """Return the row of a `(topic, partition)` key, or None if it is not listed."""

@@ -13,11 +13,13 @@ from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import ITEMS_PER_STEP, Steps
 from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.cells._names import listed_topic_names
 from ktui.tui.cells.rates import RATE
 from ktui.tui.lists.ordering import LIMIT, KeyOrder, smallest_entries
 from ktui.tui.lists.partition_health import out_of_sync_counts, severity_ranks
 from ktui.tui.lists.selection import AllPartitions, PartitionIndex, SelectedPartitions
 from ktui.tui.views.partitions.rows import SIZE
+from ktui.widgets.tables._names import NameParts
 
 PartitionSortKey = Callable[[Topic], Sequence[int]]
 OrderEntry = tuple[int, str, int]
@@ -57,7 +59,11 @@ class OrderedPartitions:
     A partition that no longer exists falls back to its topic at the time of sorting.
     """
 
-    def __init__(self, order: KeyOrder[TopicPartition], then: TopicMap, now: TopicMap) -> None:
+    def __init__(
+        self, order: KeyOrder[TopicPartition], then: TopicMap, now: TopicMap, names: NameParts = ()
+    ) -> None:
+        self.names = names
+        """The topics of all the partitions that were sorted, even of those beyond the limit."""
         self._order = order
         self._sorted_topics = then
         self._current_topics = now
@@ -81,7 +87,7 @@ class OrderedPartitions:
 
     def over(self, topics: TopicMap) -> OrderedPartitions:
         """Return the same ordering backed by newer topics."""
-        return OrderedPartitions(self._order, self._sorted_topics, topics)
+        return OrderedPartitions(self._order, self._sorted_topics, topics, self.names)
 
 
 def size_sort_key(sizes: DiskSizes, broker: int | None) -> PartitionSortKey:
@@ -141,7 +147,7 @@ def sort_partitions(
         keys += [(name, number) for _, name, number in found[:ITEMS_PER_STEP]]
         del found[:ITEMS_PER_STEP]
         yield
-    return OrderedPartitions(KeyOrder(keys), topics, topics)
+    return OrderedPartitions(KeyOrder(keys), topics, topics, listed_topic_names(index))
 
 
 def _sort_entry_batches(

@@ -19,6 +19,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
+from ktui.tui.cells._names import topic_names
 from ktui.tui.cells.partition_cells import BrokerStates, describe_impact
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.topic_order import OrderedTopics, health_sort_key, sort_topics
@@ -26,6 +27,7 @@ from ktui.tui.text._partition_states import STATE_TEXTS
 from ktui.tui.text.formats import number, rate
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
+from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
@@ -34,7 +36,7 @@ COLUMNS: Final = (
     ColumnSpec("class", "STATE", 16, holds_status=True),
     ColumnSpec("partitions", "PARTITIONS", 13, Align.RIGHT, min_width=10),
     ColumnSpec("isr", "ISR", 7, Align.RIGHT, rank=3),
-    ColumnSpec("why", "IMPACT", 34, min_width=24, grow=True, max_width=48),
+    ColumnSpec("why", "IMPACT", 34, min_width=24, grow=True, max_width=48, yields_to_names=True),
     ColumnSpec("rate", "MSG/S", 6, Align.RIGHT, rank=2),
     ColumnSpec("groups", "GROUPS", 24, rank=4, grow=True),
 )
@@ -59,7 +61,7 @@ class TopicProblemContext:
     readers: ConsumerIndex = UNKNOWN_CONSUMERS
 
 
-class TopicProblemRows:
+class TopicProblemRows(NamedRows):
     """A table model with one row per unhealthy topic, keyed by topic name."""
 
     def __init__(self, index: OrderedTopics, look: TopicProblemContext) -> None:
@@ -76,6 +78,9 @@ class TopicProblemRows:
             name = self.index.name_at(index)
             return Row(name, (TextRun(safe(name)), TextRun("deleted", Tone.MUTED)), Tone.MUTED)
         return _topic_row(topic, self._context)
+
+    def column_names(self, key: str) -> NameParts:
+        return topic_names(self.index.topics) if key == "topic" else ()
 
     def index_of(self, key: Hashable) -> int | None:
         return self.index.row_of(key) if isinstance(key, str) else None

@@ -22,6 +22,7 @@ from ktui.tui.problems.lines import HintLookup, next_step_runs, short_effect
 from ktui.tui.text.formats import UNKNOWN, age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.columns import GAP, lay_out
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.tables.table_lines import GUTTER
@@ -107,7 +108,7 @@ def axis_title(times: TimeFormatter, now: float, span_s: float) -> str:
     return f"{begins}{ends:>{BAR_WIDTH - len(begins)}}"
 
 
-class ProblemListRows:
+class ProblemListRows(NamedRows):
     """A table model with one row per problem, keyed by the problem's key."""
 
     def __init__(
@@ -124,7 +125,7 @@ class ProblemListRows:
         self._times, self._now, self._key_hint, self._snoozed_until = times, now, key, put_off_until
         self._span_s = axis_span(problems, now)
         measured = problems[:_MAX_MEASURED_PROBLEMS]
-        self._names = subject_names(measured)
+        self._names = subject_names(problems)
         self.columns = _fit_columns(
             room,
             self.axis,
@@ -200,6 +201,9 @@ class ProblemListRows:
         if problem.may_be_running:
             return (TextRun("check it"),)
         return (TextRun("start brokers" if problem.kind is ProblemKind.CLUSTER_UNREACHABLE else "start it"),)
+
+    def column_names(self, key: str) -> NameParts:
+        return [self._names]
 
     def index_of(self, key: Hashable) -> int | None:
         return self._index.get(key) if isinstance(key, str) else None

@@ -31,6 +31,7 @@ from ktui.tui.lists.selection import PartitionSelector, SelectedPartitions
 from ktui.tui.text._partition_states import partition_state_text
 from ktui.tui.text.formats import UNKNOWN, age
 from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
@@ -41,7 +42,7 @@ COLUMNS: Final = (
     ColumnSpec("replicas", "REPLICAS", 16, min_width=8, rank=1),
     ColumnSpec("isr", "ISR", 4, Align.RIGHT),
     ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=2, label="min isr"),
-    ColumnSpec("since", "FOR", 4, Align.RIGHT, label="duration", unit="s"),
+    ColumnSpec("since", "FOR", 4, Align.RIGHT, label="duration", unit="s", yields_to_names=True),
     ColumnSpec("why", "CAUSE", 26, min_width=17, grow=True),
 )
 
@@ -161,7 +162,7 @@ class PartitionProblemContext:
     now: float = 0.0
 
 
-class PartitionProblemRows:
+class PartitionProblemRows(NamedRows):
     """A table model with one row per unhealthy partition, keyed by `(topic, partition)`."""
 
     def __init__(self, problems: UnhealthyPartitions, look: PartitionProblemContext) -> None:
@@ -194,6 +195,10 @@ class PartitionProblemRows:
             TextRun(cause, Tone.MUTED if health_class is None else Tone.NORMAL),
         )
         return Row(key, cells)
+
+    def column_names(self, key: str) -> NameParts:
+        parts = (part for _, found in self.problems.groups for part in found.parts)
+        return [part.names for part in parts] if key == "topic" else ()
 
     def index_of(self, key: Hashable) -> int | None:
         return self.problems.row_of(key) if isinstance(key, tuple) and len(key) == 2 else None

@@ -22,9 +22,9 @@ COLUMNS: Final = (
     ColumnSpec("removing", "REMOVING", 9, min_width=8),
     ColumnSpec("adding", "ADDING", 9, min_width=6),
     ColumnSpec("done", "DONE", 5, Align.RIGHT, unit="ratio"),
-    ColumnSpec("copied", "COPIED", 8, Align.RIGHT, unit="bytes"),
+    ColumnSpec("copied", "COPIED", 8, Align.RIGHT, unit="bytes", yields_to_names=True),
     ColumnSpec("total", "TOTAL", 8, Align.RIGHT, rank=1, unit="bytes"),
-    ColumnSpec("rate", "BYTES/S", 8, Align.RIGHT),
+    ColumnSpec("rate", "BYTES/S", 8, Align.RIGHT, yields_to_names=True),
     ColumnSpec("left", "ETA", 6, Align.RIGHT, unit="s"),
 )
 RATE_WINDOW_S: Final = 30.0

@@ -9,10 +9,12 @@ from ktui.adapters.records.query_spec import Absence, RecordCounts, RecordField
 from ktui.tui.exports.record_fields import field_title, group_cells, group_labels
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.charts.share_bar import share_bar
+from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
 
 _MEASURED_ROWS: Final = 200
+_MAX_COMPARED_GROUPS: Final = 1_000
 _MAX_LABEL_WIDTH: Final = 60
 _SHARE_WIDTH: Final = 7
 
@@ -36,7 +38,7 @@ def count_columns(
     )
 
 
-class CountRows:
+class CountRows(NamedRows):
     """A row model that formats only the groups that are displayed. Bars are relative to the largest group."""
 
     def __init__(self, counts: RecordCounts, bar_width: int) -> None:
@@ -62,6 +64,17 @@ class CountRows:
             (TextRun(f"{share:6.1%} ", value=share), *bar),
         )
         return Row(group.values, cells, Tone.NORMAL if group.records else Tone.MUTED)
+
+    def column_names(self, key: str) -> NameParts:
+        """Return the values of the largest groups, because formatting all of them would take too long."""
+        if not key.startswith("field-"):
+            return ()
+        field, counts = int(key.removeprefix("field-")), self.counts
+        rows = (group_labels(group, counts) for group in counts.groups[:_MAX_COMPARED_GROUPS])
+        names = {safe(row[field]) for row in rows if field < len(row)}
+        if self.count > _MAX_COMPARED_GROUPS:
+            names.add("")  # The other groups may lack a prefix that these share.
+        return [sorted(names)]
 
     def index_of(self, key: Hashable) -> int | None:
         """Return the index of the group with these values, or None if there is none."""

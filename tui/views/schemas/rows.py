@@ -14,13 +14,14 @@ from ktui.tui.cells.values import text_cell
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.tail.json_colours import highlight_json
+from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("subject", "SUBJECT", 36, grow=True, min_width=20, holds_names=True),
     ColumnSpec("type", "TYPE", 8),
-    ColumnSpec("versions", "VERSIONS", 10),
+    ColumnSpec("versions", "VERSIONS", 10, yields_to_names=True),
     ColumnSpec("rule", "COMPATIBILITY", 19, min_width=13),
     ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=12, rank=1, holds_names=True),
 )
@@ -32,7 +33,7 @@ _WAITING: Final = TextRun("…", Tone.MUTED)
 _UNKNOWN: Final = TextRun("?", Tone.MUTED)
 
 
-class SubjectRows:
+class SubjectRows(NamedRows):
     """A table model with one row per subject name.
 
     `known` holds the details that were loaded when the model was built. A value of None means that loading
@@ -59,6 +60,12 @@ class SubjectRows:
         name = self.names[index]
         facts = _subject_cells(self._known[name]) if name in self._known else (_WAITING,) * 3
         return Row(name, (text_cell(name), *facts, TextRun(", ".join(self._topics_of(name)))))
+
+    def column_names(self, key: str) -> NameParts:
+        # A subject is usually named after its topic, so topics differ where their subjects do.
+        if key == "topic":
+            return [[name.removesuffix("-value").removesuffix("-key") for name in self.names]]
+        return [self.names] if key == "subject" else ()
 
     def index_of(self, key: Hashable) -> int | None:
         return self._index.get(str(key))

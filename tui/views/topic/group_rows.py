@@ -19,10 +19,10 @@ from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 COLUMNS: Final = (
     ColumnSpec("name", "GROUP", 28, grow=True, min_width=16, holds_names=True),
     ColumnSpec("state", "STATE", 19, min_width=10, holds_status=True),
-    ColumnSpec("members", "MEMBERS", 7, Align.RIGHT),
+    ColumnSpec("members", "MEMBERS", 7, Align.RIGHT, yields_to_names=True),
     ColumnSpec("behind", "TIME LAG", 8, Align.RIGHT, unit="s"),
     ColumnSpec("lag", "LAG", 12, Align.RIGHT, min_width=9),
-    ColumnSpec("trend", "TREND", 9, Align.RIGHT, min_width=8, unit="per s"),
+    ColumnSpec("trend", "TREND", 9, Align.RIGHT, min_width=8, unit="per s", yields_to_names=True),
     ColumnSpec("left", "CATCH-UP", 10, Align.RIGHT, rank=1, unit="s"),
     ColumnSpec("status", "STATUS", 16, min_width=14, holds_status=True),
 )

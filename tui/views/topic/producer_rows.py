@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 COLUMNS: Final = (
     ColumnSpec("producer", "PRODUCER", 10, Align.RIGHT),
-    ColumnSpec("transactional", "TRANSACTIONAL ID", 24, grow=True, min_width=13),
+    ColumnSpec("transactional", "TRANSACTIONAL ID", 24, grow=True, min_width=13, holds_names=True),
     ColumnSpec("partitions", "PARTS", 5, Align.RIGHT, label="partitions"),
     ColumnSpec("last", "LAST WRITE", 12),
     ColumnSpec("open", "OPEN TRANSACTION", 54, grow=True, min_width=32),

@@ -34,7 +34,7 @@ def title(topic: Topic, snapshot: ClusterSnapshot) -> Line:
     if topic.is_deleting:
         runs.append(TextRun(f"  {describe_deletion(topic, snapshot)}", Tone.WARN))
     if topic.id is not None:
-        runs.append(TextRun(f"  ID {topic_id(topic.id)}", Tone.MUTED))
+        runs.append(TextRun(f"  ID {topic_id(topic.id)}", Tone.MUTED, is_spare=True))
     return tuple(runs)
 
 

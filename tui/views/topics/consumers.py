@@ -14,6 +14,7 @@ from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.aliases import method_aliases
+from ktui.tui.cells._names import names_or_count
 from ktui.tui.cells.lag_cells import is_late
 from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE
 from ktui.tui.text.formats import UNKNOWN
@@ -138,7 +139,8 @@ class ConsumerIndex:
             )
             runs.append(TextRun(label, tone, is_spare=True))
         omitted = len(consumers) - MAX_NAMES
-        return (*runs, TextRun(and_more(omitted))) if omitted > 0 else tuple(runs)
+        cell = (*runs, TextRun(and_more(omitted))) if omitted > 0 else tuple(runs)
+        return names_or_count(cell, [each.name for each in consumers], "group", consumers[0].sign)
 
 
 def _consumer_sort_key(consumer: TopicConsumer) -> tuple[int, str]:

@@ -18,6 +18,7 @@ from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
+from ktui.tui.cells._names import topic_names
 from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.cells.values import size_cell
@@ -25,7 +26,7 @@ from ktui.tui.lists.name_order import NameOrder, count_names_before
 from ktui.tui.lists.ordering import LIMIT
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import run_steps_sync
-from ktui.tui.lists.topic_order import SortKey, health_sort_key, sort_topics
+from ktui.tui.lists.topic_order import OrderedTopics, SortKey, health_sort_key, sort_topics
 from ktui.tui.text._partition_states import topic_state_text
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size
 from ktui.tui.text.read_failures import missing_value_text
@@ -34,6 +35,7 @@ from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
 from ktui.tui.views.topic.deletion_status import BEING_DELETED, describe_deletion
 from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.tui.views.topics.last_write_times import NO_LAST_WRITES, LastWrites
+from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
@@ -81,7 +83,7 @@ def columns(spark_width: int, held: TopicColumnWidths = DEFAULT_WIDTHS) -> tuple
         ColumnSpec("health", " HEALTH", held.health + 1),
         rates.message_rate_column(spark_width),
         rates.bytes_column(rank=3),
-        ColumnSpec("size", "SIZE", held.size, Align.RIGHT, unit="bytes"),
+        ColumnSpec("size", "SIZE", held.size, Align.RIGHT, unit="bytes", yields_to_names=True),
         ColumnSpec("day", "GROWTH/DAY", 10, Align.RIGHT, rank=6, leaves=14, unit="bytes"),
         ColumnSpec("kept", "RETENTION", 11, min_width=9, rank=2, unit="ms"),
         ColumnSpec(LAST_WRITE_COLUMN, "LAST WRITE", 10, rank=5, leaves=10),
@@ -162,13 +164,13 @@ class TopicsByName:
     """A `TopicIndex` that presents a topic map in name order without copying it into a list."""
 
     def __init__(self, topics: TopicMap, *, is_reversed: bool = False) -> None:
-        self._topics = topics
+        self.topics = topics
         self._is_reversed = is_reversed
         self._order = NameOrder.for_topics(topics)
 
     @property
     def count(self) -> int:
-        return len(self._topics)
+        return len(self.topics)
 
     def _apply_direction(self, row: int) -> int:
         """Return the row counted from the end if the order is reversed, and unchanged otherwise."""
@@ -176,20 +178,20 @@ class TopicsByName:
 
     def at(self, row: int) -> Topic:
         """Return the topic at a row."""
-        return self._topics.topic_at(self._order.place(self._apply_direction(row)))
+        return self.topics.topic_at(self._order.place(self._apply_direction(row)))
 
     def name_at(self, row: int) -> str:
         return self.at(row).name
 
     def row_of(self, name: str) -> int | None:
         """Return the row of the named topic, or None if it is not listed."""
-        position = count_names_before(self._topics, name)
-        if position == self.count or self._topics.topic_at(position).name != name:
+        position = count_names_before(self.topics, name)
+        if position == self.count or self.topics.topic_at(position).name != name:
             return None
         return self._apply_direction(self._order.row(position))
 
 
-class TopicRows:
+class TopicRows(NamedRows):
     """A table model that builds topic rows on demand from a topic index."""
 
     def __init__(self, index: TopicIndex, look: TopicRowContext) -> None:
@@ -205,6 +207,11 @@ class TopicRows:
         if topic is None:
             return deleted_topic_row(self.index.name_at(index))
         return topic_row(topic, self._context)
+
+    def column_names(self, key: str) -> NameParts:
+        if key == "name" and isinstance(self.index, TopicsByName | OrderedTopics):
+            return topic_names(self.index.topics)
+        return ()
 
     def index_of(self, key: Hashable) -> int | None:
         return self.index.row_of(key) if isinstance(key, str) else None

@@ -9,6 +9,7 @@ from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.formats import counted
 from ktui.adapters.transactions.model import PartitionTransaction
 from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.tui.cells._names import names_or_count
 from ktui.tui.cells.values import text_cell
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.sanitise import safe
@@ -59,8 +60,14 @@ def transaction_row(transaction: PartitionTransaction, now: float) -> Row:
         TextRun(str(transaction.status), TONES[transaction.status]),
         _age_cell(transaction, now),
         TextRun(number(transaction.held_back)),
-        TextRun(
-            format_groups(groups), Tone.NORMAL if groups else Tone.MUTED, value=" ".join(groups or ()) or None
+        names_or_count(
+            TextRun(
+                format_groups(groups),
+                Tone.NORMAL if groups else Tone.MUTED,
+                value=" ".join(groups or ()) or None,
+            ),
+            groups or (),
+            "group",
         ),
         TextRun(format_transactional_id(transaction), value=transaction.transactional_id),
         TextRun(number(transaction.start_offset), Tone.MUTED),

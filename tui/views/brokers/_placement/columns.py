@@ -100,7 +100,9 @@ def choose_layout(snapshot: ClusterSnapshot, width: int) -> Layout:
     room = width - GUTTER - (_STATE_WIDTH if has_state else 0)
     columns = _choose_columns(snapshot, room - _NAME_WIDTHS[0])
     longest = max([_NAME_WIDTHS[0], *(chunk.longest_name + 1 for chunk in snapshot.topics.chunks)])
-    wanted = max(_NAME_WIDTHS[0], min(longest, _NAME_WIDTHS[1], width // 4))
+    wanted = max(
+        _NAME_WIDTHS[0], min(longest, _NAME_WIDTHS[1], width // (3 if longest > _NAME_WIDTHS[1] else 4))
+    )
     pitch = min(_MAX_CELL, max(_narrowest(columns) + 1 + GAP, (room - wanted) // len(columns)))
     pitch = max(1 + GAP, min(pitch, (room - _NAME_WIDTHS[0]) // len(columns)))
     margin = (DIVIDER, TextRun(" ")) if pitch - GAP - 2 >= _MIN_DIVIDED_CELL else ()

@@ -26,11 +26,13 @@ from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.messages import Navigate
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables._grid import Grid
+from ktui.widgets.tables._names import title_with_prefix
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.columns import GAP
 from ktui.widgets.tables.table_lines import GUTTER
+from ktui.widgets.text._names_in_text import cut_name
 from ktui.widgets.text.cells import Line, TextRun, Tone, plain
-from ktui.widgets.text.fitting import cell_width, cut, cut_middle, fit
+from ktui.widgets.text.fitting import cell_width, cut, fit
 
 _SCROLLBAR_WIDTH: Final = 1
 _RULE_ENDS: Final = 8
@@ -180,7 +182,8 @@ class PlacementMap(Vertical):
         layout, current = self._map_layout, self._column
         if not layout.columns:
             return
-        first = TextRun(fit("TOPIC", layout.name_width) + ("STATE" if layout.has_state else ""), Tone.TITLE)
+        topic = title_with_prefix("TOPIC", self._model.prefix if self._model else "", layout.name_width - 1)
+        first = TextRun(fit(topic, layout.name_width) + ("STATE" if layout.has_state else ""), Tone.TITLE)
         titles = (each.title(layout.cell_width, is_current=each is current) for each in layout.columns)
         self.grid.show_titles([(first,), *((*layout.margin, *title) for title in titles)])
         self.grid.show_cursor(is_visible=self.is_active)
@@ -215,7 +218,7 @@ class PlacementMap(Vertical):
         if not self.is_active or model is None or key is None:
             return ()
         topic = model.source.topics.get(key) if isinstance(key, str) else None
-        name = cut_middle(safe(topic.name), self._width // 3) if topic else "All topics"
+        name = cut_name(safe(topic.name), self._width // 3) if topic else "All topics"
         runs = [TextRun(name, Tone.TITLE)]
         if column:
             runs.append(TextRun(f" on {column.names[-2]}"))

@@ -13,14 +13,18 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps, sorted_in_steps
+from ktui.tui.cells._names import topic_names
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.text._partition_states import topic_state_text
-from ktui.tui.text.names import short_name
+from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers._placement import cells
 from ktui.tui.views.brokers._placement.columns import Layout
 from ktui.tui.views.brokers._placement.replicas import Role, RolesByBroker, count_topic, partition_roles
+from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
+from ktui.widgets.text._labels import Labels
+from ktui.widgets.text._name_index import NameIndex
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit
 
@@ -32,8 +36,6 @@ _RANKS: Final = {
 }
 _SIGNS: Final = {Tone.BAD: "✕", Tone.WARN: "▲"}
 _TOPICS_PER_STEP: Final = 32
-_NEIGHBORS: Final = 40
-"""The number of rows on each side whose names a shortened name must differ from."""
 
 _SortKey: TypeAlias = tuple[int, int, bool, str]
 
@@ -79,7 +81,7 @@ class MapInput(NamedTuple):
     """The counts for the first row, or None to omit it."""
 
 
-class PlacementRows:
+class PlacementRows(NamedRows):
     """The row model of the map. A topic's replicas are counted when its row is first needed."""
 
     def __init__(self, source: MapInput, order: Sequence[_SortKey]) -> None:
@@ -88,10 +90,17 @@ class PlacementRows:
         self._first_topic = int(source.totals is not None)
         self._counts: dict[int, RolesByBroker] = {} if source.totals is None else {0: source.totals}
         self._prepared: dict[int, Row] = {}
+        self._labels = Labels(NameIndex(topic_names(source.topics)))
+        self.prefix = self._labels.prefix(source.layout.name_width - 1)
+        """The start of all names, which the heading shows instead of the rows."""
 
     @property
     def count(self) -> int:
         return self._first_topic + len(self._order)
+
+    def column_names(self, key: str) -> NameParts:
+        """Return nothing, because the rows already have their labels."""
+        return ()
 
     def index_of(self, key: Hashable) -> int | None:
         """Return the index of the row with this key, or None if there is none."""
@@ -135,8 +144,7 @@ class PlacementRows:
             size = TextRun(counted(self.source.topics.partition_count, "partition"), Tone.MUTED)
             return Row(ALL_TOPICS, (self._first_cell(TextRun("all topics", Tone.TITLE), size), *replicas))
         state = topic_state_text(topic, self.source.states.stalls)
-        nearby = tuple(key[-1] for key in self._order[max(0, index - _NEIGHBORS) : index + _NEIGHBORS])
-        name = short_name(topic.name, nearby, layout.name_width - 1)
+        name = self._labels.label(safe(topic.name), layout.name_width - 1, self.prefix)
         first = self._first_cell(TextRun(name, Tone.MUTED if topic.belongs_to_kafka else Tone.NORMAL), state)
         return Row(topic.name, (first, *replicas), sign=TextRun(_SIGNS.get(state.tone, ""), state.tone))
 

@@ -1,0 +1,73 @@
+from __future__ import annotations
+
+import random
+import re
+from itertools import product, takewhile
+
+import pytest
+
+from ktui.widgets.text._labels import Labels
+from ktui.widgets.text._name_index import NameIndex
+from ktui.widgets.text._names_in_text import fit_text
+from ktui.widgets.text.fitting import text_width
+from tests.support.naming import LONG_NAMINGS, Naming
+
+WORDS = ("order", "orders", "refund", "reconciler", "reporter", "eu", "us", "1", "10", "v2", "注文")
+
+
+def random_names(generator: random.Random, naming: Naming) -> list[str]:
+    stems = (
+        generator.choice(".-_").join(generator.choices(WORDS, k=generator.randint(1, 3)))
+        for _ in range(generator.randint(1, 60))
+    )
+    return sorted({naming(stem) + generator.choice(("", "", "-dlq")) for stem in stems})
+
+
+def labels_of(names: list[str], width: int) -> tuple[str, dict[str, str]]:
+    labels = Labels(NameIndex([names]))
+    prefix = labels.prefix(width)
+    return prefix, {name: labels.label(name, width, prefix) for name in names}
+
+
+@pytest.mark.parametrize("naming", LONG_NAMINGS)
+def test_labels_fit_differ_quote_their_names_and_ignore_the_order(naming: Naming) -> None:
+    generator = random.Random(naming.__name__)
+    for _ in range(40):
+        names, width = random_names(generator, naming), generator.randint(6, 70)
+        prefix, shown = labels_of(names, width)
+        assert len(set(shown.values())) == len(names)
+        assert all(0 < text_width(label) <= width for label in shown.values())
+        if width >= 26:
+            assert labels_of(generator.sample(names, len(names)), width) == (prefix, shown)
+            for name, label in shown.items():
+                assert re.fullmatch(".+".join(map(re.escape, (prefix + label).split("…"))), name)
+
+
+@pytest.mark.parametrize("naming", LONG_NAMINGS)
+def test_forks_are_the_first_differences_from_every_other_name(naming: Naming) -> None:
+    names = random_names(random.Random(1), naming)
+    index = NameIndex([names[1:], names[1:3]])
+    for name in names:
+        shared = (takewhile(bool, map(str.__eq__, name, other)) for other in names[1:] if other != name)
+        assert index.forks(name) == sorted(set(map(sum, shared)))
+
+
+def test_labels_show_every_word_that_differs_at_the_needed_width() -> None:
+    choices = product(("eu", "us"), ("card", "bank"), map(str, range(100, 400)), ("v1", "v2"))
+    names = {"prod.payments.{}.settlement.{}.shard.{}.events.{}".format(*words): words for words in choices}
+    prefix, shown = labels_of(list(names), Labels(NameIndex([list(names)])).needed_width)
+    assert prefix == "prod.payments."
+    assert shown == {name: "…".join(words) for name, words in names.items()}
+
+
+def test_names_that_fit_stay_whole() -> None:
+    assert labels_of(["shop.orders", "shop.refunds"], 12) == (
+        "",
+        {"shop.orders": "shop.orders", "shop.refunds": "shop.refunds"},
+    )
+
+
+@pytest.mark.parametrize("naming", LONG_NAMINGS)
+def test_a_sentence_loses_part_of_its_name_before_its_fact(naming: Naming) -> None:
+    for width in range(40, 80):
+        assert re.fullmatch(r"topic \S+ is offline", fit_text(f"topic {naming('orders')} is offline", width))

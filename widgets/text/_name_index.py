@@ -1,0 +1,83 @@
+"""Finds the places at which a name differs from the other names of a list."""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_left, bisect_right
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from functools import cached_property
+from itertools import chain
+from operator import itemgetter
+from os.path import commonprefix
+from typing import Final
+
+WORD: Final = re.compile(r"[^\s.\-_:/,=]+")
+_SAMPLE_SIZE: Final = 24
+
+
+class NameIndex:
+    """An implicit trie over a list of names, which is walked by binary search.
+
+    Nothing is computed until a name has to be shortened, and then only along that name's path. The names come in
+    parts, so that a large list that is stored in chunks can be passed and compared without being copied.
+    """
+
+    def __init__(self, parts: Iterable[Sequence[str]]) -> None:
+        self.parts = tuple(parts)
+        self._shared: dict[tuple[int, int], str] = {}
+
+    @cached_property
+    def names(self) -> Sequence[str]:
+        return sorted(chain.from_iterable(self.parts))
+
+    @cached_property
+    def longest(self) -> int:
+        """Return the length of the longest name."""
+        return max(map(len, chain.from_iterable(self.parts)), default=0)
+
+    @cached_property
+    def sample(self) -> Sequence[str]:
+        """Return some evenly spaced names, which stand for the list in estimates."""
+        return self.names[:: len(self.names) // _SAMPLE_SIZE + 1]
+
+    @cached_property
+    def word_counts(self) -> Counter[str]:
+        """Return the number of sampled names that contain each word."""
+        return Counter(chain.from_iterable(set(WORD.findall(name)) for name in self.sample))
+
+    @property
+    def shared_start(self) -> str:
+        """Return the text that all names start with."""
+        return self._shared_by(0, len(self.names)) if self.names else ""
+
+    def __contains__(self, name: str) -> bool:
+        position = bisect_left(self.names, name)
+        return position < len(self.names) and self.names[position] == name
+
+    def forks(self, name: str) -> list[int]:
+        """Return the positions at which another name first differs from this one, in ascending order.
+
+        The name itself need not be listed. Its length is among the positions if another name extends it.
+        """
+        names, forks = self.names, []
+        low, high = 0, len(names)
+        while low < high and not names[low] == names[high - 1] == name:
+            shared = self._shared_by(low, high)
+            fork = len(shared if name.startswith(shared) else _common_start(name, shared))
+            forks.append(fork)
+            if fork == len(name):
+                break
+            start = name[: fork + 1]
+            low = bisect_left(names, start, low, high)
+            high = bisect_right(names, start, low, high, key=itemgetter(slice(fork + 1)))
+        return forks
+
+    def _shared_by(self, low: int, high: int) -> str:
+        if (low, high) not in self._shared:
+            self._shared[low, high] = _common_start(self.names[low], self.names[high - 1])
+        return self._shared[low, high]
+
+
+def _common_start(first: str, second: str) -> str:
+    return commonprefix((first, second))  # noqa: RUF071 - these are not paths
