@@ -11,12 +11,14 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 from textual import events
 from textual.app import App
 from textual.driver import Driver
+from textual.widgets import OptionList
 
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.tui.tty._keypad import as_main_key
 from ktui.tui.tty._size import ignore_size_variables
 from ktui.tui.tty._tmux import copy_through_tmux
-from ktui.widgets.output.ordered_keys import OrderedKeysApp
+from ktui.widgets.output._pointer import AimedEvent
+from ktui.widgets.output.ordered_keys import InputEvent, OrderedKeysApp
 
 if TYPE_CHECKING:
     from ktui.widgets.output.flow_control import FlowControlledApp
@@ -50,6 +52,13 @@ class BaseApp(OrderedKeysApp[Result], FlowControlledApp[Result]):
             if event.key == "ctrl+l":
                 self._repaint()
         await super().on_event(event)
+
+    async def _dispatch_input(self, event: InputEvent | AimedEvent) -> None:
+        """Ignore a page key while a list has no room for a line, because Textual would raise KeyError."""
+        is_page_key = isinstance(event, events.Key) and event.key in ("pageup", "pagedown")
+        lists = self.screen.query(OptionList) if is_page_key else ()
+        if all(options.scrollable_content_region for options in lists):
+            await super()._dispatch_input(event)
 
     def copy_to_clipboard(self, text: str) -> None:
         """Copy text with OSC 52, and through tmux if the application runs in it."""

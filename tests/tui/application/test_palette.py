@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator
 
 import pytest
 from textual import events
-from textual.command import Hit
+from textual.command import CommandList, Hit
 
 from ktui.tui.actions.commands import COMMANDS
 from ktui.tui.actions.page_stack import ScreenName
@@ -113,3 +113,12 @@ def test_palette_lists_topics_that_start_with_the_query_before_other_matches() -
     assert search_topics(small(), "") == []
     assert len(search_topics(large(30_000, 1), "topic-")) == MAX_TOPIC_RESULTS
     assert search_topics(large(30_000, 1), "topic-02999")[0] == "topic-029990"
+
+
+async def test_page_keys_do_nothing_in_a_palette_that_has_no_room_for_its_list() -> None:
+    async with console(small(), size=(1, 1)) as shown:
+        await shown.press("ctrl+p")
+        entries = shown.app.screen.query_one(CommandList)
+        await shown.until(lambda: entries.highlighted == 0)
+        await shown.press("pagedown", "pageup")
+        assert (shown.app.failure, entries.highlighted) == (None, 0)
