@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.adapters.common.formats import counted
 from ktui.tui.lists.impact import AffectedTopic, ImpactLevel, PartitionImpact
+from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, fit, text_width
@@ -21,6 +22,8 @@ LOSSES: Final = {
 """The lines in order. A line's count includes those of the lines that are indented below it."""
 _LABEL_WIDTH: Final = 17
 _COUNT_WIDTH: Final = 7
+_MIN_NAME_WIDTH: Final = 20
+_MAX_COMPARED_NAMES: Final = 50
 _MIN_WIDTH_FOR_MEANING: Final = 120
 
 
@@ -60,7 +63,8 @@ def loss_line(damage: PartitionImpact, loss: ImpactLevel, width: int) -> Line:
     available = (
         width - cell_width(start) - (text_width(meaning) + 3 if width >= _MIN_WIDTH_FOR_MEANING else 0)
     )
-    names = tuple(_topic_runs(damage.of[loss], available))
+    among = {each.topic.name for topics in damage.of.values() for each in topics[:_MAX_COMPARED_NAMES]}
+    names = tuple(_topic_runs(damage.of[loss], tuple(sorted(among)), available))
     if cell_width((*start, *names)) + text_width(meaning) > width:
         # The gap after the last name may not fit either.
         return (*start, *names[:-1], TextRun(names[-1].text.rstrip(), names[-1].tone))
@@ -71,14 +75,17 @@ def loss_line(damage: PartitionImpact, loss: ImpactLevel, width: int) -> Line:
     )
 
 
-def _topic_runs(topics: Sequence[AffectedTopic], available: int) -> Iterator[TextRun]:
-    """Yield as many affected topic names as fit in the width, followed by a count of the rest."""
+def _topic_runs(topics: Sequence[AffectedTopic], among: tuple[str, ...], available: int) -> Iterator[TextRun]:
+    """Yield as many affected topic names as fit, shortening only the first, and then a count of the rest."""
     for number, affected in enumerate(topics):
         name = safe(affected.topic.name)
         is_single = affected.count == 1
         suffix = f"-{affected.first}" if is_single else f" ×{affected.count}"
         left = len(topics) - number
         more = f"{counted(left, 'more topic')}"
+        room = available - text_width(suffix) - (len(more) + 3 if left > 1 else 0)
+        if not number and room >= _MIN_NAME_WIDTH:
+            name = short_name(affected.topic.name, among, room)
         size = text_width(name) + text_width(suffix) + 3
         if size + (len(more) if left > 1 else -3) > available:
             yield TextRun(more if number else counted(left, "topic"), Tone.MUTED)

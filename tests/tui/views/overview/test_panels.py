@@ -497,3 +497,11 @@ def test_group_panel_says_no_members_if_the_only_group_is_empty_and_has_no_lag()
     idle = detail("idle", part(0, 5, 5, member=None), members=())
     groups = view(listed("idle", "Empty"), details={"idle": idle})
     assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == ["idle no members 0 0s"]
+
+
+def test_health_panel_names_an_offline_topic_whose_name_is_too_long_for_the_line() -> None:
+    name = "prod.payments.eu-west-1.ledger-snapshots-compacted-hourly.v1"
+    cluster = without_broker_2(kraft([topic(name, [partition(0, (2,))])]))
+    offline = health_panel(facts(cluster), 78).rows[0].line
+    assert "hourly.v1-0" in plain(offline)
+    assert cell_width(offline) <= 78
