@@ -6,13 +6,13 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
-from ktui.adapters.parsing.fields import AnyField
+from ktui.adapters.parsing.fields import Field
 
 _OPTION: Final = re.compile(r"`[^`]*`|(?<![^ (])(?P<option>--[a-z-]+)(?: (?P<setting>[\w.]+=\S*[^\s.,]))?")
 """An option with its `NAME=VALUE`, if any. A quoted shell command is matched whole, so that it stays as it is."""
 
 
-def with_field_names(text: str, fields: Iterable[AnyField]) -> str:
+def with_field_names(text: str, fields: Iterable[Field]) -> str:
     """Replace the options of these fields with their labels."""
     labels = {field.option: field.label for field in fields if field.option}
 
