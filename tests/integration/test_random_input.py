@@ -71,6 +71,7 @@ def test_console_survives_brief_random_input_on_every_screen(cluster, new_topic,
 
 
 @pytest.mark.matrix
+@pytest.mark.timeout(1800)
 @pytest.mark.parametrize("seed", range(LONG_RUNS), ids="seed{}".format)
 def test_console_survives_long_random_input_with_real_changes(seed, tmp_path):
     seed += LONG_RUNS * int(os.environ.get("KTUI_TEST_SEED", "0"))
