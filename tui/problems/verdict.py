@@ -96,6 +96,9 @@ def _brief_headline(
     if has_name and room >= min(MIN_NAME_WIDTH, text_width(name)):
         label = cut_start(name, room) if about.group or about.connector else short_topic(name, topics, room)
         return f"{fact}: {label}{others}"
+    if has_name and (blocked := effect.offline or effect.refuse_writes):
+        # Without a subject, `offline` would seem to describe the cluster.
+        fact = f"{number(blocked)} {'offline' if effect.offline else 'under min ISR'}"
     return fact + others if text_width(fact + others) <= width else cut(fact, width)
 
 

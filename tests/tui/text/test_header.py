@@ -83,7 +83,7 @@ def test_header_keeps_the_cluster_the_badge_the_lock_and_the_fact_with_long_name
         name, badge, *_ = line.split()
         assert (name[:6], name[-6:], badge[:4].lower(), len(line)) == ("paymen", "y-blue", "prod", width)
         assert lock in line
-        assert "under min ISR" in line or width < 72
+        assert "under min ISR" in line or width < 74
 
 
 def test_narrow_header_drops_its_least_important_details_first() -> None:
