@@ -102,6 +102,8 @@ class TableNames:
     def _with_label(self, runs: Line, width: int, column: PlacedColumn) -> Line:
         """Label the name that starts a cell. A symbol after it, such as `*`, is always kept."""
         name, rest = runs[0], runs[1:]
+        if not rest and len(name.text) <= width and name.text.isascii() and not self.prefix(column):
+            return runs
         suffix = cell_width(rest)
         room = width - suffix if suffix <= _MAX_SYMBOL_WIDTH else width
         label = TextRun(self.labels(column).label(name.text, room, self.prefix(column)), name.tone)

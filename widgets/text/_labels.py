@@ -33,12 +33,18 @@ class Labels:
     def __init__(self, index: NameIndex) -> None:
         self.index = index
         self._labels: dict[tuple[str, int, str], str] = {}
+        self._prefixes: dict[int, str] = {}
         self._taken: set[tuple[str, int, str]] = set()
 
     def prefix(self, width: int) -> str:
         """Return the leading words that all names share, or nothing if the names fit in `width` cells."""
         if self.index.longest <= width:
             return ""
+        if width not in self._prefixes:
+            self._prefixes[width] = self._choose_prefix(width)
+        return self._prefixes[width]
+
+    def _choose_prefix(self, width: int) -> str:
         first, shared = self.index.names[0], self.index.shared_start
         starts = [word.start() for word in WORD.finditer(first, 0, len(shared) + 1)]
         # Dots divide a name more strongly than hyphens: `eu-west-1` is easier to read in one piece.
@@ -122,7 +128,7 @@ class _Draft:
         self._wide = (
             0 if rest.isascii() else sum(1 << at for at, each in enumerate(rest) if text_width(each) > 1)
         )
-        counts = index.word_counts
+        self._counts = counts = index.word_counts
         self._words = [(counts.get(word[0], 1), *word.span()) for word in WORD.finditer(rest)]
         """The frequency, start and end of each word."""
         self._everywhere = len(index.sample)
@@ -175,8 +181,10 @@ class _Draft:
         return fits
 
     def _add_word(self, start: int, end: int, width: int) -> None:
-        """Keep a word, or as much of its start as fits if that is enough to recognise it."""
-        while not self._add(_bits(start, end), width) and end - start > _SHORT_WORD_WIDTH + 1:
+        """Keep a word if it fits. A word that no other name has may be cut, unless it contains digits."""
+        word = self.name[start:end]
+        shortest = _SHORT_WORD_WIDTH + 1 if word.isalpha() and self._counts[word] <= 1 else len(word)
+        while not self._add(_bits(start, end), width) and end - start > shortest:
             end -= 1
 
     def needed_width(self) -> int:
@@ -189,12 +197,16 @@ class _Draft:
                 return False
             self._grow_forks(range(2, _WORD_WIDTH), width)
         for start, end in self._rare_words():
-            self._add_word(start, end, width)
+            if _bits(start, end) & ~self._kept:
+                self._add_word(start, end, width)
         longest = max(end - start for _, start, end in self._forks)
-        self._grow_forks(range(_WORD_WIDTH, min(longest, width) + 1), width)
-        for _, start, end in (*self._words, *reversed(self._words)):
-            if self._kept & _bits(max(0, start - 2), end + 2):  # A shared word only extends what is shown.
-                self._add(_bits(start, end), width)
+        self._grow_forks(range(_WORD_WIDTH + 1, min(longest, width) + 1), width)
+        spare = width - self._width(self._kept) + len(ELLIPSIS)
+        shared = [_bits(start, end) for _, start, end in self._words if end - start <= spare]
+        for word in (*shared, *reversed(shared)):
+            # A shared word only extends what is shown.
+            if word & ~self._kept and (word << 2 | word >> 2) & self._kept:
+                self._add(word, width)
         return True
 
     def _grow_forks(self, sizes: range, width: int) -> None:

@@ -14,6 +14,7 @@ from typing import Final
 
 WORD: Final = re.compile(r"[^\s.\-_:/,=]+")
 _SAMPLE_SIZE: Final = 24
+_LONG_LIST: Final = 500
 
 
 class NameIndex:
@@ -25,6 +26,7 @@ class NameIndex:
 
     def __init__(self, parts: Iterable[Sequence[str]]) -> None:
         self.parts = tuple(parts)
+        self._ranges: dict[str, tuple[int, int]] = {}
         self._shared: dict[tuple[int, int], str] = {}
 
     @cached_property
@@ -39,7 +41,9 @@ class NameIndex:
     @cached_property
     def sample(self) -> Sequence[str]:
         """Return some evenly spaced names, which stand for the list in estimates."""
-        return self.names[:: len(self.names) // _SAMPLE_SIZE + 1]
+        # A long list branches evenly enough for fewer names to do, and each of them costs more.
+        size = _SAMPLE_SIZE if len(self.names) < _LONG_LIST else _SAMPLE_SIZE // 3
+        return self.names[:: len(self.names) // size + 1]
 
     @cached_property
     def word_counts(self) -> Counter[str]:
@@ -68,10 +72,18 @@ class NameIndex:
             forks.append(fork)
             if fork == len(name):
                 break
-            start = name[: fork + 1]
-            low = bisect_left(names, start, low, high)
-            high = bisect_right(names, start, low, high, key=itemgetter(slice(fork + 1)))
+            low, high = self._starting_with(name[: fork + 1], low, high)
         return forks
+
+    def _starting_with(self, start: str, low: int, high: int) -> tuple[int, int]:
+        """Return the range of the names that start with this text, which lies within the given range."""
+        if start not in self._ranges:
+            low = bisect_left(self.names, start, low, high)
+            self._ranges[start] = (
+                low,
+                bisect_right(self.names, start, low, high, key=itemgetter(slice(len(start)))),
+            )
+        return self._ranges[start]
 
     def _shared_by(self, low: int, high: int) -> str:
         if (low, high) not in self._shared:

@@ -27,6 +27,7 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width, wrap_line
 
 _MIN_SUBJECT_WIDTH: Final = 14
+_SAMPLED_ENTRIES: Final = 100
 _INDENT: Final = "   "
 
 
@@ -53,6 +54,12 @@ def earlier_events_hint(mode: Mode, *, is_recorded: bool) -> Sequence[Line]:
     return (record,) if mode is Mode.ZOOKEEPER else (record, replay)
 
 
+def _topic_labels(group: EventGroup, shown: Sequence[TimelineEntry]) -> Labels:
+    """Return labels that tell the shown topics from each other, and from a sample of the group's other topics."""
+    others = map(group.entry, range(0, group.size, group.size // _SAMPLED_ENTRIES + 1))
+    return Labels(NameIndex([list({safe(entry.topic) for entry in (*shown, *others) if entry.topic})]))
+
+
 def entry_lines(entry: TimelineEntry, look: EventTimeFormat, width: int) -> Sequence[Line]:
     """Return the time and the full text of a single event, wrapped to `width`."""
     header = heading((TextRun(format_entry_time(entry, look.times, look.now), Tone.MUTED),), width)
@@ -76,9 +83,7 @@ def event_group_lines(story: EventGroup, look: EventTimeFormat, width: int, heig
         (len(time) + 2 + text_width(cell[2]) for time, cell in zip(times, cells, strict=True)), default=0
     )
     room = max(width // 4, width - facts_width)
-    labels = Labels(
-        NameIndex([list({safe(entry.topic) if entry.topic else subject for entry, subject, _ in cells})])
-    )
+    labels = _topic_labels(story, entries)
     subjects = [labels.partition_label(subject, room) for _, subject, _ in cells]
     subject_width = max([_MIN_SUBJECT_WIDTH, *map(text_width, subjects)])
     lines: list[Line] = [
