@@ -50,6 +50,7 @@ from ktui.adapters.groups.problems import GroupProblems
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.latency.model import SlowBroker
 from ktui.adapters.latency.problems import check_slow_brokers
+from ktui.adapters.live._feasible_steps import with_feasible_step
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.problems.tracker import ProblemsSnapshot, ProblemTracker
@@ -131,7 +132,11 @@ class ProblemDetector:
         if self._checked_snapshot is not snapshot:
             self._check_snapshot(snapshot, now)
         self._last_inputs, self.changes_at = inputs, connector_problems.next_escalation_time(connectors, now)
-        found = [problem for check in TIME_DEPENDENT_CHECKS for problem in check(snapshot)]
+        found = [
+            with_feasible_step(snapshot, problem)
+            for check in TIME_DEPENDENT_CHECKS
+            for problem in check(snapshot)
+        ]
         found += (
             _mark_if_zookeeper_suspected(snapshot, mark_if_starting(snapshot, problem))
             for problem in self._cluster_problems
@@ -162,7 +167,7 @@ class ProblemDetector:
             found = [problem for check in paced(CLUSTER_CHECKS) for problem in check(snapshot)]
             found += self._catching_up.check(snapshot, limits, now)
             found += [problem for check in paced(TOPIC_CHECKS) for problem in check(snapshot, limits)]
-            self._cluster_problems = found
+            self._cluster_problems = [with_feasible_step(snapshot, problem) for problem in found]
         self._checked_snapshot = snapshot
 
 

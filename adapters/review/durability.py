@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.review.facts import ClusterFacts, TopicFacts
 from ktui.adapters.review.model import Finding, FindingKind, Replication
 
@@ -18,7 +19,14 @@ def find_no_spare_replica(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[
         and factor is not None
         and 1 < factor <= config.min_isr
     ):
-        footprint, evidence = facts.footprint(cluster.sizes), Replication(factor, config.min_isr)
+        eligible = _out_of_sync(facts) if cluster.may_have_elr else ()
+        footprint = facts.footprint(cluster.sizes)
+        evidence = Replication(factor, config.min_isr, eligible, cluster.open_brokers)
         yield Finding(
             facts.name, FindingKind.NO_SPARE_REPLICA, footprint, evidence, config, is_reclaimable=False
         )
+
+
+def _out_of_sync(facts: TopicFacts) -> tuple[int, ...]:
+    rows = (partition_at(facts.topic.table, index) for index, _ in facts.topic.troubles())
+    return tuple(sorted({broker for row in rows for broker in row.replicas if broker not in row.isr}))

@@ -50,6 +50,10 @@ class ClusterFacts:
     sizes: DiskSizes
     groups_gap: str | None = None
     """The reason why some groups may be missing from the topics' facts."""
+    open_brokers: int | None = None
+    """The number of brokers that can take a new replica, or None if it is unknown."""
+    may_have_elr: bool = False
+    """Whether the controller may keep eligible leader replicas, which a change of min ISR erases."""
 
     def is_future(self, timestamp_ms: int) -> bool:
         return timestamp_ms >= self.now_ms + FUTURE_MS

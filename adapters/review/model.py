@@ -160,6 +160,10 @@ class Replication:
 
     factor: int
     min_isr: int
+    eligible: tuple[int, ...] = ()
+    """The brokers that are out of sync, and may hold eligible leader replicas."""
+    open_brokers: int | None = None
+    """The number of brokers that can take a new replica, or None if it is unknown."""
 
 
 @frozen

@@ -13,10 +13,12 @@ from ktui.adapters._topic_users.search import UserSearch
 from ktui.adapters._topic_users.sources import UserSources
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster._cordons import open_brokers
 from ktui.adapters.cluster.model import (
     NO_TOPICS_RETURNED,
     BrokerState,
     ClusterSnapshot,
+    Mode,
     ReadFailure,
     broker_location,
 )
@@ -148,7 +150,11 @@ class TopicReviewer:
         ]
         self._faults += (*groups.faults, *hidden, *size_faults, *down, *metrics_faults)
         gap = next((f"{fault.where}: {fault.reason}" for fault in groups.faults), None)
-        return ClusterFacts(round(time.time() * 1000), self._idle_ms, sizes, gap)
+        snapshot = replace(self._snapshot, sizes=sizes)
+        may_have_elr = snapshot.mode is Mode.KRAFT and not (snapshot.metadata_version or "").startswith("3.")
+        return ClusterFacts(
+            round(time.time() * 1000), self._idle_ms, sizes, gap, len(open_brokers(snapshot)), may_have_elr
+        )
 
     async def _read_other_users(self) -> None:
         """Add the users that `GroupSurvey` cannot see to each topic."""

@@ -7,7 +7,8 @@ from datetime import UTC
 from typing import Final, NamedTuple
 
 from ktui.adapters._topic_users.wording import gap_text, user_label
-from ktui.adapters.common.formats import counted
+from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.common.formats import counted, name_brokers
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.review.log_config import TIMESTAMP_LIMIT, LogConfig
@@ -369,8 +370,19 @@ def _skewed(finding: Finding, skew: Skew) -> Explanation:
 def _no_spare_replica(finding: Finding, replication: Replication) -> Explanation:
     """Explain a min ISR that requires every replica. The command never leaves a write on only one broker."""
     factor, min_isr, key = replication.factor, replication.min_isr, "min.insync.replicas"
-    if factor > 2:
+    command: tuple[str, ...] = ()
+    if factor > 2 and replication.eligible:
+        fix = (
+            f"First bring {name_brokers(replication.eligible)} back in sync, then lower {key} to {factor - 1}. "
+            "Changing it now would erase the eligible leader replicas (ELR)."
+        )
+    elif factor > 2:
         fix, command = f"Lower {key} to {factor - 1}, or add replicas.", _set_config(finding, key, factor - 1)
+    elif replication.open_brokers is not None and replication.open_brokers <= min_isr:
+        fix = (
+            f"Start or add brokers until {min_isr + 1} can take replicas, then raise the replication factor to "
+            f"{min_isr + 1}. A min ISR of 1 could lose acknowledged records."
+        )
     else:
         fix = (
             f"Raise the replication factor to {min_isr + 1}. A min ISR of 1 could lose acknowledged records."
@@ -393,6 +405,9 @@ def _no_spare_replica(finding: Finding, replication: Replication) -> Explanation
 
 
 def _set_config(finding: Finding, key: str, value: int) -> tuple[str, ...]:
+    """Return the command that sets a config, or nothing for an internal topic, which ktui refuses to change."""
+    if is_internal_name(finding.topic):
+        return ()
     return ("config", "set", "--topic", finding.topic, f"{key}={value}")
 
 
