@@ -69,6 +69,7 @@ _DECIDED_BY_PLAN: Final = frozenset(
         GuardName.QUORUM,
         GuardName.UNFINISHED_BALANCE,
         GuardName.MIN_ISR,
+        GuardName.CLEAN_ELECTION,
         GuardName.TIERED_STORAGE,
         GuardName.RESTORE,
         GuardName.BACKUP,

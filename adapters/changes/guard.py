@@ -38,6 +38,7 @@ class GuardName(StrEnum):
     UNFINISHED_BALANCE = "unfinished-balance"
     TIERED_STORAGE = "tiered-storage"
     MIN_ISR = "below-min-isr"
+    CLEAN_ELECTION = "unsafe-for-election"
     RESTORE = "unsafe-restore"
     BACKUP = "no-backup"
     NAME = "name-not-confirmed"

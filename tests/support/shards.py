@@ -63,6 +63,8 @@ SHARDS: Final = {
     ),
     # Hanging transactions, unclean leader elections and broker log levels.
     "incidents": integration("elect_unclean election_advice hanging_transactions log_levels"),
+    # Outages that are ended by following ktui's advice, and changes that are unsafe during one.
+    "advice": integration("outage_advice"),
     # Topic backups and restores: from Kafka 2.8 to the newest release, and with killed leaders.
     "backup": integration("backup* interrupted_backups"),
     # Batched reassignments: 1 GB of records on four brokers, with a broker and ktui killed; Kafka 2.4;

@@ -21,7 +21,9 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
 from ktui.adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
@@ -36,7 +38,8 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.create_partitions import create_partitions
-from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import counted
@@ -149,6 +152,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             warnings=(
                 *remote_metadata_warnings(topic.name),
                 *await read_partition_warnings(context, topic),
+                *await _replica_warnings(context, topic),
                 _KEY_MAPPING_WARNING,
             ),
             impact=TopicImpact(current, factor, topic_id=topic.id, is_internal=topic.is_internal),
@@ -193,6 +197,26 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             done=f"{change.topic} now has {counted(change.count, 'partition')}.",
             unknown=f"It is unknown whether {change.topic} was changed: after {context.patience.wait_s:.0f}s, {state}.",
         )
+
+
+async def _replica_warnings(context: PlanContext, topic: TopicDescription) -> tuple[str, ...]:
+    """Warn about what the topic's missing or moving replicas mean for its new partitions."""
+    if all(len(row.isr) == len(row.replicas) for row in topic.partitions):
+        return ()
+    running = unknown_to_none(await best_effort(fetch_reassignments(context.admin, context.target.timeout_s)))
+    is_moving = any(name == topic.name for name, _ in running or ())
+    if context.identity.mode is Mode.ZOOKEEPER:
+        return ("Kafka refuses to add partitions until the topic's reassignment ends.",) if is_moving else ()
+    if is_moving:
+        return (
+            "The topic is being reassigned. Kafka copies the replica count of an existing partition, with its old and "
+            "new replicas, so the new partitions may permanently get too many. Wait until the reassignment ends.",
+        )
+    if any(broker not in context.identity.brokers for row in topic.partitions for broker in row.replicas):
+        return (
+            "Kafka may place new replicas on brokers that are down, so new partitions can start under min ISR.",
+        )
+    return ()
 
 
 def _partition_args(change: AddPartitions) -> tuple[str, ...]:

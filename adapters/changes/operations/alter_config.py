@@ -21,8 +21,14 @@ from ktui.adapters.changes.change import (
     ResourcePermission,
     SubjectKind,
 )
+from ktui.adapters.changes.elections._config_effects import (
+    IGNORE_ELR,
+    check_min_isr_write,
+    unclean_election_warnings,
+)
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.groups._config_warnings import group_config_warnings
+from ktui.adapters.changes.guard import GuardRefusal
 from ktui.adapters.changes.inherited_configs import BUILT_IN_DEFAULTS, read_inherited
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
@@ -51,12 +57,14 @@ from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_config
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.cluster.min_isr import min_isr_strictness
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.frozen import frozen
 
 _MIN_ISR = "min.insync.replicas"
+_UNCLEAN = "unclean.leader.election.enable"
 _UNLISTED_KEYS = (*RATE_CONFIGS, "replica.alter.log.dirs.io.max.bytes.per.second")
 """The valid configs that a broker may list only once they are set, as it does those of a single listener."""
 UNDO_CAUTION = "this can permanently delete records: "
@@ -82,6 +90,10 @@ class AlterConfig(Change):
     """The secret keys that had no override before the change."""
     endangers_remote_records: bool = False
     """Whether records in tiered storage can be lost. Set during planning."""
+    ignores_elr: bool = False
+    """Whether the change may erase the eligible leader replicas of an offline partition."""
+    erases_elr: bool = False
+    """Whether a KRaft controller will write min.insync.replicas. Set during planning."""
 
 
 class AlterConfigOperation(Operation[AlterConfig]):
@@ -153,12 +165,18 @@ class AlterConfigOperation(Operation[AlterConfig]):
 
     def parameters(self, plan: ChangePlan, change: AlterConfig) -> Mapping[str, object]:
         """Return the set and deleted configs for the audit log, with secrets hidden."""
-        return {"set": _redacted_values(change), "delete": list(change.deletes)}
+        override = {"ignore_elr": True} if change.ignores_elr else {}
+        return {"set": _redacted_values(change), "delete": list(change.deletes), **override}
 
     async def recheck(self, admin: AdminClient, change: AlterConfig) -> None:
-        """Raise RequestError if the change is for a topic that has been deleted or recreated since planning."""
+        """Raise RequestError if the change is for a topic that has been deleted or recreated since planning.
+
+        Raises GuardError if a partition has gone offline since, and needs its eligible leader replicas.
+        """
         if change.owner.kind is ConfigResourceType.TOPIC:
             await check_topic_unchanged(admin, change.owner.name, change.topic_id)
+        for refusal in (await _check_elr(admin, change))[1]:
+            raise refusal.as_error()
 
     async def validate(self, admin: AdminClient, change: AlterConfig, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if it is rejected."""
@@ -204,27 +222,61 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
     known = current or {}
     secret = frozenset(key for key, value in known.items() if value.is_sensitive)
     new = frozenset(key for key in secret if known[key].source is not owner.own_source)
-    change = replace(change, secret_keys=secret, new_secrets=new)
+    erases_elr = context.identity.mode is not Mode.ZOOKEEPER and _writes_min_isr(change, known)
+    change = replace(change, secret_keys=secret, new_secrets=new, erases_elr=erases_elr)
     _check_keys_are_writable(change, current)
     inherited = await read_inherited(context, owner, (known[key] for key in reverted if key in known))
     risks = _find_risks(change, known)
     is_index = owner.name == REMOTE_METADATA_TOPIC
     endangers = any(risk.key == REMOTE_STORAGE or (is_index and risk.removes_records) for risk in risks)
     is_group = owner.kind is ConfigResourceType.GROUP
+    elr_warnings, refusals = await _check_elr(context.admin, change)
+    enables_unclean = (_new_value(change, inherited, _UNCLEAN) or "").strip().lower() == "true"
     draft = PlanDraft(
         replace(change, endangers_remote_records=endangers),
         request=f"IncrementalAlterConfigs: {owner.text}, {describe_config_change(change)}",
         undo=(UNDO_CAUTION if _undo_removes_records(change, known) else "") + _undo_text(change, current),
         facts=tuple(_diff_lines(change, known, inherited)),
         warnings=(
+            *elr_warnings,
+            *(await unclean_election_warnings(context.admin, owner) if enables_unclean else ()),
             *_min_isr_warnings(context, change, inherited, factor),
             *_plan_warnings(change, current, risks, context.target.protected_topics),
             *(await group_config_warnings(context.admin, owner.name, change.sets) if is_group else ()),
         ),
         receiver=owner.text if owner.subject.kind is SubjectKind.BROKER else None,
         impact=impact,
+        refusals=refusals,
     )
     return draft, _inverse_change(change, current)
+
+
+def _writes_min_isr(change: AlterConfig, current: Mapping[str, ConfigValue]) -> bool:
+    """Return whether the controller will write the min ISR of a topic or the cluster.
+
+    It skips a topic's override that stays the same, but never a cluster-wide value. With ELR, it rejects the
+    config for a single broker.
+    """
+    if _MIN_ISR not in (*change.sets, *change.deletes):
+        return False
+    if change.owner.kind is not ConfigResourceType.TOPIC:
+        return change.owner == ConfigOwner.all_brokers()
+    if (old := current.get(_MIN_ISR)) is None:
+        return True
+    return change.sets.get(_MIN_ISR) != (old.value if old.source is ConfigSource.TOPIC else None)
+
+
+async def _check_elr(
+    admin: AdminClient, change: AlterConfig
+) -> tuple[tuple[str, ...], tuple[GuardRefusal, ...]]:
+    if not change.erases_elr:
+        return (), ()
+    return await check_min_isr_write(admin, change.owner, is_overridden=change.ignores_elr)
+
+
+def _new_value(change: AlterConfig, inherited: Mapping[str, ConfigValue], key: str) -> str | None:
+    """Return the value that the change sets or reverts to, or None if it is unknown or not part of the change."""
+    return inherited[key].value if key in inherited else change.sets.get(key)
 
 
 async def _read_current(
@@ -245,10 +297,11 @@ def config_command_args(owners: Sequence[str], change: AlterConfig) -> tuple[str
 
     `owners` holds the options that select the topics or brokers.
     """
+    override = (IGNORE_ELR.option,) if change.ignores_elr else ()
     if not change.sets:
-        return ("config", "delete", *owners, *change.deletes)
+        return ("config", "delete", *owners, *change.deletes, *override)
     deletes = [word for key in change.deletes for word in ("--delete-config", key)]
-    return ("config", "set", *owners, *_key_value_pairs(change), *deletes)
+    return ("config", "set", *owners, *_key_value_pairs(change), *deletes, *override)
 
 
 def config_steps(change: AlterConfig) -> list[tuple[str, ConfigStep, str | None]]:
@@ -402,7 +455,7 @@ def _min_isr_warnings(
     context: PlanContext, change: AlterConfig, inherited: Mapping[str, ConfigValue], factor: int
 ) -> Iterator[str]:
     """Warn if the new min ISR leaves no replica to spare. `factor` is 0 unless the change is for a topic."""
-    text = inherited[_MIN_ISR].value if _MIN_ISR in inherited else change.sets.get(_MIN_ISR)
+    text = _new_value(change, inherited, _MIN_ISR)
     if factor and text and re.fullmatch(r"\+?[0-9]{1,10}", text.strip()):
         is_strict = min_isr_strictness([context.identity.release])
         if warning := min_isr_warning(factor, int(text), is_strict=is_strict):

@@ -16,6 +16,7 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
+from ktui.adapters.changes.elections._config_effects import IGNORE_ELR
 from ktui.adapters.changes.evidence import ChangeEvidence, with_message
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.alter_config import (
@@ -59,10 +60,14 @@ class AlterConfigs(Change):
 
 
 def build_config_change(
-    owners: Sequence[ConfigOwner], sets: Mapping[str, str], deletes: tuple[str, ...] = ()
+    owners: Sequence[ConfigOwner],
+    sets: Mapping[str, str],
+    deletes: tuple[str, ...] = (),
+    *,
+    ignores_elr: bool = False,
 ) -> AlterConfig | AlterConfigs:
     """Return an `AlterConfig` for a single resource, or an `AlterConfigs` for several topics."""
-    changes = tuple(AlterConfig(owner, sets, deletes) for owner in owners)
+    changes = tuple(AlterConfig(owner, sets, deletes, ignores_elr=ignores_elr) for owner in owners)
     return changes[0] if len(changes) == 1 else AlterConfigs(changes)
 
 
@@ -80,13 +85,16 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         ),
     )
     done = "changed"
-    fields = SETTING_FIELDS
+    fields = (*SETTING_FIELDS, IGNORE_ELR)
     supports_validation = True
 
     def build_change(self, values: Values) -> AlterConfig | AlterConfigs:  # type: ignore[override]
         """Build the change from field values. A single resource gives an `AlterConfig`."""
         return build_config_change(
-            config_owners_from_field(*values["whose"]), parse_configs(values["sets"]), values["deletes"]
+            config_owners_from_field(*values["whose"]),
+            parse_configs(values["sets"]),
+            values["deletes"],
+            ignores_elr=bool(values.get(IGNORE_ELR.name)),
         )
 
     def check(self, change: AlterConfigs) -> None:
@@ -125,6 +133,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
                 f"{name}   {fact}" for name, draft in zip(names, drafts, strict=True) for fact in draft.facts
             ),
             warnings=tuple(merged_warnings(names, [draft.warnings for draft in drafts])),
+            refusals=tuple(refusal for draft in drafts for refusal in draft.refusals),
             impact=TopicImpact(
                 sum(draft.impact.partitions or 0 for draft in drafts if draft.impact is not None),
                 None,

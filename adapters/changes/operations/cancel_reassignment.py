@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import field
+from dataclasses import field, replace
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
@@ -25,6 +25,8 @@ from ktui.adapters.changes.operations.elect_leaders import (
 )
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.reassignments._unclean_cancellation import ALLOW_UNCLEAN, check_cancellation
+from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.reassignments.move_throttle import involved_brokers
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.throttle import (
@@ -39,6 +41,7 @@ from ktui.adapters.client.requests.alter_reassignments import alter_reassignment
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import counted, ids
 from ktui.adapters.parsing.fields import Field, Values
@@ -57,6 +60,8 @@ class CancelReassignment(Change):
     partitions: PartitionsToElect
     moves: Mapping[TopicPartition, Reassignment] = field(default_factory=dict, hash=False)
     """The reassignments that were running when the plan was made."""
+    allows_unclean: bool = False
+    """Whether to cancel even if no original replica is in sync."""
 
 
 class CancelReassignmentOperation(Operation[CancelReassignment]):
@@ -85,10 +90,13 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             is_flag=True,
             is_for_shell=True,
         ),
+        ALLOW_UNCLEAN,
     )
 
     def build_change(self, values: Values) -> CancelReassignment:
-        return CancelReassignment(dict(values["partitions"]))
+        return CancelReassignment(
+            dict(values["partitions"]), allows_unclean=bool(values.get(ALLOW_UNCLEAN.name))
+        )
 
     def check(self, change: CancelReassignment) -> None:
         """Raise ConfigError if no partitions are given."""
@@ -102,7 +110,8 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         return YES
 
     def command_args(self, change: CancelReassignment) -> tuple[str, ...]:
-        return ("partition", "cancel", *partition_args(change.partitions))
+        override = (ALLOW_UNCLEAN.option,) if change.allows_unclean else ()
+        return ("partition", "cancel", *partition_args(change.partitions), *override)
 
     def kafka_command_args(self, change: CancelReassignment) -> tuple[str, ...]:
         return ("kafka-reassign-partitions.sh", "--cancel", "--reassignment-json-file", "FILE")
@@ -125,13 +134,35 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             if idle_count
             else ()
         )
+        unclean, refusals = await check_cancellation(
+            context.admin, _originals(moves), is_overridden=change.allows_unclean
+        )
         return PlanDraft(
-            CancelReassignment({topic: indexes for topic, indexes in chosen.items() if indexes}, moves),
+            replace(
+                change,
+                partitions={topic: indexes for topic, indexes in chosen.items() if indexes},
+                moves=moves,
+            ),
             request=f"AlterPartitionReassignments: cancel for {counted(len(moves), 'partition')}",
             undo="Start the reassignment again. Data that was already copied will be copied again.",
             facts=tuple(_plan_lines(moves)),
-            warnings=(*skipped, *_order_warnings(moves), *_throttle_warnings(involved, throttled)),
+            warnings=(
+                *unclean,
+                *_isr_warnings(moves, partitions),
+                *skipped,
+                *_order_warnings(moves),
+                *_throttle_warnings(involved, throttled),
+            ),
+            refusals=refusals,
         )
+
+    async def recheck(self, admin: AdminClient, change: CancelReassignment) -> None:
+        """Raise GuardError if a partition's last original replica has left the ISR since planning."""
+        _, refusals = await check_cancellation(
+            admin, _originals(change.moves), is_overridden=change.allows_unclean
+        )
+        for refusal in refusals:
+            raise refusal.as_error()
 
     def parameters(self, plan: ChangePlan, change: CancelReassignment) -> Mapping[str, object]:
         """Return the affected partitions for the audit log."""
@@ -244,6 +275,26 @@ async def _still_reassigning(
     """Return the requested partitions that are still being reassigned, or UNKNOWN if they cannot be listed."""
     running = await best_effort(fetch_reassignments(context.admin, context.timeout_s))
     return UNKNOWN if running is UNKNOWN else requested & running.keys()
+
+
+def _originals(moves: Mapping[TopicPartition, Reassignment]) -> dict[TopicPartition, set[int]]:
+    return {key: set(move.replicas) - set(move.adding) for key, move in moves.items()}
+
+
+def _isr_warnings(
+    moves: Mapping[TopicPartition, Reassignment], partitions: Mapping[TopicPartition, Partition]
+) -> Iterator[str]:
+    """Warn about new replicas that are in sync and stand in for an original one that is not."""
+    weakened = [
+        key
+        for key, original in _originals(moves).items()
+        if (isr := set(partitions[key].isr)) - original and original - isr
+    ]
+    if weakened:
+        yield (
+            f"Cancelling removes an in-sync replica of {name_partitions(weakened)} while an original one is out of "
+            "sync. Writes with acks=all fail if the ISR falls below min.insync.replicas."
+        )
 
 
 def _order_warnings(moves: Mapping[TopicPartition, Reassignment]) -> Iterator[str]:

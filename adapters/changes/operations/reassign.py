@@ -35,6 +35,7 @@ from ktui.adapters.changes.reassignments.batched.outcome import interruption_tex
 from ktui.adapters.changes.reassignments.batched.replica_order import restore_order, unordered_notes
 from ktui.adapters.changes.reassignments.batched.requests import name_log_dirs, send_reassignments
 from ktui.adapters.changes.reassignments.batched.runner import run_moves
+from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.reassignments.broker_rates import ExistingRates, group_by_rate
 from ktui.adapters.changes.reassignments.completion import (
     MisplacedPartitions,
@@ -71,6 +72,8 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common._request_errors import PreconditionError, kafka_error
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -246,6 +249,7 @@ class ReassignOperation(Operation[Reassign]):
                 *(() if change.placement is None else change.placement.notes),
                 *_plan_warnings(change, current, running),
                 *min_isr_warnings,
+                *_offline_warnings(change, context.snapshot.topics),
                 *_down_broker_warnings(change, down),
                 *await _check_throttles(context, change, rates, unknown_to_none(running) or {}),
             ),
@@ -578,6 +582,22 @@ def _plan_warnings(
         )
     elif already:
         yield f"This replaces the running reassignment of {counted(already, 'partition')}."
+
+
+def _offline_warnings(change: Reassign, topics: TopicMap) -> Iterator[str]:
+    """Warn about the moves that the controller accepts although they have no leader to copy from."""
+    offline = [
+        (name, index)
+        for name in {name for name, _ in change.moves}
+        if (topic := topics.get(name)) is not None and topic.health.offline
+        for index, which in topic.troubles()
+        if which is PartitionClass.OFFLINE and (name, index) in change.moves
+    ]
+    if offline:
+        yield (
+            f"Offline now: {name_partitions(offline)}. Nothing is copied until a leader returns. Until then, an "
+            "unclean election can choose a new, empty replica, which loses all records."
+        )
 
 
 def _down_broker_warnings(change: Reassign, down: list[int]) -> Iterator[str]:

@@ -22,6 +22,7 @@ from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -29,7 +30,10 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.unregister_broker import unregister_broker
 from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.fields import Field, parse_whole_number
@@ -79,7 +83,10 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
             request=f"UnregisterBroker: {change.broker}",
             undo=f"Start or restart broker {change.broker}. It will register again automatically.",
             facts=(f"broker {change.broker}   not up   → not registered",),
-            warnings=tuple(_plan_warnings(change, context.snapshot.shares.get(change.broker))),
+            warnings=(
+                *_offline_warnings(change.broker, context.snapshot.topics),
+                *_plan_warnings(change, context.snapshot.shares.get(change.broker)),
+            ),
         )
 
     def parameters(self, plan: ChangePlan, change: UnregisterBroker) -> Mapping[str, object]:
@@ -133,6 +140,22 @@ async def _is_registered(admin: AdminClient, broker: int) -> bool | None:
     if not described.tells_fenced:
         return None
     return any(node.id == broker for node in described.brokers)
+
+
+def _offline_warnings(broker: int, topics: TopicMap) -> Iterator[str]:
+    """Warn about the offline partitions that may wait for the broker. Its registration proves a clean shutdown."""
+    offline = [
+        (topic.name, index)
+        for topic in topics
+        if topic.health.offline
+        for index, which in topic.troubles()
+        if which is PartitionClass.OFFLINE and broker in partition_at(topic.table, index).replicas
+    ]
+    if offline:
+        yield (
+            f"Offline now, with a replica on broker {broker}: {name_partitions(offline)}. Unregistering elects no "
+            "leader. On Kafka 4, the broker then returns as if it had crashed, and is no longer an eligible leader."
+        )
 
 
 def _plan_warnings(change: UnregisterBroker, share: BrokerShare | None) -> Iterator[str]:

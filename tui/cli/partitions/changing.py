@@ -46,7 +46,7 @@ def handle_elect(target: ConnectionConfig, given: dict[str, Any]) -> None:
 def handle_cancel(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui partition cancel` with the parsed options, and exit the process."""
     named = _partition_args(given, "--all")
-    run_command(lambda: cancel(target, named))
+    run_command(lambda: cancel(target, named, allows_unclean=bool(given.get("allows_unclean"))))
 
 
 def _partition_args(given: dict[str, Any], all_flag: str) -> tuple[str, ...]:
@@ -146,7 +146,7 @@ async def reassign(
             return ExitCode.DONE
 
 
-async def cancel(target: ConnectionConfig, named: Sequence[str]) -> int:
+async def cancel(target: ConnectionConfig, named: Sequence[str], *, allows_unclean: bool = False) -> int:
     """Cancel the reassignments of the named partitions, or all running reassignments if none is named."""
     requested = parse_partitions(named)
     async with open_cluster(target, for_change=True) as cluster:
@@ -160,7 +160,9 @@ async def cancel(target: ConnectionConfig, named: Sequence[str]) -> int:
         if not chosen:
             print_message("No reassignments are running.")
             return ExitCode.DONE
-        return await execute_change(cluster.operator, CancelReassignment(chosen))
+        return await execute_change(
+            cluster.operator, CancelReassignment(chosen, allows_unclean=allows_unclean)
+        )
 
 
 async def clear_throttle(target: ConnectionConfig) -> int:

@@ -19,7 +19,7 @@ from ktui.adapters.changes.reassignments.batched.journal_file import (
 )
 from ktui.adapters.changes.reassignments.batched.outcome import order_notes, throttle_obstacle
 from ktui.adapters.changes.reassignments.batched.replica_order import restore_order
-from ktui.adapters.changes.reassignments.batched.requests import send_reassignments
+from ktui.adapters.changes.reassignments.batched.requests import cancel_moves
 from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
 from ktui.adapters.changes.reassignments.batched.verdicts import (
     find_partition,
@@ -105,9 +105,10 @@ async def _cancel(context: ApplyContext, file: JournalFile, view: ClusterView, m
             journal.set_state(move.partition, MoveState.DONE if is_done else MoveState.SKIPPED, _CANCELLED)
     await file.save()
     if journal.in_flight:
-        for key, result in (await send_reassignments(context, dict.fromkeys(journal.in_flight))).items():
+        running = (move for move in in_flight if move.partition in journal.in_flight)
+        for key, result in (await cancel_moves(context, running)).items():
             if result.code:
-                return f"the controller refused to cancel {name_partitions([key])} ({result.reason})"
+                return f"{name_partitions([key])} cannot be cancelled ({result.reason})"
     return f"the cluster is still reassigning {name_partitions(journal.in_flight)}"
 
 

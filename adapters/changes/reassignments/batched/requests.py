@@ -7,6 +7,7 @@ from functools import partial
 
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.reassignments._unclean_cancellation import find_unclean
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code, is_retriable
 from ktui.adapters.client.requests.alter_log_dirs import NOT_CREATED_YET, alter_replica_log_dirs
@@ -26,6 +27,16 @@ async def send_reassignments(
         by_topic.setdefault(topic, {})[index] = replicas
     send = partial(alter_reassignments, moves=by_topic, timeout_s=context.timeout_s * SERVER_TIMEOUT_FRACTION)
     return await context.admin.client.on_controller(send, context.timeout_s)
+
+
+async def cancel_moves(context: ApplyContext, moves: Iterable[Move]) -> dict[TopicPartition, ChangeResult]:
+    """Cancel moves. One that needs an unclean election is refused, whatever its topic allows."""
+    originals = {move.partition: move.before for move in moves}
+    refusal = ChangeResult(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "no original replica is in sync")
+    results = dict.fromkeys(await find_unclean(context.admin, originals), refusal)
+    if clean := [key for key in originals if key not in results]:
+        results |= await send_reassignments(context, dict.fromkeys(clean))
+    return results
 
 
 def is_inconclusive(result: ChangeResult) -> bool:

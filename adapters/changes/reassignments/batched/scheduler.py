@@ -22,6 +22,7 @@ from ktui.adapters.changes.reassignments.batched.meter import ProgressMeter
 from ktui.adapters.changes.reassignments.batched.queue import MoveQueue
 from ktui.adapters.changes.reassignments.batched.replica_order import restore_order
 from ktui.adapters.changes.reassignments.batched.requests import (
+    cancel_moves,
     elect_leaders,
     is_inconclusive,
     name_log_dirs,
@@ -122,7 +123,7 @@ class MoveScheduler:
             names = name_partitions(key for key in reasons if reasons[key] == reason)
             self._context.report_waiting(f"Cancelling the reassignment of {names}: {reason}.")
         self._withdrawn |= reasons
-        results = await send_reassignments(self._context, dict.fromkeys(reasons))
+        results = await cancel_moves(self._context, (self._moves[key] for key in reasons))
         return [key for key, result in results.items() if result.code and not is_inconclusive(result)]
 
     @property
