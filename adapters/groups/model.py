@@ -325,6 +325,8 @@ class GroupDetail:
     """The last activity in the commit log, for a group that was never seen with members."""
     standby_of: str | None = None
     """The alias of the cluster from which MirrorMaker syncs the offsets, if no consumers are expected here."""
+    uncommitted: tuple[TopicPartition, ...] = ()
+    """The partitions of its topics that have no offset and may hold records. They make the totals lower bounds."""
     lag: int | None = field(init=False)
     """The total lag, or None if nothing was committed or any partition's lag is unknown or beyond the end."""
     lost: int | None = field(init=False)

@@ -16,6 +16,8 @@ from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError, RequestError
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups._uncommitted import consumed_topics
 from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.history.commit_patterns import CommitPatternQueue, ReadCommitPatterns
 from ktui.adapters.groups.jobs import JobKind
@@ -188,10 +190,15 @@ class GroupReader(GroupLister):
         )
         reports = {name: report for found in by_coordinator for name, report in (found or {}).items()}
         if self._load_topics is not None:
-            self._snapshot = await self._load_topics(_consumed_topics(reports.values()))
+            consumed = {
+                name for report in reports.values() for name in run_steps_sync(consumed_topics(report))
+            }
+            self._snapshot = await self._load_topics(consumed)
         for name in reports.keys() & {group.name for group in groups if group.type is GroupType.STREAMS}:
             reports[name] = without_nonexistent_partitions(reports[name], self._snapshot.topics)
-        await store.write(store.groups_in_steps(reports, time.time(), shows=False))
+        await store.write(
+            store.groups_in_steps(reports, time.time(), shows=False, topics=self._snapshot.topics)
+        )
         names = [group.name for group in groups]
         keys = await store.write(store.keys_in_steps(names))
         leaders = await group_by_leader_async(self._snapshot.topics, keys)
@@ -239,16 +246,6 @@ class GroupReader(GroupLister):
                 for leader, parts in leaders.items()
             )
         )
-
-
-def _consumed_topics(reports: Iterable[GroupReport]) -> set[str]:
-    """Return the topics on which the groups have committed offsets or assignments."""
-    topics: set[str] = set()
-    for report in reports:
-        topics.update(topic for topic, _ in report.offsets or ())
-        for member in report.seen.members if report.seen else ():
-            topics.update(member.assigned or ())
-    return topics
 
 
 def _has_unconfirmed_loss(detail: GroupDetail | None) -> bool:

@@ -415,7 +415,9 @@ class GroupPoller:
         reports = await self._fetch_reports(broker, groups, with_members=True)
         # Groups that are already published are updated when their end offsets arrive.
         is_new = not reports.keys() <= self.view.details.keys()
-        await self._store.write(self._store.groups_in_steps(reports, time.time(), shows=is_new))
+        await self._store.write(
+            self._store.groups_in_steps(reports, time.time(), shows=is_new, topics=self.snapshot().topics)
+        )
         leaders = await self._partitions_by_leader(reports)
         if not leaders:
             await self._store.write(self._store.ends_in_steps(self._store.committed(reports), (), {}, {}))
@@ -443,7 +445,7 @@ class GroupPoller:
         }
 
     async def _partitions_by_leader(self, names: Iterable[str]) -> dict[int, Parts]:
-        """Return the partitions that these groups have committed or are assigned, grouped by leader."""
+        """Return the partitions of the topics that these groups consume, grouped by leader."""
         keys = await self._store.write(self._store.keys_in_steps(names))
         return await group_by_leader_async(self.snapshot().topics, keys)
 
@@ -460,7 +462,9 @@ class GroupPoller:
         for name, report in reports.items():
             self._resting.observe(name, self._store.offsets_of(name), report.offsets or {})
         await self._store.write(
-            self._store.groups_in_steps(reports, time.time(), shows=False, has_members=is_priority)
+            self._store.groups_in_steps(
+                reports, time.time(), shows=False, has_members=is_priority, topics=self.snapshot().topics
+            )
         )
         spent = 0
         for names in _batch_by_partition_count(reports):

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import chain, islice
 from typing import Final, NamedTuple, TypeVar
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ReadFailure, broker_location
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.gc_tuning import freeze_allocations
 from ktui.adapters.common.steps import (
     Steps,
@@ -23,6 +24,7 @@ from ktui.adapters.common.steps import (
     run_steps_sync,
     step_chunks,
 )
+from ktui.adapters.groups._uncommitted import find_uncommitted, without_empty
 from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.group_lists import GroupLists
 from ktui.adapters.groups.health import appears_healthy, is_far_behind, stopped_before_monitoring
@@ -31,6 +33,7 @@ from ktui.adapters.groups.lag import LagSeries, Sample
 from ktui.adapters.groups.log_offsets import common_partitions
 from ktui.adapters.groups.membership import assigned_topics, membership_times
 from ktui.adapters.groups.model import (
+    Committed,
     GroupDetail,
     GroupListing,
     GroupPartition,
@@ -72,6 +75,7 @@ class _TimedReport(NamedTuple):
 
     report: GroupReport
     read_at: float
+    uncommitted: Sequence[TopicPartition]
 
 
 @method_aliases(
@@ -105,6 +109,8 @@ class GroupStore:
         self._behind_since: dict[str, float] = {}
         self._stopped: dict[str, LastActive] = {}
         self._cached_partitions = 0
+        self._uncommitted_ranges = 0
+        """The number of ranges that the last pruning kept beyond the cached partitions."""
         self._lists = GroupLists()
         self._failures: dict[tuple[str, str], ReadFailure] = {}
         self._clock_offset_s = _clock_offset_s()
@@ -224,17 +230,24 @@ class GroupStore:
         self._write_blocking(self.groups_in_steps(told, read_at, shows=shows, has_members=shows))
 
     def groups_in_steps(
-        self, told: Mapping[str, GroupReport], read_at: float, *, shows: bool = True, has_members: bool = True
+        self,
+        told: Mapping[str, GroupReport],
+        read_at: float,
+        *,
+        shows: bool = True,
+        has_members: bool = True,
+        topics: TopicMap | None = None,
     ) -> Steps[None]:
         """Store a coordinator's group reports incrementally. See `take_groups`.
 
         `has_members` says whether members were requested. A report without them does not replace that of a
-        visible group.
+        visible group. `topics` shows which partitions have no committed offset.
         """
         for name, report in told.items():
             is_gone = self.view.is_listed and name not in self.view.by_name
             if not is_gone and (has_members or name not in self.in_sight or name not in self._reports):
-                self._reports[name] = _TimedReport(report, read_at)
+                uncommitted = [] if topics is None else (yield from find_uncommitted(report, topics))
+                self._reports[name] = _TimedReport(report, read_at, uncommitted)
         if shows:
             self._mark_dirty(told)
         yield
@@ -251,7 +264,8 @@ class GroupStore:
     def unchanged_offsets_in_steps(self, names: Iterable[str]) -> Steps[Mapping[str, CommittedOffsets]]:
         """Return each group's committed offsets that have not moved since the last sample.
 
-        Only these offsets can be overtaken by retention.
+        Only these offsets can be overtaken by retention. A partition without a commit is given its last known log
+        start, because retention may have emptied it since.
         """
         found: dict[str, CommittedOffsets] = {}
         pace = StepTimer()
@@ -263,6 +277,9 @@ class GroupStore:
                 if pace.is_over():
                     yield
                     pace.restart()
+            for chunk in step_chunks(self._reports[name].uncommitted if name in self._reports else ()):
+                unchanged.update((key, Committed(self._ranges.starts.get(key, 0))) for key in chunk)
+                yield
             found[name] = unchanged
         return found
 
@@ -358,15 +375,15 @@ class GroupStore:
         yield
 
     def keys_of(self, name: str) -> set[TopicPartition]:
-        """Return every partition that the group has committed or is assigned."""
+        """Return every partition of the topics that the group consumes."""
         return run_steps_sync(self.keys_in_steps((name,)))
 
     def keys_in_steps(self, names: Iterable[str]) -> Steps[set[TopicPartition]]:
-        """Return every partition that these groups have committed or are assigned, incrementally."""
+        """Return every partition of the topics that these groups consume, incrementally."""
         keys: set[TopicPartition] = set()
-        for report in [self._reports[name].report for name in names if name in self._reports]:
+        for report, _, uncommitted in [self._reports[name] for name in names if name in self._reports]:
             assigned = () if report.seen is None else (key for key, _ in report.seen.assignments())
-            for chunk in step_chunks(chain(report.offsets or (), assigned)):
+            for chunk in step_chunks(chain(report.offsets or (), assigned, uncommitted)):
                 keys.update(chunk)
                 yield
         return keys
@@ -392,7 +409,8 @@ class GroupStore:
             listed, series = self.view.by_name.get(name), self._series.get(name, {})
             parts = yield from build_group_partitions(report, listed, series, self._ranges)
             lag = parts.totals.lag if has_lag and parts is not None and not report.is_partial else None
-            rebuilt[name] = self._build_detail(name, entry, parts, lag)
+            uncommitted = yield from without_empty(entry.uncommitted, self._ranges)
+            rebuilt[name] = self._build_detail(name, entry._replace(uncommitted=uncommitted), parts, lag)
             yield
             if appears_healthy(rebuilt[name]) and not is_far_behind(rebuilt[name]):
                 self._behind_since.pop(name, None)
@@ -416,7 +434,7 @@ class GroupStore:
         self, name: str, entry: _TimedReport, parts: tuple[GroupPartition, ...] | None, new_lag: int | None
     ) -> GroupDetail:
         """Build a group's `GroupDetail` from its latest report and its previous detail."""
-        (report, read_at), before = entry, self.view.details.get(name)
+        (report, read_at, uncommitted), before = entry, self.view.details.get(name)
         past = () if before is None else before.past
         if new_lag is not None:
             past = append_lag_sample(past, time.time(), new_lag)
@@ -427,7 +445,7 @@ class GroupStore:
         return GroupDetail(
             name, report.seen, parts, report.reason, read_at, past, report.is_partial,
             *membership_times(report, self.view.by_name.get(name), before, read_at), self._behind_since.get(name),
-            assigned_topics(report, before) or topics, stopped_at,
+            assigned_topics(report, before) or topics, stopped_at, uncommitted=tuple(uncommitted),
         )  # fmt: skip
 
     def _evict_groups(self, names: Collection[str]) -> None:
@@ -455,10 +473,14 @@ class GroupStore:
 
     def _prune_ranges(self) -> Steps[None]:
         """Drop the offset ranges of partitions that no group uses any more, once many have accumulated."""
-        if self._ranges.count <= 2 * self._cached_partitions + _MAX_ORPHAN_RANGES:
+        if (
+            self._ranges.count
+            <= 2 * (self._cached_partitions + self._uncommitted_ranges) + _MAX_ORPHAN_RANGES
+        ):
             return
         in_use = yield from self.keys_in_steps(list(self._reports))
         yield from self._ranges.keep(in_use)
+        self._uncommitted_ranges = max(0, len(in_use) - self._cached_partitions)
 
     # Topic consumers and failures
 

@@ -50,6 +50,9 @@ MAX_LAG: Final = _family_with_cluster(f"{_GROUP}_max_lag", "Maximum consumer lag
 MAX_LAG_SECONDS: Final = _family_with_cluster(
     f"{_GROUP}_max_lag_seconds", "Age of the oldest unconsumed record.", max
 )
+_UNCOMMITTED: Final = _family_with_cluster(
+    "ktui_group_uncommitted_partitions", "Number of non-empty partitions that have no offset, and so no lag."
+)
 
 _NO_OFFSET: Final = -1
 _UNKNOWN_MEMBER_LABELS: Final = format_labels(
@@ -107,6 +110,8 @@ class _GroupMetricsWriter:
                 self._write_lag_exporter_metrics(name, committed)
                 exported += committed
         self._writer.subject = SampleSubject(group=detail.name)
+        if detail.uncommitted:
+            self._writer.add(_UNCOMMITTED, format_labels(group=detail.name), len(detail.uncommitted))
         if not detail.is_partial:
             group, lags = format_labels(group=detail.name), list(map(self._lag, exported))
             self._writer.add_folded(SUM_LAG, group, lags)

@@ -61,6 +61,8 @@ def lag_cell(detail: GroupDetail | None) -> TextRun:
         return TextRun(UNKNOWN, Tone.MUTED)
     if not any(part.committed is not None for part in detail.parts):
         return TextRun(NONE, Tone.MUTED)
+    if detail.uncommitted and detail.lag is not None:
+        return TextRun(f"≥{number(detail.lag)}", value=detail.lag)
     return _format_lag(detail.lag)
 
 
@@ -110,7 +112,7 @@ def time_lag_cell(seen: GroupDetail | GroupPartition | None) -> TextRun:
         has_lag_data = seen.lag is not None or seen.status is LagStatus.BEYOND_END
         return TextRun(UNKNOWN if has_lag_data else "", Tone.MUTED)
     text = "<1s" if 0 < seen.behind_s < 1 else age(seen.behind_s)
-    text += "+" if seen.is_behind_at_least else ""
+    text += "+" if seen.is_behind_at_least or (isinstance(seen, GroupDetail) and seen.uncommitted) else ""
     return TextRun(text, Tone.NORMAL if is_late(seen) else Tone.MUTED, value=seen.behind_s)
 
 

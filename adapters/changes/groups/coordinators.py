@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
+from difflib import get_close_matches
 from functools import partial
 from typing import Final, TypeVar
 
@@ -39,6 +40,7 @@ from ktui.frozen import frozen
 
 T = TypeVar("T")
 _NO_COORDINATOR: Final = -1
+_NAME_SIMILARITY: Final = 0.75
 ACTIVE_GROUP_CODES: Final = frozenset({
     ErrorCode.NON_EMPTY_GROUP, ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION,
     ErrorCode.REBALANCE_IN_PROGRESS, ErrorCode.FENCED_MEMBER_EPOCH, ErrorCode.STALE_MEMBER_EPOCH,
@@ -58,6 +60,8 @@ class CurrentGroup:
     """Whether the group does not exist yet. Committing offsets creates it."""
     unseen: str | None = None
     """The reason why the group may have offsets that were not returned, or None."""
+    similar: str | None = None
+    """For a new group, the existing group whose name the user may have meant."""
 
     @property
     def coordinator_text(self) -> str:
@@ -69,24 +73,24 @@ class CurrentGroup:
 
 async def find_group(admin: AdminClient, name: str) -> GroupListing:
     """Return the group's listing, which names its coordinator. Raises RequestError if no broker lists the group."""
-    group, silent = await _search_brokers(admin, name)
-    if group is None:
-        raise _not_found_error(name, silent)
-    return group
+    listed, silent = await _list_all_groups(admin)
+    if name not in listed:
+        raise _not_found_error(name, silent, None if silent else await _similar_name(name, listed))
+    return listed[name]
 
 
-def _not_found_error(name: str, silent: Sequence[int]) -> RequestError:
+def _not_found_error(name: str, silent: Sequence[int], similar: str | None = None) -> RequestError:
     """Return the error for a group that no broker lists. `silent` are the brokers that did not respond."""
     caveat = f" (broker {', '.join(map(str, silent))} did not respond)" if silent else ""
     code = ErrorCode.GROUP_ID_NOT_FOUND
     text = f"Group {name} does not exist, or you are not authorized to describe it{caveat}."
+    text += f" Did you mean {similar}?" if similar else ""
     return RequestError(code, error_code_name(code), text)
 
 
-async def _search_brokers(admin: AdminClient, name: str) -> tuple[GroupListing | None, list[int]]:
-    """Return a group's listing, or None and the brokers that did not respond."""
-    listed, silent = await search_groups(admin, (name,))
-    return (listed[name], []) if listed else (None, silent)
+async def _similar_name(name: str, names: Collection[str]) -> str | None:
+    """Return the closest of the names, if any is close. Comparing thousands would block the event loop."""
+    return next(iter(await asyncio.to_thread(get_close_matches, name, names, 1, _NAME_SIMILARITY)), None)
 
 
 async def search_groups(
@@ -96,6 +100,12 @@ async def search_groups(
 
     Returns the listings that were found, and the brokers that did not respond.
     """
+    listed, silent = await _list_all_groups(admin)
+    return {name: group for name, group in listed.items() if name in names}, silent
+
+
+async def _list_all_groups(admin: AdminClient) -> tuple[dict[str, GroupListing], list[int]]:
+    """Return all groups by name, and the brokers that did not respond."""
     # The first listing counts, and a stale broker still lists the groups that it no longer coordinates.
     identity = await admin.client._avoiding_stale_brokers(admin.identity)
     brokers = sorted(identity.brokers, key=admin.client._is_stale)
@@ -116,8 +126,7 @@ async def search_groups(
     found: dict[str, GroupListing] = {}
     for groups in listings:
         for group in () if groups is UNKNOWN else groups:
-            if group.name in names:
-                found.setdefault(group.name, group)
+            found.setdefault(group.name, group)
     return found, [broker for broker, groups in zip(brokers, listings, strict=True) if groups is UNKNOWN]
 
 
@@ -140,13 +149,16 @@ async def require_groups(admin: AdminClient, names: Sequence[str]) -> list[Curre
 
 async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:
     """Fetch a group's members and offsets, or return a new empty group if all brokers respond and none lists it."""
-    listed, silent = await _search_brokers(admin, name)
-    if listed is not None:
-        return await _describe_group(admin, listed)
+    listed, silent = await _list_all_groups(admin)
+    if name in listed:
+        return await _describe_group(admin, listed[name])
     if silent:
         return await require_group(admin, name)
     placeholder = GroupListing(name, _NO_COORDINATOR, GroupType.CLASSIC, "", None)
-    return CurrentGroup(placeholder, GroupDescription(name, "Empty", (), ""), {}, is_new=True)
+    similar = await _similar_name(name, listed)
+    return CurrentGroup(
+        placeholder, GroupDescription(name, "Empty", (), ""), {}, is_new=True, similar=similar
+    )
 
 
 async def _describe_group(admin: AdminClient, listed: GroupListing) -> CurrentGroup:
@@ -248,7 +260,7 @@ async def send_to_coordinator(
     An existing group is found with ListGroups, because FindCoordinator can block while ZooKeeper is down.
     """
     try:
-        listed, _ = await before_change(_search_brokers(admin, name))
+        listed = (await before_change(_list_all_groups(admin)))[0].get(name)
     except NotSupportedError:  # A server without ListGroups still answers FindCoordinator.
         listed = None
     coordinator = None if listed is None else listed.coordinator

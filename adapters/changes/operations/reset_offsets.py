@@ -54,7 +54,7 @@ from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import ConfigError, RequestError
-from ktui.adapters.common.formats import counted
+from ktui.adapters.common.formats import counted, first_few
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.dead_letters.masks import DeadLetterMasks
 from ktui.adapters.groups.requests._share_offsets import alter_share_offsets
@@ -66,6 +66,7 @@ from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
 
 _MAX_PLAN_LINES: Final = 200
+_MAX_NAMED_PARTITIONS: Final = 5
 _UNDO: Final = "Restore the previous offsets with --to-offset. The plan and the audit log list those offsets."
 _HIDDEN_OFFSETS_WARNING: Final = (
     "Offsets on topics that you are not authorized to describe will not be reset."
@@ -154,9 +155,10 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         topics = await _describe_topics(context.admin, change, known)
         keys, warnings = _select_partitions(change, known, topics)
         if not keys:
-            reason = state.unseen or "it has no committed offsets"
-            text = f"{prefix}: {reason}. Specify a topic to set offsets for."
-            raise kafka_error(ErrorCode.INVALID_REQUEST, text)
+            reason = f"{state.unseen or 'it has no committed offsets'}. Specify a topic to set offsets for."
+            reason = "none of the partitions has a leader. See `ktui status`." if topics else reason
+            raise kafka_error(ErrorCode.INVALID_REQUEST, f"{prefix}: {reason}")
+        warnings += () if change.only else _unselected_warnings(known, topics)
         targets = await _compute_target_offsets(context.admin, change, keys, topics, state)
         if change.aim is ResetTarget.OFFSET:
             reject_timestamp_offset(change.value, targets.ends.values(), prefix, "--to-time")
@@ -178,9 +180,9 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         return PlanDraft(
             change,
             request=f"{self._api_for(change).title}: {change.group}, {counted(len(change.moves), 'partition')}",
-            undo=_NEW_GROUP_UNDO if state.is_new else _UNDO,
+            undo=_undo_text(change, state),
             warnings=(*leading, *skipped, *about_clients, *warnings, *targets.warnings),
-            facts=tuple(_plan_lines(change.moves, targets.ends, len(keys), unread)),
+            facts=tuple(_plan_lines(change.moves, targets.ends, len(targets.offsets), unread)),
             receiver=state.coordinator_text,
         )
 
@@ -355,6 +357,9 @@ async def _compute_target_offsets(
     ranges = all_values(await client.offset_ranges(keys, leaders))
     first, end = {key: ranges[key].first for key in keys}, {key: ranges[key].end for key in keys}
     offsets, warnings = await _current_offsets(admin, change, state, end)
+    if change.aim is ResetTarget.SHIFT:
+        warnings += _check_shift(state, keys, offsets)
+        keys = [key for key in keys if key in offsets]
     at_time: Mapping[TopicPartition, int] = {}
     if change.aim is ResetTarget.TIME:
         undone = f"{change.group} was not changed"
@@ -365,7 +370,6 @@ async def _compute_target_offsets(
             start = max(offsets[key], first[key]) if key in offsets else None
             skipped[key] = await record_to_skip(admin, change.group, topics[key[0]], key[1], start, end[key])
     targets: dict[TopicPartition, int] = {}
-    clamped: list[str] = []
     for key in keys:
         match change.aim:
             case ResetTarget.EARLIEST:
@@ -377,18 +381,59 @@ async def _compute_target_offsets(
             case ResetTarget.TIME:
                 wanted = at_time[key]
             case ResetTarget.SHIFT:
-                wanted = offsets.get(key, first[key]) + change.value
+                wanted = offsets[key] + change.value
             case ResetTarget.SKIP:
                 wanted = skipped[key].offset + 1
             case ResetTarget.FILE:
                 wanted = change.listed[key]
-        targets[key] = min(max(wanted, first[key]), end[key])
-        if targets[key] != wanted:
-            clamped.append(format_group_partition(key))
-    if clamped:
-        names = ", ".join(clamped[:5]) + (", …" if len(clamped) > 5 else "")
-        warnings.append(f"The offset is out of range for {names}. The nearest valid offset will be used.")
-    return _TargetOffsets(targets, offsets, end, skipped, tuple(warnings))
+        targets[key] = wanted
+    valid = {key: min(max(wanted, first[key]), end[key]) for key, wanted in targets.items()}
+    if clamped := _name_partitions([key for key in keys if valid[key] != targets[key]]):
+        warnings.append(f"The offset is out of range for {clamped}. The nearest valid offset will be used.")
+    return _TargetOffsets(valid, offsets, end, skipped, tuple(warnings))
+
+
+def _check_shift(
+    state: CurrentGroup, keys: Sequence[TopicPartition], offsets: Mapping[TopicPartition, int]
+) -> list[str]:
+    """Warn about the partitions that have no offset to shift. Raises RequestError if none has one."""
+    missing = [key for key in keys if key not in offsets]
+    if len(missing) == len(keys):
+        reason = (
+            "does not exist" if state.is_new else f"has no committed offset in {_name_partitions(missing)}"
+        )
+        advice = (
+            f"Did you mean {state.similar}?" if state.similar else "Reset to an offset, a time or either end."
+        )
+        text = f"{state.listed.name} was not changed: it {reason}, so there is nothing to shift. {advice}"
+        raise kafka_error(ErrorCode.INVALID_REQUEST, text)
+    return (
+        [f"Skipping partitions that have no committed offset to shift: {_name_partitions(missing)}."]
+        if missing
+        else []
+    )
+
+
+def _unselected_warnings(
+    known: Sequence[TopicPartition], topics: Mapping[str, TopicDescription]
+) -> Iterator[str]:
+    """Name the partitions of the group's topics that a reset without topics leaves alone."""
+    if missing := {key for topic in topics.values() for key in topic.topic_partitions}.difference(known):
+        yield (
+            f"Skipping partitions that have no committed offset: {_name_partitions(sorted(missing))}. To give them "
+            "one, specify the topic and an absolute target."
+        )
+
+
+def _name_partitions(keys: Sequence[TopicPartition]) -> str:
+    return first_few([*map(format_group_partition, keys)], _MAX_NAMED_PARTITIONS)
+
+
+def _undo_text(change: ResetOffsets, state: CurrentGroup) -> str:
+    if state.is_new:
+        return _NEW_GROUP_UNDO
+    has_new_offsets = not change.is_share_group and any(move.before is None for move in change.moves)
+    return f"{_UNDO} Delete the offsets of partitions that had none." if has_new_offsets else _UNDO
 
 
 async def _current_offsets(
@@ -450,10 +495,8 @@ async def _describe_group(admin: AdminClient, change: ResetOffsets) -> CurrentGr
 def _leading_warnings(change: ResetOffsets, state: CurrentGroup) -> Iterator[str]:
     """Yield the warnings that are shown first: that the group will be created, and the target time."""
     if state.is_new:
-        yield (
-            f"Group {change.group} does not exist and will be created as a consumer group. Check that the name is "
-            "correct."
-        )
+        advice = f"Did you mean {state.similar}?" if state.similar else "Check that the name is correct."
+        yield f"Group {change.group} does not exist and will be created as a consumer group. {advice}"
     if change.aim is ResetTarget.TIME:
         yield (f"Target: first record at or after {change.time_text}.{future_time_warning(change.value)}")
 

@@ -259,6 +259,8 @@ class GroupFacts:
     is_share_group: bool = False
     missing_sources: tuple[str, ...] = ()
     """The source topics of a streams group that do not exist."""
+    unclaimed: tuple[TopicPartition, ...] = ()
+    """The partitions of its topics that have neither an offset nor a member, and may hold records."""
 
     @property
     def is_empty(self) -> bool:

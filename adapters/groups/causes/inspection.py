@@ -10,15 +10,18 @@ from itertools import groupby
 from operator import itemgetter
 from typing import Final, TypeVar
 
-from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.client import KafkaClient, known_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.partitions import Column, column, partition_at
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.groups._uncommitted import find_uncommitted, may_hold_records
 from ktui.adapters.groups.causes.facts import BrokerIssue, GroupFacts, OffsetMove, PartitionFacts, Roster
 from ktui.adapters.groups.causes.history import GroupPartitionHistory, MemberHistory, member_identities
 from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
@@ -105,7 +108,9 @@ class GroupInspection:
                 is_awaited=state.is_awaited,
             )
         keys = await run_steps(self._store_report(state, report))
-        await self._query_leaders(state, keys)
+        _, unclaimed = await gather_pair(
+            self._query_leaders(state, keys), self._find_unclaimed(state, report)
+        )
         await self._recheck_lost_offsets(state, group, report)
         parts: Sequence[PartitionFacts] = await run_steps(
             self._build_all_partition_facts(state, report, keys)
@@ -129,6 +134,7 @@ class GroupInspection:
             is_partial=report.is_partial,
             is_share_group=group.type is GroupType.SHARE,
             missing_sources=_missing_sources(state.snapshot, description),
+            unclaimed=unclaimed,
         )
 
     async def until_settled(
@@ -263,6 +269,21 @@ class GroupInspection:
         leaders = await group_by_leader_async(state.snapshot.topics, keys)
         await asyncio.gather(*(self._query_leader(state, leader, parts) for leader, parts in leaders.items()))
         state.issues += leaderless_issues(state.snapshot, keys)
+
+    async def _find_unclaimed(self, state: _PollState, report: GroupReport) -> tuple[TopicPartition, ...]:
+        """Return the partitions that have neither an offset nor a member, and may hold records.
+
+        The group may not need them, so a leader that fails here is no cause of its lag.
+        """
+        topics = state.snapshot.topics
+        keys = [key for key in await run_steps(find_uncommitted(report, topics)) if key not in state.owners]
+        if not keys:
+            return ()
+        leaders = LeaderMap(filter(None, map(topics.get, {name for name, _ in keys})))
+        ranges = known_values(await self._client.offset_ranges(keys, leaders))
+        return tuple(
+            key for key in keys if key not in ranges or may_hold_records(ranges[key].first, ranges[key].end)
+        )
 
     async def _query_leader(self, state: _PollState, leader: int, parts: Parts) -> None:
         """Fetch the start, end and last stable offsets from one leader, and the past end offsets of new partitions."""

@@ -46,6 +46,9 @@ def _group_summary(group: GroupListing, detail: GroupDetail | None) -> Json:
         "state": group.state if description is None else description.state,
         "coordinator": group.coordinator,
         "lag": None if detail is None else detail.lag,
+        "uncommitted": None
+        if detail is None or detail.parts is None
+        else [{"topic": topic, "partition": index} for topic, index in detail.uncommitted],
         "lost": None if detail is None else detail.lost,
         "behind_s": None if detail is None else _round_optional(detail.behind_s),
         "trend_per_s": None if detail is None else _round_optional(detail.trend),

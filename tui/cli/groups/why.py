@@ -68,7 +68,7 @@ def diagnosis_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
     """Return the JSON representation of a lag diagnosis. Scripts rely on its fields. Unknown or inapplicable
     values are null.
     """
-    doubts = () if found else filter(None, [uncommitted_partitions_message(facts)])
+    doubts = () if found and not facts.unclaimed else filter(None, [uncommitted_partitions_message(facts)])
     return {
         "group": facts.name,
         "since": _format_time(lag_start_time(facts, found)),
@@ -107,6 +107,8 @@ def diagnosis_lines(facts: GroupFacts, found: Sequence[Finding], width: int | No
         yield from _wrap_and_indent(explain_finding(finding, facts.now), 4, width)
     if not found:
         yield from _wrap_and_indent(no_cause_message(facts), 2, width)
+    elif facts.unclaimed:
+        yield from _wrap_and_indent(uncommitted_partitions_message(facts) or "", 2, width)
     for subject, reason in facts.unknown.items():
         yield f"  unknown: {safe(subject)}: {safe(reason)}"
 

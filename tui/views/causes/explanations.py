@@ -339,6 +339,19 @@ def no_cause_message(facts: GroupFacts) -> str:
 
     It says that the group is not lagging, or why its lag or the cause of the lag is unknown.
     """
+    if sentences := [*filter(None, (_lag_message(facts), uncommitted_partitions_message(facts)))]:
+        return " ".join(sentences)
+    if all(part.committed is None for part in facts.parts):
+        return (
+            _unmatched_subscription_message(facts)
+            or "The group has no committed offsets on topics that you can describe."
+        )
+    where = " on the topics that you can describe" if facts.is_empty and not facts.knows_past else ""
+    return f"The group is not lagging{where}."
+
+
+def _lag_message(facts: GroupFacts) -> str | None:
+    """Describe the lag of the partitions in which the group has a position, or return None if there is none."""
     lag = sum(part.lag for part in facts.parts)
     backlog = f"{counted(lag, 'record')} {_waiting_phrase(lag)}"
     if lag and facts.is_empty:
@@ -365,14 +378,7 @@ def no_cause_message(facts: GroupFacts) -> str:
         return "The lag is unknown: a broker did not return the offsets."
     if facts.is_partial:
         return "The lag is unknown: you are not authorized to describe all of the group's topics."
-    if all(part.committed is None for part in facts.parts):
-        return (
-            uncommitted_partitions_message(facts)
-            or _unmatched_subscription_message(facts)
-            or "The group has no committed offsets on topics that you can describe."
-        )
-    where = " on the topics that you can describe" if facts.is_empty and not facts.knows_past else ""
-    return uncommitted_partitions_message(facts) or f"The group is not lagging{where}."
+    return None
 
 
 def _unmatched_subscription_message(facts: GroupFacts) -> str | None:
@@ -390,15 +396,26 @@ def _unmatched_subscription_message(facts: GroupFacts) -> str | None:
 
 def uncommitted_partitions_message(facts: GroupFacts) -> str | None:
     """Return a caveat about non-empty partitions without committed offsets, or None if there are none."""
-    uncommitted = sum(
-        part.committed is None and part.begins_at is None and (part.end or 0) > (part.start or 0)
+    assigned = [
+        part.key
         for part in facts.parts
-    )
-    if not uncommitted:
-        return None
+        if part.committed is None and part.begins_at is None and (part.end or 0) > (part.start or 0)
+    ]
     config = "share.auto.offset.reset" if facts.is_share_group else "auto.offset.reset"
-    return (
-        f"No offsets are committed for {counted(uncommitted, 'non-empty partition')}. The consumers may be waiting"
-        f" for new records ({config}=latest), stuck on the first record (earliest), or"
-        " storing offsets elsewhere."
-    )
+    sentences = []
+    if assigned:
+        sentences.append(
+            f"No offsets are committed for {counted(len(assigned), 'non-empty partition')}"
+            f" ({_name_partitions(assigned)}). The consumers may be waiting for new records ({config}=latest), stuck"
+            " on the first record (earliest), or storing offsets elsewhere."
+        )
+    if facts.unclaimed:
+        sentences.append(
+            f"The group has no committed offset for {_name_partitions(facts.unclaimed)}, so its lag there is unknown."
+            f" If it is meant to consume there, {config} decides where it starts."
+        )
+    return " ".join(sentences) or None
+
+
+def _name_partitions(keys: Sequence[TopicPartition]) -> str:
+    return safe(first_few([f"{topic}-{index}" for topic, index in keys], _MAX_LISTED_PARTITIONS))

@@ -56,7 +56,9 @@ def group_lines(detail: GroupDetail, look: GroupDetailOptions, width: int, heigh
     title = heading((TextRun(safe(detail.name), Tone.TITLE), TextRun(counts, Tone.MUTED)), width)
     messages = (
         *lag_advice(detail, look.keymap),
-        *offset_warnings(detail.parts, look.kept_for, group_type=look.group_type),
+        *offset_warnings(
+            detail.parts, look.kept_for, group_type=look.group_type, uncommitted=detail.uncommitted
+        ),
     )
     wrapped = [(_INDENT, *line) for message in messages for line in wrap_line(message, width - _INDENT_WIDTH)]
     available_height = max(1, height - 1 - len(wrapped))

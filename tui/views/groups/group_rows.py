@@ -80,7 +80,12 @@ def summary_lines(
         ),
         _lag_line(detail, is_stale=is_stale),
         *_topology_lines(None if description is None else description.topology),
-        *offset_warnings(() if detail is None else detail.parts or (), kept_for, group_type=group.type),
+        *offset_warnings(
+            () if detail is None else detail.parts or (),
+            kept_for,
+            group_type=group.type,
+            uncommitted=() if detail is None else detail.uncommitted,
+        ),
     ]
     if detail is not None and detail.reason:
         lines.append((TextRun(f"▲ {safe(detail.reason)}", Tone.WARN),))

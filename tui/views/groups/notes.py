@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from math import inf
 from typing import Final
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicMap, TopicSettings
 from ktui.adapters.common.formats import and_more, counted
@@ -76,6 +77,7 @@ def offset_warnings(
     kept_for: RetentionLookup = lambda topic: None,
     *,
     group_type: GroupType | None = None,
+    uncommitted: Sequence[TopicPartition] = (),
 ) -> Iterator[Line]:
     """Yield a line for each kind of offset problem, such as lost records or a blocking transaction."""
     lost = [part for part in parts if part.lost]
@@ -113,6 +115,14 @@ def offset_warnings(
             f"Stuck on the last record, or commits are off by one: {_format_partition_list(ambiguous)}.",
             Tone.WARN,
         )
+    yield from _uncommitted_lines(uncommitted)
+
+
+def _uncommitted_lines(keys: Sequence[TopicPartition]) -> Iterator[Line]:
+    if keys:
+        names = ", ".join(f"{safe(topic)}-{index}" for topic, index in keys[:MAX_LISTED_PARTITIONS])
+        more = and_more(len(keys) - MAX_LISTED_PARTITIONS)
+        yield (TextRun(f"No committed offset, so the lag is unknown: {names}{more}.", Tone.MUTED),)
 
 
 def lag_advice(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterator[Line]:

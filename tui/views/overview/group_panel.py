@@ -223,7 +223,10 @@ def _lagging_row(detail: GroupDetail) -> _GroupRow:
         status, tone = "records lost", Tone.BAD
     if detail.status is LagStatus.WARNING and detail.trend and detail.trend > 0:
         status += f", +{rate(detail.trend)}/s"
-    lag, time_lag = TextRun(number(detail.lag), Tone.TITLE), TextRun(time_lag_cell(detail).text, Tone.TITLE)
+    lag, time_lag = (
+        TextRun(lag_cell(detail).text, Tone.TITLE),
+        TextRun(time_lag_cell(detail).text, Tone.TITLE),
+    )
     return _GroupRow(detail.name, TextRun(status, tone), lag, time_lag)
 
 

@@ -53,7 +53,10 @@ def _restrict_to_topic(detail: GroupDetail, topic: str) -> GroupDetail:
         return detail
     # Other topics may be hidden by ACLs, but this one is visible, so its data is complete.
     return replace(
-        detail, parts=tuple(part for part in detail.parts if part.topic == topic), is_partial=False
+        detail,
+        parts=tuple(part for part in detail.parts if part.topic == topic),
+        is_partial=False,
+        uncommitted=tuple(key for key in detail.uncommitted if key[0] == topic),
     )
 
 
