@@ -1,6 +1,28 @@
-"""Settings for comparisons with Kafka's consumer groups tool."""
+"""Runs Kafka's consumer groups tool."""
 
 from __future__ import annotations
 
+import subprocess
+
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
+from ktui.adapters.sandbox.locked_jars import release_name
+from ktui.adapters.sandbox.spec import SandboxMode
+
 WITH_TOOL = "3.6.2"
 """The release to run the tool from. Later releases have it in a jar that the sandbox does not download."""
+
+
+def reset_with_tool(servers: str, *words: str) -> str:
+    """Run `kafka-consumer-groups --reset-offsets`, and return its standard output."""
+    runtime = Runtime(
+        find_java(), SandboxMode.ZOOKEEPER, class_path(release_name(WITH_TOOL), lambda line: None)
+    )
+    command = [
+        *java_command(runtime, "-Xmx128m"), "kafka.admin.ConsumerGroupCommand",
+        "--bootstrap-server", servers, "--reset-offsets", *words,
+    ]  # fmt: skip
+    return subprocess.run(
+        command, env=server_environment(), capture_output=True, text=True, timeout=120, check=True
+    ).stdout

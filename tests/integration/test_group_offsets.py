@@ -3,21 +3,16 @@
 from __future__ import annotations
 
 import json
-import subprocess
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 
 import pytest
 from confluent_kafka import Producer
 
-from ktui.adapters.sandbox.artifacts.downloads import class_path
-from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
-from ktui.adapters.sandbox.locked_jars import release_name
-from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.consumer_group import Group
-from tests.integration.offset_tool import WITH_TOOL
+from tests.integration.offset_tool import reset_with_tool
 from tests.integration.real import WITHIN_S, Real
 
 pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes]
@@ -99,20 +94,7 @@ def test_group_reset_restores_previously_exported_offsets_from_a_csv_file(
 def test_ktui_and_the_kafka_consumer_groups_tool_read_each_others_exported_offset_files(
     group: Group, tmp_path: Path
 ) -> None:
-    runtime = Runtime(
-        find_java(), SandboxMode.ZOOKEEPER, class_path(release_name(WITH_TOOL), lambda line: None)
-    )
-
-    def tool(*words: str) -> str:
-        command = [
-            *java_command(runtime, "-Xmx128m"), "kafka.admin.ConsumerGroupCommand",
-            "--bootstrap-server", group.real.cluster.bootstrap_servers, "--reset-offsets", *words,
-        ]  # fmt: skip
-        done = subprocess.run(
-            command, env=server_environment(), capture_output=True, text=True, timeout=120, check=True
-        )
-        return done.stdout
-
+    tool = partial(reset_with_tool, group.real.cluster.bootstrap_servers)
     other, file = f"{group.name}, too", tmp_path / "offsets.csv"
     both = ("--group", group.name, "--group", other)
     exported = tool(*both, "--to-earliest", "--topic", group.topic, "--export", "--dry-run")

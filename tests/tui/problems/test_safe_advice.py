@@ -11,6 +11,7 @@ from ktui.adapters.cluster.elections import LeaderCandidates
 from ktui.adapters.cluster.model import THROTTLE, BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.live._feasible_steps import with_feasible_step
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import (
     Problem,
@@ -121,3 +122,29 @@ def test_full_disk_advice_suggests_partition_balance_without_the_execute_flag(us
         next=SuggestedAction.FREE_SPACE,
     )
     assert shell_step(full) == step
+
+
+def test_replicas_are_suggested_only_while_enough_brokers_and_a_controller_are_up() -> None:
+    healthy = kraft([topic("audit", [partition(0, (1,))], settings=TopicSettings(min_isr=2))])
+    one_down = replace(healthy, brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
+    snapshots = (healthy, one_down, replace(healthy, has_no_controller=True))
+    steps = [problems(snapshot)["one-copy:audit"].next for snapshot in snapshots]
+    assert steps == [SuggestedAction.REASSIGN, SuggestedAction.LOOK, SuggestedAction.LOOK]
+
+
+@pytest.mark.parametrize(("isr", "step"), [((1, 2), SuggestedAction.ELECT), ((2,), SuggestedAction.WAIT)])
+def test_election_is_suggested_only_if_a_preferred_leader_is_in_sync(
+    isr: tuple[int, ...], step: SuggestedAction
+) -> None:
+    assert (
+        problems(kraft([topic("orders", [partition(0, (1, 2), isr, leader=2)])]))["leaders-away"].next is step
+    )
+
+
+@pytest.mark.parametrize("down", [None, 1, 2])
+def test_balance_is_suggested_only_if_the_full_broker_and_another_one_are_up(down: int | None) -> None:
+    brokers = tuple(broker(each, BrokerState.MISSING if each == down else BrokerState.UP) for each in (1, 2))
+    full = Problem(
+        ProblemKind.DISK_FULL, ProblemSubject(broker=1), Severity.RED, next=SuggestedAction.FREE_SPACE
+    )
+    assert (with_feasible_step(kraft([], brokers=brokers), full) is full) == (down is None)

@@ -108,7 +108,7 @@ async def _cancel(context: ApplyContext, file: JournalFile, view: ClusterView, m
         running = (move for move in in_flight if move.partition in journal.in_flight)
         for key, result in (await cancel_moves(context, running)).items():
             if result.code:
-                return f"{name_partitions([key])} cannot be cancelled ({result.reason})"
+                return f"could not cancel {name_partitions([key])} ({result.reason})"
     return f"the cluster is still reassigning {name_partitions(journal.in_flight)}"
 
 

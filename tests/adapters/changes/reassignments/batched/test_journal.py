@@ -218,7 +218,7 @@ async def test_cancelling_a_batched_reassignment_skips_a_partition_that_someone_
     assert cluster.copying["orders", 1].after == (1, 3)
 
 
-@pytest.mark.parametrize("obstacle", ["broker 2 is down and still throttled", "cannot be cancelled"])
+@pytest.mark.parametrize("obstacle", ["broker 2 is down and still throttled", "could not cancel"])
 async def test_resuming_a_partly_cancelled_batched_reassignment_finishes_the_cancellation(
     cluster: ReassigningCluster, obstacle: str
 ) -> None:

@@ -1,0 +1,53 @@
+"""Partitions without a committed offset make a group's totals lower bounds, and change nothing else."""
+
+from __future__ import annotations
+
+import random
+import time
+
+import pytest
+
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups._uncommitted import find_uncommitted
+from ktui.adapters.groups.model import Committed, GroupDescription, LagStatus, Member
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.store import GroupStore
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.recordings.derived.group_codec import decode_group, encode_group
+from ktui.tui.cells.lag_cells import lag_cell
+from tests.tui.builders import kraft, partition, topic
+
+SNAPSHOT = kraft([topic("orders", [partition(index, (1, 2, 3)) for index in range(4)]), topic("other")])
+RANGES = {"consumed": (0, 10), "unread": (3, 10), "never written": (0, 0), "expired": (10, 10)}
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_only_uncommitted_partitions_that_may_hold_records_qualify_the_lag(seed: int) -> None:
+    kinds = ["consumed", *random.Random(seed).choices([*RANGES, "offline"], k=3)]
+    states = {("orders", index): kind for index, kind in enumerate(kinds)}
+    offsets = {key: Committed(10) for key, kind in states.items() if kind == "consumed"}
+    store, report = GroupStore(), GroupReport(GroupDescription("g", "Empty", (), ""), offsets)
+    run_steps_sync(store.groups_in_steps({"g": report}, time.time(), topics=SNAPSHOT.topics))
+    ranges = {key: RANGES[states[key]] for key in store.keys_of("g") if states[key] in RANGES}
+    # The poller reads a log start only where one of these offsets is before the end.
+    unchanged = run_steps_sync(store.unchanged_offsets_in_steps(["g"]))["g"]
+    starts = {key: start for key, (start, end) in ranges.items() if unchanged[key].offset < end}
+    store.take_ends(
+        store.committed(["g"]), states, {key: (end, 1.0) for key, (_, end) in ranges.items()}, starts
+    )
+
+    detail = store.view.details["g"]
+    expected = tuple(key for key, kind in states.items() if kind in ("unread", "offline"))
+    assert detail.uncommitted == decode_group(encode_group(detail)).uncommitted == expected
+    assert (lag_cell(detail).text, detail.status) == ("≥0" if expected else "0", LagStatus.OK)
+    assert ProblemDetector().check(SNAPSHOT, store.view, now=time.time()).counted_problems == ()
+
+
+def test_hidden_or_unread_offsets_are_not_missing() -> None:
+    seen = GroupDescription("g", "Stable", (Member("m", None, "c", "h", {"orders": (0,)}),), "range")
+    reports = (
+        GroupReport(seen, {}),
+        GroupReport(seen, None),
+        GroupReport(seen, {}, hidden=frozenset({"orders"})),
+    )
+    assert [len(run_steps_sync(find_uncommitted(each, SNAPSHOT.topics))) for each in reports] == [4, 0, 0]
