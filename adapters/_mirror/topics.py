@@ -16,6 +16,7 @@ from ktui.adapters._topic_diff.safety import is_weaker
 from ktui.adapters._topic_diff.side import Side
 from ktui.adapters._topic_diff.unchecked import Unchecked
 from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.requests.topic_settings import settings_from_configs
 from ktui.adapters.client.types import OffsetRange, TopicPartition
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AdapterError
@@ -69,8 +70,8 @@ async def read_progress(
             last_copy_age_s=_last_copy_age_s(states[name]),
             weaknesses=tuple(filter(is_weaker, differences[name])),
         )
-        policy = comparison.source_configs.get(name, {}).get("cleanup.policy")
-        may_be_compacted = policy is None or "compact" in (policy.value or "")
+        settings = settings_from_configs(comparison.source_configs.get(name, {}).values())
+        may_be_compacted = settings.is_compacted is not False
         topics.append(_with_lag(topic, states[name], backlogs, may_be_compacted=may_be_compacted))
     return FlowProgress(tuple(topics), partitions, backlogs, has_source=source is not None)
 

@@ -26,7 +26,7 @@ from ktui.adapters.cluster._mirror_topics import (
     parse_mirror_topic,
     worker_group_alias,
 )
-from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS, REMOTE_METADATA_TOPIC
+from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
 from ktui.adapters.common.errors import AdapterError, FailureKind, NotSupportedError
 from ktui.adapters.groups._visibility import why_groups_may_be_hidden
 from ktui.adapters.groups.requests.connect_groups import PROTOCOL as CONNECT_PROTOCOL
@@ -89,7 +89,7 @@ class UserSearch:
         """Return the users of one of the topics that were found so far."""
         users = _merge(self._find_users(topic))
         is_owned = any(user.role is Role.OWNER for user in users)
-        is_kafkas = topic in INTERNAL_TOPICS or topic == REMOTE_METADATA_TOPIC
+        is_kafkas = topic in KAFKA_TOPICS
         if not (is_owned or is_kafkas) and (guess := guess_owner(topic)) is not None:
             # A copy keeps the name of the source's topic, and is not internal to anything here.
             is_copy = any(user.kind is UserKind.MIRROR_MAKER and user.role is Role.PRODUCER for user in users)

@@ -20,11 +20,11 @@ from ktui.adapters.backups.download import Download, reject_masked
 from ktui.adapters.backups.file_format import FORMAT_VERSION, SUFFIX, Header, PartitionRange, Trailer
 from ktui.adapters.backups.file_writer import RESERVED_BYTES, BackupWriter
 from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
-from ktui.adapters.backups.retention import cleanup_policies
 from ktui.adapters.backups.verification import Progress
 from ktui.adapters.client._time_lookup.lookup import TimeLookup
 from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, KnownResult, offset_or_end
 from ktui.adapters.client.client import KafkaClient, all_values
+from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.client.retries import RetryPolicy
@@ -268,7 +268,7 @@ def _scope_notes(topic: TopicDescription, options: BackupOptions, groups: TopicG
 
 async def _compaction_notes(reader: PartitionReader, header: Header) -> list[str]:
     """Warn if compaction could have replaced a record with one that lies beyond the end of the backup."""
-    if "compact" not in cleanup_policies(header.effective_configs):
+    if not topic_settings(header.effective_configs).is_compacted:
         return []
     ends = await reader.list_offsets(reader.partitions, OffsetSpec.LATEST)
     if all(ends[index] == one.end for index, one in enumerate(header.partitions)):
@@ -278,7 +278,7 @@ async def _compaction_notes(reader: PartitionReader, header: Header) -> list[str
 
 def _hole_notes(header: Header, compacted: int) -> Iterator[str]:
     """Warn about offsets that look compacted unless the topic is known to be, because some damage looks the same."""
-    if compacted and "compact" not in cleanup_policies(header.effective_configs):
+    if compacted and not topic_settings(header.effective_configs).is_compacted:
         yield (
             f"The brokers have no records at {counted(compacted, 'offset')}. That is normal if the topic is or was "
             "compacted. Otherwise, a log segment is damaged or missing."

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.cluster.topics import TopicSettings
+
 
 def cleanup_policies(configs: Mapping[str, str]) -> frozenset[str]:
     """Return the items of `cleanup.policy`, which is `delete` by default."""
-    return frozenset(item.strip() for item in configs.get("cleanup.policy", "delete").split(","))
+    return topic_settings(configs, TopicSettings(cleanup_policy="delete")).policies
 
 
 def config_limit(configs: Mapping[str, str], key: str) -> int | None:
@@ -21,4 +24,4 @@ def config_limit(configs: Mapping[str, str], key: str) -> int | None:
 
 def retention_limit(configs: Mapping[str, str], key: str) -> int | None:
     """Return `retention.ms` or `retention.bytes`, or None if it is unlimited, unknown or has no effect."""
-    return config_limit(configs, key) if "delete" in cleanup_policies(configs) else None
+    return None if topic_settings(configs).has_retention is False else config_limit(configs, key)

@@ -20,6 +20,9 @@ REMOTE_METADATA_TOPIC: Final = "__remote_log_metadata"
 INTERNAL_TOPICS: Final = frozenset(
     {OFFSETS_TOPIC, TRANSACTION_TOPIC, SHARE_STATE_TOPIC, "__cluster_metadata"}
 )
+"""The topics that only brokers may write."""
+KAFKA_TOPICS: Final = INTERNAL_TOPICS | {REMOTE_METADATA_TOPIC}
+"""The topics that belong to Kafka rather than to an application."""
 _ILLEGAL: Final = re.compile(r"[^a-zA-Z0-9._-]")
 
 

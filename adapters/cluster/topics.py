@@ -29,7 +29,7 @@ from ktui.adapters.cluster.health import (
 )
 from ktui.adapters.cluster.partitions import Column, Partition, column, count_partitions, partition_at
 from ktui.adapters.cluster.replica_sets import lookup_replicas
-from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
+from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -40,7 +40,7 @@ SORT_BATCH_SIZE: Final = 10_000
 
 @frozen
 class TopicSettings:
-    """The few topic configs that topic lists need. A value is None if it is unknown."""
+    """The typed view of a topic's effective configs, which alone interprets them. A value is None if it is unknown."""
 
     min_isr: int | None = None
     retention_ms: int | None = None
@@ -53,14 +53,33 @@ class TopicSettings:
     allows_unclean_election: bool = False
     """Whether unclean.leader.election.enable is known to be true."""
     is_tiered: bool = False
-    """Whether remote.storage.enable is known to be true. Brokers then report only the local size."""
+    """Whether Kafka's or a vendor's tiered storage is known to be on. Brokers then report only the local size."""
 
     @property
     def is_only_compacted(self) -> bool:
         """Return whether the topic is only compacted, so that the latest record of each key is kept regardless
         of age.
         """
-        return self.cleanup_policy is not None and "delete" not in self.cleanup_policy
+        return bool(self.is_compacted) and not self.has_retention
+
+    @property
+    def policies(self) -> frozenset[str]:
+        """Return the known items of `cleanup.policy`. From Kafka 4.2, an empty policy keeps all records."""
+        return _parse_policies(self.cleanup_policy or "")
+
+    @property
+    def is_compacted(self) -> bool | None:
+        return None if self.cleanup_policy is None else "compact" in self.policies
+
+    @property
+    def has_retention(self) -> bool | None:
+        """Return whether the cleanup policy lets `retention_ms` and `retention_bytes` delete records."""
+        return None if self.cleanup_policy is None else "delete" in self.policies
+
+
+@lru_cache(maxsize=64)  # Sorting by retention needs the result for every topic.
+def _parse_policies(text: str) -> frozenset[str]:
+    return frozenset(filter(None, map(str.strip, text.lower().split(","))))
 
 
 UNKNOWN_SETTINGS: Final = TopicSettings()
@@ -104,7 +123,7 @@ class Topic:
     @property
     def belongs_to_kafka(self) -> bool:
         """Return whether the topic is internal, or is the index of tiered storage, which brokers do not flag."""
-        return self.is_internal or self.name == REMOTE_METADATA_TOPIC
+        return self.is_internal or self.name in KAFKA_TOPICS
 
     def class_of(self, partition: Partition) -> PartitionClass:
         """Return the health class of one of this topic's partitions."""

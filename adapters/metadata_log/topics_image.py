@@ -20,6 +20,7 @@ from ktui.adapters.cluster.partitions import (
     differing_rows,
 )
 from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET, UNREPORTED_REPLICA_SET, lookup_replicas
+from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS
 from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.adapters.metadata_log.decoding.records import (
     ISR_UNCHANGED,
@@ -32,8 +33,6 @@ from ktui.adapters.metadata_log.decoding.records import (
 from ktui.aliases import method_aliases
 
 _UNKNOWN: Final = (NOT_LOADED, NOT_LOADED, EMPTY_REPLICA_SET, EMPTY_REPLICA_SET, UNREPORTED_REPLICA_SET, -1)
-INTERNAL_TOPICS: Final = frozenset({"__consumer_offsets", "__transaction_state", "__share_group_state"})
-"""The topics that brokers mark as internal (`Topic.isInternal` in kafka-clients)."""
 _CLOCK_CHECK_INTERVAL: Final = 64
 _INT: Final = array("i").itemsize
 _COLUMNS: Final = len(Column)

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
+from ktui.adapters.client.protocol.topic_settings import TIERING_NAMES, topic_settings
 from ktui.frozen import frozen
 
 TIMESTAMP_LIMIT: Final = "message.timestamp.after.max.ms"
 KEYS: Final = (
     "cleanup.policy", "retention.ms", "retention.bytes", "segment.ms", "segment.bytes", "max.message.bytes",
-    "min.cleanable.dirty.ratio", "remote.storage.enable", "confluent.tier.enable", TIMESTAMP_LIMIT,
+    "min.cleanable.dirty.ratio", *TIERING_NAMES, TIMESTAMP_LIMIT,
     "min.insync.replicas",
 )  # fmt: skip
 
@@ -38,20 +39,22 @@ class LogConfig:
 
 def parse_log_config(texts: Mapping[str, str]) -> LogConfig | None:
     """Parse the values of `KEYS`, or return None if one that every Kafka version has is missing or invalid."""
+    settings = topic_settings(texts)
+    if settings.is_compacted is None:
+        return None
     try:
-        policies = {policy.strip() for policy in texts["cleanup.policy"].split(",")}
         retention_ms, retention_bytes = int(texts["retention.ms"]), int(texts["retention.bytes"])
         return LogConfig(
-            is_compacted="compact" in policies,
-            retention_ms=retention_ms if "delete" in policies and retention_ms >= 0 else None,
-            retention_bytes=retention_bytes if "delete" in policies and retention_bytes >= 0 else None,
+            is_compacted=settings.is_compacted,
+            retention_ms=retention_ms if settings.has_retention and retention_ms >= 0 else None,
+            retention_bytes=retention_bytes if settings.has_retention and retention_bytes >= 0 else None,
             segment_ms=int(texts["segment.ms"]),
             segment_bytes=int(texts["segment.bytes"]),
             max_message_bytes=int(texts["max.message.bytes"]),
             dirty_ratio=float(texts["min.cleanable.dirty.ratio"]),
-            is_tiered="true" in (texts.get("remote.storage.enable"), texts.get("confluent.tier.enable")),
+            is_tiered=settings.is_tiered,
             has_timestamp_limit=TIMESTAMP_LIMIT in texts,
-            min_isr=int(texts["min.insync.replicas"]) if "min.insync.replicas" in texts else None,
+            min_isr=settings.min_isr,
         )
     except (KeyError, ValueError):
         return None

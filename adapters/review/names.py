@@ -8,4 +8,4 @@ from ktui.adapters.cluster.topics import Topic
 
 def is_managed(topic: Topic) -> bool:
     """Return whether a tool owns the topic. Such a topic is needed even if it is empty or has no consumer group."""
-    return topic.is_internal or guess_owner(topic.name) is not None
+    return topic.belongs_to_kafka or guess_owner(topic.name) is not None

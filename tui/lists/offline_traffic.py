@@ -27,7 +27,7 @@ def find_interrupted_topics(topics: TopicMap, rates: RatesSnapshot) -> list[Acti
         points = rates.history(topic.name, RECENT_S)
         known = [(at, value) for at, value in points if value is not None][-_MEAN_WINDOW:]
         active_times = [at for at, value in known if value]
-        if active_times and not topic.is_internal:
+        if active_times and not topic.belongs_to_kafka:
             mean = sum(value for _, value in known) / len(known)
             found.append(ActivityChange(topic.name, active_times[-1], mean))
     return sorted(found, key=lambda change: change.at, reverse=True)

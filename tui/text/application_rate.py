@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS
+from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
 from ktui.lower_bound import derived_from
@@ -23,7 +23,7 @@ class ProduceRates(NamedTuple):
 
 def split_produce_rate(rates: RatesSnapshot) -> ProduceRates:
     """Split the cluster's current message rate into application traffic and internal traffic."""
-    internal = sum(rates.with_lower_bounds.per_s(name) or 0.0 for name in INTERNAL_TOPICS)
+    internal = sum(rates.with_lower_bounds.per_s(name) or 0.0 for name in KAFKA_TOPICS)
     applications = rates._of_applications
     total = (applications or rates.with_lower_bounds).per_s(CLUSTER)
     if total is None:
@@ -40,7 +40,7 @@ def application_history(rates: RatesSnapshot, span_s: float) -> tuple[RatePoint,
     if rates._of_applications is not None:
         return rates._of_applications.history(CLUSTER, span_s)
     internal: dict[float, float] = {}
-    for name in INTERNAL_TOPICS:
+    for name in KAFKA_TOPICS:
         for timestamp, value in rates.with_lower_bounds.history(name, span_s):
             if value:
                 internal[timestamp] = internal.get(timestamp, 0.0) + value

@@ -11,6 +11,7 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.dead_letters.letter import times_sent_back
 from ktui.adapters.dead_letters.topic_log import TopicLog
@@ -114,7 +115,7 @@ async def inspect_target(admin: AdminClient, topic: TopicDescription) -> TargetT
         best_effort(admin.authorized_operations(SubjectKind.TOPIC, topic.name)),
     )
     values = {} if settings is UNKNOWN else {name: config.value or "" for name, config in settings.items()}
-    largest, policy = values.get("max.message.bytes", ""), values.get("cleanup.policy")
+    largest = values.get("max.message.bytes", "")
     denied = (
         ()
         if permissions is UNKNOWN or permissions is None
@@ -123,7 +124,7 @@ async def inspect_target(admin: AdminClient, topic: TopicDescription) -> TargetT
     target = TargetTopic(
         topic,
         int(largest) if largest.isdecimal() else None,
-        None if policy is None else "compact" in policy,
+        topic_settings(values).is_compacted,
         is_sampled=newest is not UNKNOWN,
         is_unreadable=AclOperation.READ in denied,
         is_unwritable=AclOperation.WRITE in denied,

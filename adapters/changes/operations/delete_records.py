@@ -25,6 +25,7 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_t
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
+from ktui.adapters.changes.topics._settings import read_settings
 from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
     remote_metadata_refusals,
@@ -164,9 +165,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
             last = (end for _, _, end in bounds.values())
             reject_timestamp_offset(change.offset, last, f"{change.topic} was not changed", "--before")
         before = {i: cutoff for i, (first, cutoff, end) in bounds.items() if cutoff > first}
-        overrides = unknown_to_none(await best_effort(context.admin.overrides(change.topic))) or {}
-        policy = overrides.get("cleanup.policy", "")
-        if "compact" in policy and "delete" not in policy:
+        if (await read_settings(context.admin, change.topic)).is_only_compacted:
             text = f"Cannot delete records from {change.topic}: its cleanup.policy is compact."
             raise kafka_error(ErrorCode.POLICY_VIOLATION, text)
         deleted_count = sum(before[index] - bounds[index][0] for index in before)

@@ -29,6 +29,7 @@ from ktui.adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_mes
 from ktui.adapters.changes.shell import format_create_command, format_restore_command
 from ktui.adapters.changes.topic_checks import format_topic_id, require_topic, topic_recreated_error
 from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics._settings import read_settings
 from ktui.adapters.changes.topics.definition import TopicDefinition
 from ktui.adapters.changes.topics.last_write import fetch_last_write
 from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges, total_offset_span
@@ -45,6 +46,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field
@@ -96,8 +98,10 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
 
     async def plan(self, context: PlanContext, change: DeleteTopic) -> PlanDraft:
         topic = await require_topic(context.admin, change.name, change.topic_id)
-        overrides, defaults, size, last_write_ms, ranges, consumers = await asyncio.gather(
-            best_effort(context.admin.overrides(topic.name)),
+        (overrides, settings), defaults, size, last_write_ms, ranges, consumers = await asyncio.gather(
+            gather_pair(
+                best_effort(context.admin.overrides(topic.name)), read_settings(context.admin, topic.name)
+            ),
             best_effort(context.admin.defaults()),
             best_effort(context.admin.bytes_on_disk(topic)),
             best_effort(fetch_last_write(context.admin, topic)),
@@ -107,7 +111,6 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         overrides = unknown_to_none(overrides)
         definition = topic_definition(topic, overrides)
         offsets = None if ranges is UNKNOWN else total_offset_span(topic, ranges)
-        is_tiered = (overrides or {}).get("remote.storage.enable") == "true"
         known_id = topic_id_text(topic.id)
         method = f"by ID {known_id}" if known_id else "by name (the cluster has no topic IDs)"
         draft = PlanDraft(
@@ -124,7 +127,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
                     context.identity,
                     unknown_to_none(defaults) or TopicDefaults(),
                     has_overrides=overrides is not None,
-                    is_tiered=is_tiered,
+                    is_tiered=settings.is_tiered,
                 ),
             ),
             impact=TopicImpact(

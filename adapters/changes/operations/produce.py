@@ -27,6 +27,7 @@ from ktui.adapters.changes.topics.remote_metadata import (
 )
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import (
@@ -295,8 +296,7 @@ async def _sample_keys(
     context: PlanContext, change: Produce, topic: TopicDescription, configs: Mapping[str, str]
 ) -> KeyPlacement | None:
     """Sample the topic's keys if the partitioner must be inferred, or if the topic may be compacted."""
-    policy, is_auto = configs.get("cleanup.policy"), change.partitioner == AUTO
-    is_compacted = None if policy is None else "compact" in policy
+    is_compacted, is_auto = topic_settings(configs).is_compacted, change.partitioner == AUTO
     if not change.partitions_by_key or len(topic.partitions) == 1 or (is_compacted is False and not is_auto):
         return None
     within_s = context.target.timeout_s if is_auto else BEST_EFFORT_TIMEOUT_S

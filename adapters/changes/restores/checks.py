@@ -6,11 +6,12 @@ from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 
 from ktui.adapters.backups._batch_limits import batch_limits, find_oversized, sufficient_limit
-from ktui.adapters.backups.retention import cleanup_policies, retention_limit
+from ktui.adapters.backups.retention import retention_limit
 from ktui.adapters.backups.verification import VerifiedBackup
 from ktui.adapters.changes.restores._consequences import append_time_advice
 from ktui.adapters.changes.restores.request import CREATE_TIME, LOG_APPEND_TIME, TIMESTAMP_TYPE, RestoreTopic
 from ktui.adapters.changes.topics.configs import humanize_config_value
+from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.records.writing.timestamp_limits import TimestampLimits
 
@@ -123,12 +124,12 @@ def _check_lower_retention(backup: VerifiedBackup, key: str, limit: int | None) 
 def _check_compaction(
     backup: VerifiedBackup, configs: Mapping[str, str], *, is_allowed: bool
 ) -> Iterator[Finding]:
-    if "compact" not in cleanup_policies(configs):
+    if not topic_settings(configs).is_compacted:
         return
     if backup.stats.null_keys:
         records = counted(backup.stats.null_keys, "record")
         yield Finding(f"A compacted topic would reject {records} without a key.", "cleanup.policy=delete")
-    elif "compact" not in cleanup_policies(backup.header.effective_configs):
+    elif not topic_settings(backup.header.effective_configs).is_compacted:
         text = "The target is compacted, so Kafka would keep only the latest record of each key."
         yield Finding(text, "cleanup.policy=delete", is_blocking=not is_allowed)
 

@@ -7,7 +7,6 @@ import time
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from ktui.adapters.backups.retention import cleanup_policies
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import (
     CurrentGroup,
@@ -20,6 +19,7 @@ from ktui.adapters.changes.restores.request import RestoreTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.formats import counted
 
@@ -59,7 +59,7 @@ def unusable_reason(state: TopicState, partitions: int) -> str | None:
 async def find_conflicts(change: RestoreTopic, configs: Mapping[str, str]) -> list[Finding]:
     """Check the backup against a target's effective configs, as of now."""
     assert change.backup is not None
-    now_ms, is_explicit = time.time_ns() // 1_000_000, "compact" in cleanup_policies(change.configs)
+    now_ms, is_explicit = time.time_ns() // 1_000_000, bool(topic_settings(change.configs).is_compacted)
     return await asyncio.to_thread(
         check_target,
         change.backup,

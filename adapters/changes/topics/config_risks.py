@@ -13,6 +13,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.changes.topics.configs import normalize_config_value
 from ktui.adapters.client.protocol.topic_settings import BROKER_NAMES
+from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.parsing.duration_text import format_exact_duration
 
 REMOTE_STORAGE: Final = "remote.storage.enable"
@@ -205,10 +206,11 @@ def config_warnings(
     An unknown value is None, such as the one that a config inherits once its override is deleted.
     """
     policy = changes.get(_POLICY, current.get(_POLICY))
+    policies = TopicSettings(cleanup_policy=policy).policies
     warnings = []
     for key, new in changes.items():
         risk = _find_risk(key)
-        if risk is None or (risk.policy and policy is not None and risk.policy not in policy.lower()):
+        if risk is None or (risk.policy and policy is not None and risk.policy not in policies):
             continue
         if risk.applies(current.get(key), new):
             text = _retention_text(key, new) or risk.text
@@ -220,8 +222,8 @@ def config_warnings(
 
 def _activated_limits(current: Mapping[str, str | None], changes: Mapping[str, str | None]) -> Iterator[str]:
     """Describe the retention limits that have had no effect so far, and that a new cleanup policy enforces."""
-    old, new = current.get(_POLICY), changes[_POLICY]
-    if old is None or "delete" in old.lower() or (new is not None and "delete" not in new.lower()):
+    old, new = (TopicSettings(cleanup_policy=side.get(_POLICY)).has_retention for side in (current, changes))
+    if old is not False or new is False:
         return
     condition = " if the inherited policy includes delete" if new is None else ""
     for key in ("retention.ms", "retention.bytes"):

@@ -8,14 +8,19 @@ from typing import Final
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
 
 _UNCLEAN: Final = "unclean.leader.election.enable"
-_TIERED: Final = "remote.storage.enable"
+TIERING_NAMES: Final = (
+    "remote.storage.enable",
+    "confluent.tier.enable",
+    "redpanda.remote.read",
+    "redpanda.remote.write",
+)
 TOPIC_NAMES: Final = (
     "min.insync.replicas",
     "retention.ms",
     "retention.bytes",
     "cleanup.policy",
     _UNCLEAN,
-    _TIERED,
+    *TIERING_NAMES,
 )
 BROKER_NAMES: Final[Mapping[str, tuple[str, int]]] = {
     "min.insync.replicas": ("min.insync.replicas", 1),
@@ -33,6 +38,7 @@ def topic_settings(texts: Mapping[str, str], below: TopicSettings = UNKNOWN_SETT
 
     A missing config takes its value from `below`. A number that cannot be parsed is unknown.
     """
+    tiering = [texts[key].strip().lower() for key in TIERING_NAMES if key in texts]
     return TopicSettings(
         min_isr=_parse_int_config(texts, "min.insync.replicas", below.min_isr),
         retention_ms=_parse_int_config(texts, "retention.ms", below.retention_ms),
@@ -41,7 +47,7 @@ def topic_settings(texts: Mapping[str, str], below: TopicSettings = UNKNOWN_SETT
         allows_unclean_election=(
             texts[_UNCLEAN].strip().lower() == "true" if _UNCLEAN in texts else below.allows_unclean_election
         ),
-        is_tiered=texts[_TIERED].strip().lower() == "true" if _TIERED in texts else below.is_tiered,
+        is_tiered="true" in tiering if tiering else below.is_tiered,
     )
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import struct
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar
 
 from ktui.adapters.client.connections.link import Link
@@ -108,6 +108,11 @@ def decode_response(version: int, answer: bytes) -> TopicSettingsResponse:
     """Decode a DescribeConfigs response into topic settings. Raises ProtocolError if it is malformed."""
     with decoding("DescribeConfigs"):
         return TopicSettingsResponse(*_SettingsDecoder(version, answer, _settings).run())
+
+
+def settings_from_configs(configs: Iterable[ConfigValue]) -> TopicSettings:
+    """Return the typed view of a topic's described configs."""
+    return topic_settings({config.name: config.value for config in configs if config.value is not None})
 
 
 def _settings(entries: Sequence[_Entry]) -> TopicSettings:

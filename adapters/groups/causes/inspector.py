@@ -13,6 +13,7 @@ from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.requests.describe_producers import describe_producers
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
@@ -362,7 +363,7 @@ async def fetch_retention_limits(
 
 def parse_retention_limits(settings: Mapping[str, str]) -> RetentionLimits:
     """Return the retention limits for a topic's effective configs."""
-    if "delete" not in settings.get(_POLICY, ""):
+    if not topic_settings(settings).has_retention:
         return RetentionLimits()
     age_ms, size, segment = (int(settings.get(key) or -1) for key in (_AGE, _SIZE, _SEGMENT))
     return RetentionLimits(

@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
-from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS
+from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
 from ktui.adapters.rates.keys import CLUSTER, RateKey
 from ktui.adapters.rates.past.history import TrafficQuery
 from ktui.adapters.rates.past.model import APPLICATIONS, BACKFILL_MS, step_boundaries
@@ -22,7 +22,7 @@ def backfill_query(snapshot: ClusterSnapshot, now_ms: int) -> TrafficQuery:
     """Return the automatic query for the last minutes. A broker's series has the partitions that it leads now."""
     series: defaultdict[RateKey, list[TopicPartition]] = defaultdict(list)
     for topic in snapshot.topics:
-        is_internal = topic.name in INTERNAL_TOPICS
+        is_internal = topic.name in KAFKA_TOPICS
         for index, leader in enumerate(column(topic.table, Column.LEADER)):
             partition = topic.name, index
             totals: list[RateKey] = (

@@ -12,7 +12,9 @@ from typing import Final
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.topic_settings import TIERING_NAMES
 from ktui.adapters.client.reader import Fetcher, PartitionReader
+from ktui.adapters.client.requests.topic_settings import settings_from_configs
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topics import Topic
@@ -40,12 +42,6 @@ _REPORT_REST: Final = 10
 """The least time between partial results, as a multiple of the time that it takes to build one."""
 _ORDERING_CHECK_S: Final = 5.0
 _CLEANUP_POLICY: Final = "cleanup.policy"
-_TIERING_CONFIGS: Final = (
-    "remote.storage.enable",
-    "confluent.tier.enable",
-    "redpanda.remote.read",
-    "redpanda.remote.write",
-)
 
 Searches = Mapping[TopicPartition, PartitionSearch]
 Report = Callable[[PastTraffic], None]
@@ -135,15 +131,15 @@ class TrafficHistory:
     async def _read_configs(self, query: TrafficQuery, searches: Searches) -> set[str]:
         """Mark the partitions that are or may be compacted, and return the topics that are known not to be tiered."""
         names = [topic.name for topic in query.topics]
-        keys = (_CLEANUP_POLICY, *_TIERING_CONFIGS)
+        keys = (_CLEANUP_POLICY, *TIERING_NAMES)
         doubts, local = dict.fromkeys(names, Doubt.UNKNOWN_CONFIG), set()
         with suppress(AdapterError):
             for name, configs in (await self._client.configs_of_topics(names, keys)).items():
                 if isinstance(configs, AdapterError) or _CLEANUP_POLICY not in configs:
                     continue
-                texts = {key: (config.value or "").strip().lower() for key, config in configs.items()}
-                doubts[name] = Doubt.COMPACTED if "compact" in texts[_CLEANUP_POLICY] else Doubt.NONE
-                if "true" not in map(texts.get, _TIERING_CONFIGS):
+                settings = settings_from_configs(configs.values())
+                doubts[name] = Doubt.COMPACTED if settings.is_compacted else Doubt.NONE
+                if not settings.is_tiered:
                     local.add(name)
         for (name, _), search in searches.items():
             search.doubts = doubts[name]

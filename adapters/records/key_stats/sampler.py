@@ -13,9 +13,10 @@ from typing import Final
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.reader import OffsetOutOfRangeError
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, Topic
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -74,10 +75,8 @@ async def sample_keys(
         raise NoResponseError(
             f"the offsets of {topic.name} were not read within {limits.seconds:g} s"
         ) from None
-    policy = configs.get(
-        "cleanup.policy", topic.settings.cleanup_policy if isinstance(topic, Topic) else None
-    )
-    is_compacted = None if policy is None else "compact" in policy
+    known = topic.settings if isinstance(topic, Topic) else UNKNOWN_SETTINGS
+    is_compacted = topic_settings(configs, known).is_compacted
     # Only the newest records of a compacted topic still show how often each key is written.
     stretches = plan_stretches(window.readable, limits.records, newest_only=bool(is_compacted))
     sample = _Sample(reader, window, stretches, limits, progress)

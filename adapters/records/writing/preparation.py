@@ -8,6 +8,7 @@ from dataclasses import replace
 from math import inf
 from typing import Final
 
+from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
 from ktui.adapters.records.record import TimestampType
@@ -68,7 +69,7 @@ def _age_limit(topic: str, configs: Mapping[str, str]) -> tuple[float, str]:
             f"retention.ms of {topic} could not be read. If the timestamp is older than that, Kafka can delete "
             "the record within minutes"
         )
-    if not retention.isdecimal() or "delete" not in configs.get("cleanup.policy", "delete"):
+    if not retention.isdecimal() or topic_settings(configs).has_retention is False:
         return inf, ""
     return int(retention), (
         f"the timestamp is older than the retention of {topic} (retention.ms={retention}), so Kafka can delete "

@@ -22,8 +22,6 @@ MAX_PARTITIONS: Final = 1_000_000
 """The limit of partitions per topic. A znode that claims more is treated as corrupt, to protect memory."""
 INT32_LIMIT: Final = 2**31
 
-INTERNAL_TOPICS: Final = frozenset({"__consumer_offsets", "__transaction_state"})
-
 
 @frozen
 class TopicNode:

@@ -9,9 +9,9 @@ from typing import Final, NamedTuple
 from ktui.adapters.cluster._reassigning import AddingReplicas
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.partitions import count_partitions
+from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS
 from ktui.adapters.zookeeper.decode import TOPICS
 from ktui.adapters.zookeeper.interned import Interned
-from ktui.adapters.zookeeper.topics.topic_nodes import INTERNAL_TOPICS
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 

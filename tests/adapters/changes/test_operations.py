@@ -174,8 +174,7 @@ async def test_deletion_plan_shows_a_tiered_topic_as_empty_only_if_start_and_end
 ) -> None:
     """No leader reports a newest record, as when all records are in tiered storage."""
     with_orders(stage.admin)
-    InMemoryCluster(stage.admin, first=first, has_times=False)
-    stage.admin.configs["orders"] = {"remote.storage.enable": "true"}
+    InMemoryCluster(stage.admin, {"orders": {"remote.storage.enable": "true"}}, first=first, has_times=False)
     plan = await stage.operator.plan(DeleteTopic("orders"))
     assert plan.impact is not None
     assert (plan.impact.last_write_ms, plan.impact.offsets, plan.impact.is_empty) == (
@@ -363,8 +362,7 @@ async def test_record_deletion_is_refused_if_the_cleanup_policy_is_compact_witho
     stage: Stage, policy: str, is_taken: bool
 ) -> None:
     with_orders(stage.admin)
-    InMemoryCluster(stage.admin)
-    stage.admin.configs["orders"] = {"cleanup.policy": policy}
+    InMemoryCluster(stage.admin, {"orders": {"cleanup.policy": policy}})
     if is_taken:
         assert (await stage.operator.plan(DeleteRecords("orders", 5))).facts
     else:

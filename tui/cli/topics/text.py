@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
+from ktui.adapters.client.requests.topic_settings import settings_from_configs
 from ktui.adapters.cluster._partition_states import described_partitions
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition
@@ -96,7 +97,7 @@ def describe_lines(
     """Yield a topic's summary line, partition table and config overrides."""
     stalls = Stalls.from_snapshot(snapshot)
     size_text = size_with_unit(snapshot.sizes.by_topic.get(topic.name))
-    is_tiered = any((one.name, one.value) == ("remote.storage.enable", "true") for one in details.overrides)
+    is_tiered = settings_from_configs(details.configs or ()).is_tiered
     internal = "  internal" if topic.belongs_to_kafka else ""
     yield (
         f"{safe(topic.name)}  id {topic_id(topic.id)}{internal}  {counted(topic.partition_count, 'partition')}"

@@ -37,7 +37,11 @@ class TopicRetention:
     def may_be_near_size_limit(self, topic: str, partition: int) -> bool:
         """Return whether a partition has a size limit, and is not known to be well below it."""
         settings = self.settings_of(topic)
-        if settings.is_only_compacted or settings.retention_bytes is None or settings.retention_bytes < 0:
+        if (
+            settings.has_retention is False
+            or settings.retention_bytes is None
+            or settings.retention_bytes < 0
+        ):
             return False
         if self.sizes is None or settings.is_tiered or topic not in self.sizes.by_topic:
             return True
@@ -65,10 +69,11 @@ def retention_seconds(settings: TopicSettings) -> float | None:
 
     A `retention.ms` of -1 means that records are kept forever.
     """
-    has_delete_policy = "delete" in (settings.cleanup_policy or "")
     retention_ms = settings.retention_ms
     return (
-        retention_ms / 1000 if has_delete_policy and retention_ms is not None and retention_ms >= 0 else None
+        retention_ms / 1000
+        if settings.has_retention and retention_ms is not None and retention_ms >= 0
+        else None
     )
 
 

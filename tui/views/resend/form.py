@@ -314,8 +314,8 @@ class ResendForm(FormScreen):
         )
         if original.key is not None and has_same_key_and_partition and edited.topic == original.topic:
             topic = state.newest.topics.get(original.topic)
-            policy = None if topic is None else topic.settings.cleanup_policy
-            lines.append(preview.newer_records_line(self._newer, is_compacted="compact" in (policy or "")))
+            is_compacted = topic is not None and bool(topic.settings.is_compacted)
+            lines.append(preview.newer_records_line(self._newer, is_compacted=is_compacted))
         return lines
 
     def action_put_back(self) -> None:

@@ -57,9 +57,9 @@ def summary_lines(snapshot: ClusterSnapshot, topic: Topic, look: RateRenderer = 
 def _retention_labels(topic: Topic) -> Iterator[str]:
     """Yield the retention time and the cleanup policy. The retention is omitted for a topic that is only compacted."""
     settings = topic.settings
-    if not settings.is_only_compacted:
+    if settings.has_retention is not False:
         yield f"retention {duration_ms(settings.retention_ms)}"
-    yield f"cleanup {safe(settings.cleanup_policy or UNKNOWN)}"
+    yield f"cleanup {UNKNOWN if settings.cleanup_policy is None else safe(settings.cleanup_policy) or 'none'}"
 
 
 def _throughput_line(topic: Topic, renderer: RateRenderer) -> Line:

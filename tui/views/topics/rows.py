@@ -271,19 +271,19 @@ def _fixed_cells(topic: Topic) -> tuple[TextRun, ...]:
 
 def _effective_retention_ms(topic: Topic) -> int | None:
     """Return the retention time, which is -1 if records are never deleted for their age, or None if unknown."""
-    return -1 if topic.settings.is_only_compacted else topic.settings.retention_ms
+    return -1 if topic.settings.has_retention is False else topic.settings.retention_ms
 
 
 def retention(topic: Topic) -> str:
     """Format the topic's retention time, or its cleanup policy if it is only compacted."""
     if topic.settings.is_only_compacted:
         return safe(topic.settings.cleanup_policy or "")
-    return duration_ms(topic.settings.retention_ms)
+    return duration_ms(_effective_retention_ms(topic))
 
 
 def retention_label(topic: Topic) -> str:
     """Format the topic's retention and cleanup policy as `7d`, `compact`, or `7d compact` if both apply."""
-    is_both = not topic.settings.is_only_compacted and "compact" in (topic.settings.cleanup_policy or "")
+    is_both = topic.settings.has_retention and topic.settings.is_compacted
     return retention(topic) + (" compact" if is_both else "")
 
 
