@@ -1,0 +1,179 @@
+"""What plans say about the effects of a change on offline, degraded and moving partitions."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.operations.add_partitions import AddPartitions
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.operations.alter_configs import build_config_change
+from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.reassignments.batched.requests import cancel_moves
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import GuardError
+from ktui.adapters.placement.model import Move
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.tui.builders import kraft, partition, topic
+
+MIN_ISR = "min.insync.replicas"
+UNCLEAN = "unclean.leader.election.enable"
+ORDERS = ConfigOwner.topic("orders")
+LOWER = AlterConfig(ORDERS, {MIN_ISR: "1"})
+CANCEL = CancelReassignment({"orders": (0,)})
+
+
+@pytest.fixture(autouse=True)
+def cluster(admin: FakeAdmin) -> InMemoryCluster:
+    for name in ("orders", "others"):
+        admin.put(name, ((2, 3),))
+    return InMemoryCluster(admin, {name: {MIN_ISR: "2"} for name in admin.topics})
+
+
+@pytest.fixture
+def executor(operator_of: Callable[[], ChangeExecutor]) -> ChangeExecutor:
+    return operator_of()
+
+
+def degrade(admin: FakeAdmin, leader: int, isr: tuple[int, ...], **candidates: list[int]) -> None:
+    orders = admin.topics["orders"]
+    admin.topics["orders"] = replace(orders, partitions=(partition(0, (2, 3), isr, leader=leader),))
+    row = {"partition_index": 0, "leader_id": leader, "eligible_leader_replicas": [], "last_known_elr": []}
+    response = {"topics": [{"name": "orders", "partitions": [row | candidates]}], "next_cursor": None}
+    admin.link.set_handler(ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda _: response)
+
+
+@pytest.mark.parametrize("field", ["eligible_leader_replicas", "last_known_elr"])
+@pytest.mark.parametrize(
+    "change",
+    [
+        LOWER,
+        AlterConfig(ORDERS, deletes=(MIN_ISR,)),
+        AlterConfig(ConfigOwner.all_brokers(), {MIN_ISR: "2"}),
+        build_config_change([ConfigOwner.topic("others"), ORDERS], {MIN_ISR: "3"}),
+    ],
+)
+async def test_min_isr_is_not_written_while_an_offline_partition_has_a_candidate(
+    admin: FakeAdmin, cluster: InMemoryCluster, executor: ChangeExecutor, change: AlterConfig, field: str
+) -> None:
+    cluster.brokers[""] = {MIN_ISR: "2"}
+    earlier = await executor.plan(change)
+    degrade(admin, -1, (), **{field: [3]})
+    plan = await executor.plan(change)
+    assert (earlier.refusals, [each.guard for each in plan.refusals]) == ((), [GuardName.CLEAN_ELECTION])
+    for either in (earlier, plan):
+        with pytest.raises(GuardError, match="start broker 3"):
+            await executor.apply(either, typed="yes")
+    assert admin.link.changes == []
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        replace(LOWER, ignores_elr=True),
+        replace(LOWER, owner=ConfigOwner.topic("others")),
+        AlterConfig(ORDERS, {MIN_ISR: "2"}),
+        AlterConfig(ORDERS, {"retention.ms": "-1"}),
+    ],
+)
+async def test_overridden_or_harmless_change_is_applied_during_an_outage(
+    admin: FakeAdmin, executor: ChangeExecutor, change: AlterConfig
+) -> None:
+    degrade(admin, -1, (), eligible_leader_replicas=[3])
+    assert (await executor.apply(await executor.plan(change), typed="yes")).is_done
+
+
+@pytest.mark.parametrize(
+    ("isr", "is_readable", "refusals"), [((), False, 1), ((2,), False, 0), ((2,), True, 0)]
+)
+async def test_only_an_empty_isr_is_refused_without_a_known_elr(
+    admin: FakeAdmin, executor: ChangeExecutor, isr: tuple[int, ...], is_readable: bool, refusals: int
+) -> None:
+    degrade(admin, -1, isr)
+    admin.link.breaks = set() if is_readable else {ApiKey.DESCRIBE_TOPIC_PARTITIONS}
+    assert len((await executor.plan(LOWER)).refusals) == refusals
+
+
+async def test_plan_names_the_replicas_that_lose_their_eligibility(
+    admin: FakeAdmin, executor: ChangeExecutor
+) -> None:
+    degrade(admin, 2, (2,), eligible_leader_replicas=[3])
+    plan = await executor.plan(LOWER)
+    assert plan.refusals == ()
+    assert "orders-0 on broker 3" in plan.warnings[0]
+
+
+@pytest.mark.parametrize(
+    ("mode", "isr", "configs", "is_refused"),
+    [
+        (Mode.KRAFT, (3,), {UNCLEAN: "true"}, True),
+        (Mode.KRAFT, (), {}, True),
+        (Mode.KRAFT, (3,), {UNCLEAN: "false"}, False),
+        (Mode.KRAFT, (2,), {UNCLEAN: "true"}, False),
+        (Mode.ZOOKEEPER, (3,), {UNCLEAN: "true"}, False),
+    ],
+)
+async def test_cancellation_is_refused_if_the_controller_may_elect_a_stale_replica(
+    cluster: InMemoryCluster,
+    executor: ChangeExecutor,
+    mode: Mode,
+    isr: tuple[int, ...],
+    configs: dict[str, str],
+    is_refused: bool,
+) -> None:
+    cluster.admin.mode, cluster.topics["orders"] = mode, configs
+    cluster.moving["orders", 0] = ((3,), (2,))
+    earlier = await executor.plan(CANCEL)
+    degrade(cluster.admin, next(iter(isr), -1), isr)
+    cluster.moving["orders", 0], cluster.reassignment_polls = ((3,), (2,)), -10  # Still running.
+    assert bool((await executor.plan(CANCEL)).refusals) == is_refused
+    assert not (await executor.plan(replace(CANCEL, allows_unclean=True))).refusals
+    if is_refused:
+        with pytest.raises(GuardError, match="orders-0"):
+            await executor.apply(earlier, typed="yes")
+
+
+async def test_batched_run_never_sends_a_cancellation_that_needs_an_unclean_election(
+    admin: FakeAdmin,
+) -> None:
+    degrade(admin, -1, ())
+    context = ApplyContext(admin, WaitPolicy(), 1.0, lambda _: None)
+    results = await cancel_moves(context, [Move(("orders", 0), (2,), (3,), None)])
+    assert results["orders", 0].code
+    assert admin.link.changes == []
+
+
+async def test_reassignment_plan_names_offline_partitions(executor: ChangeExecutor) -> None:
+    executor.snapshot = lambda: kraft([topic("orders", [partition(0, (2, 3), (), leader=-1)])])
+    plan = await executor.plan(Reassign({("orders", 0): (1, 2)}))
+    assert any("Offline now: orders-0" in warning for warning in plan.warnings)
+
+
+async def test_plan_to_add_partitions_mentions_a_running_reassignment(
+    cluster: InMemoryCluster, executor: ChangeExecutor
+) -> None:
+    degrade(cluster.admin, 2, (2,))
+    cluster.moving["orders", 0] = ((3,), (2,))
+    assert any(
+        "reassign" in warning for warning in (await executor.plan(AddPartitions("orders", 2))).warnings
+    )
+
+
+@pytest.mark.parametrize("key", ["remote.storage.enable", "confluent.tier.enable", "redpanda.remote.write"])
+async def test_deletion_plan_warns_about_tiered_storage_that_is_not_an_override(
+    cluster: InMemoryCluster, executor: ChangeExecutor, key: str
+) -> None:
+    local = await executor.plan(DeleteTopic("orders"))
+    cluster.topics["orders"][key] = "true"
+    assert len((await executor.plan(DeleteTopic("orders"))).warnings) == len(local.warnings) + 1
