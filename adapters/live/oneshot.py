@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncIterator, Container, Iterable, Mapping
+from collections.abc import AsyncIterator, Collection, Container, Iterable, Mapping
 from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
@@ -36,6 +36,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.live.connect import LiveCluster, make_cluster, require_one_cluster
 from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
+from ktui.adapters.polling.eligible_leaders import EligibleLeadersPoller
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.named_topics import NamedTopicsPoller
 from ktui.adapters.polling.scope import LIVE, Scope
@@ -207,12 +208,20 @@ class OpenCluster:
         suspects = [broker.id for broker in snapshot.brokers if broker.id in failed]
         silent = await self._cluster.poll.liveness.confirm(suspects) if suspects else {}
         corrected = _with_probe_results(snapshot, dead, silent)
-        if corrected.topics.health.unjudged and await self._load_min_isr(corrected):
-            newest = self.newest()
-            topics = newest.reported_topics or newest.topics
-            served = ServedTopics().follow(topics, _missing_brokers(corrected))
-            return replace(corrected, topics=served, reported_topics=topics)
-        return corrected
+        if not corrected.topics.health.unjudged:
+            return corrected
+        # Kafka still reports these topics as in sync, although a broker is dead.
+        return await self._with_min_isr(
+            corrected, [topic.name for topic in corrected.topics if topic.health.unjudged]
+        )
+
+    async def _with_leader_candidates(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+        """Add the eligible leader replicas of offline partitions, which decide the order in which to start brokers."""
+        if not snapshot.topics.health.offline or snapshot.is_unanswered:
+            return snapshot
+        with suppress(AdapterError):
+            await EligibleLeadersPoller(self._cluster.poll.state, lambda: snapshot).poll()
+        return replace(snapshot, leader_candidates=self.newest().leader_candidates)
 
     async def _with_cross_checks(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add the faults that only a comparison of nodes reveals."""
@@ -232,19 +241,20 @@ class OpenCluster:
             return snapshot.is_metadata_frozen
         return await self._cluster.poll._zookeeper_witness.is_zookeeper_working() is False
 
-    async def _load_min_isr(self, snapshot: ClusterSnapshot) -> bool:
-        """Read min.insync.replicas for topics that Kafka still reports as in sync, although a broker is dead.
-
-        Return False without trying if the configs cannot be read.
-        """
+    async def _with_min_isr(self, snapshot: ClusterSnapshot, names: Collection[str]) -> ClusterSnapshot:
+        """Add the min.insync.replicas of these topics, if configs can be read."""
         settings = self._cluster.poll.settings
         if settings.has_failed or (snapshot.is_metadata_frozen and snapshot.mode is not Mode.KRAFT):
-            return False
-        settings.on_names((), (), [topic.name for topic in snapshot.topics if topic.health.unjudged])
+            return snapshot
+        settings.on_names((), (), names)
         with suppress(TimeoutError):
             async with network_timeout(min(_MIN_ISR_TIMEOUT_S, self.target.timeout_s), self.pool.network):
                 await settings.all_asked.wait()
-        return True
+        newest = self.newest()
+        topics = newest.reported_topics or newest.topics
+        return replace(
+            snapshot, topics=ServedTopics().follow(topics, _missing_brokers(snapshot)), reported_topics=topics
+        )
 
     async def _with_cut_off_brokers(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Check for brokers that have lost the controller. If there is one, the snapshot may be its stale view."""

@@ -163,7 +163,8 @@ def test_advice_recovers_a_topic_that_needs_all_its_replicas(outage: Outage) -> 
         assert f"{outage.topic}-0 on broker 3" in plan.stdout + plan.stderr
     assert outage.recover() == ["broker-3"]
     outage.run_review_commands()
-    assert outage.real.client.settings(outage.topic)[MIN_ISR] == "2"
+    outage.real.client.wait_for_settings(outage.topic, {MIN_ISR: "2", UNCLEAN: "false"})
+    assert "--topic single --replication-factor 3" in outage.real.ktui("status", "--all").stdout
 
 
 def test_advice_starts_the_stale_replica_last_if_unclean_elections_are_enabled(outage: Outage) -> None:

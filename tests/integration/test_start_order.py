@@ -30,7 +30,7 @@ def test_status_advises_starting_the_last_leader_first_if_all_replicas_of_a_part
             )
         lines = real.ktui("status").stdout.splitlines()
         stale = next(line for line in lines if "broker 2 is missing" in line or "broker 2 is fenced" in line)
-        assert "start broker 3 first" in stale or "start with the broker that stopped last" in stale
+        assert "start broker 3 first" in stale
     finally:
         healed.up()
         real.client.delete(name)

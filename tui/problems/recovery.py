@@ -24,7 +24,9 @@ def describe_step(step: RecoveryStep) -> str:
         return next_step(first).words
     names = [str(problem.about.broker) for problem in step[:_MAX_NAMED_BROKERS]]
     names += [f"{len(step) - len(names):,} more"] if len(step) > len(names) else []
-    return f"{_start_verb(first)} {plural(len(step), 'broker')} {join_with_conjunction(names, 'and')}"
+    text = f"{_start_verb(first)} {plural(len(step), 'broker')} {join_with_conjunction(names, 'and')}"
+    has_no_safe_order = len(step) > 1 and any(problem.start_first == () for problem in step)
+    return f"{text} with unclean elections off" if has_no_safe_order else text
 
 
 def describe_recovery(steps: Sequence[RecoveryStep], width: int | None = None) -> str:

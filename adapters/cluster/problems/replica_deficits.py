@@ -85,7 +85,7 @@ def count_offline(topics: TopicMap, candidates: CandidatesByTopic) -> DeficitCou
         if row.leader == NO_LEADER and not row.isr and row.leader_epoch == known.leader_epoch:
             deficit = ReplicaDeficit(PartitionClass.OFFLINE, 0, tuple(sorted(row.replicas)))
             counts[deficit] -= 1
-            counts[deficit._replace(last_in_sync=tuple(sorted(known.eligible)))] += 1
+            counts[deficit._replace(last_in_sync=tuple(sorted(known.eligible or known.last_known)))] += 1
     return +counts
 
 

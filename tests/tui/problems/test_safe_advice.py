@@ -21,9 +21,11 @@ from ktui.adapters.problems.model import (
     Severity,
     SuggestedAction,
 )
+from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.cli.watch.output import alert_annotations
 from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.problems.lines import next_step_line
+from ktui.tui.problems.recovery import describe_recovery
 from ktui.widgets.text.cells import plain
 from tests.support.broker_faults import with_isr
 from tests.tui.builders import NOW, broker, kraft, partition, topic
@@ -148,3 +150,15 @@ def test_balance_is_suggested_only_if_the_full_broker_and_another_one_are_up(dow
         ProblemKind.DISK_FULL, ProblemSubject(broker=1), Severity.RED, next=SuggestedAction.FREE_SPACE
     )
     assert (with_feasible_step(kraft([], brokers=brokers), full) is full) == (down is None)
+
+
+@pytest.mark.parametrize(
+    ("last_known", "advice"),
+    [((3,), "start broker 3, then broker 2"), ((), "start brokers 2 and 3 with unclean elections off")],
+)
+def test_recovery_without_an_elr_starts_with_the_last_leader_or_rules_out_unclean_elections(
+    last_known: tuple[int, ...], advice: str
+) -> None:
+    known = LeaderCandidates(partition(0, (2, 3)).leader_epoch, (), last_known)
+    found = problems(replace(two_brokers_down(isr=()), leader_candidates={"orders": {0: known}}))
+    assert describe_recovery(recovery_steps(found.values())) == advice

@@ -57,7 +57,7 @@ async def check_status(
     connectors_task = None if not target.connect else asyncio.create_task(_fetch_connectors(target))
     snapshot = await cluster.with_reachability(await cluster.snapshot())
     if snapshot.listener_fault is None:
-        snapshot = await cluster.with_internal_topics(snapshot)
+        snapshot = await _with_facts_for_advice(cluster, await cluster.with_internal_topics(snapshot))
     connector_report = (
         None
         if connectors_task is None
@@ -68,6 +68,16 @@ async def check_status(
     return StatusReport(
         snapshot, connector_report, groups, watch.check(snapshot, groups, connectors, now=time.time())
     )
+
+
+async def _with_facts_for_advice(cluster: OpenCluster, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+    """Read what only the next steps depend on: a safe replication factor and a safe start order."""
+    from ktui.adapters.cluster.problems.notes import check_single_replica_topics
+
+    topics = (snapshot.topics.get(note.about.topic or "") for note in check_single_replica_topics(snapshot))
+    if names := [topic.name for topic in topics if topic is not None and topic.settings.min_isr is None]:
+        snapshot = await cluster._with_min_isr(snapshot, names)
+    return await cluster._with_leader_candidates(snapshot)
 
 
 async def _fetch_connectors(target: ConnectionConfig) -> ConnectorReport:
