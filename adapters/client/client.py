@@ -56,6 +56,7 @@ from ktui.adapters.client.types import (
     TopicDescription,
     TopicPartition,
 )
+from ktui.adapters.cluster.health import unhealthy_partitions
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topic_names import topic_name_error
@@ -117,10 +118,13 @@ class KafkaClient:
         """Return the live brokers, the cluster ID and the controller that Metadata names."""
         return (await self._request_metadata(self._any_link(Lane.READ), [])).header
 
-    async def _topic_names(self) -> list[str]:
-        """Download the metadata of all topics, and return their names."""
+    async def _topic_names(self, *, only_degraded: bool = False) -> list[str]:
+        """Download the metadata of all topics, and return their names, or only those with an unhealthy partition."""
         raw = await self.on_any_broker(ApiKey.METADATA, partial(fetch_metadata, topics=None), is_large=True)
-        return [topic.name for topic in (await run_steps(MetadataDecoder().decode_named(raw))).topics]
+        topics = (await run_steps(MetadataDecoder().decode_named(raw))).topics
+        return [
+            each.name for each in topics if not only_degraded or any(unhealthy_partitions(each.table, None))
+        ]
 
     async def describe_topics(
         self, names: Iterable[str], *, broker: int | None = None, timeout_s: float | None = None

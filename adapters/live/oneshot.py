@@ -217,8 +217,6 @@ class OpenCluster:
 
     async def _with_leader_candidates(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add the eligible leader replicas of offline partitions, which decide the order in which to start brokers."""
-        if not snapshot.topics.health.offline or snapshot.is_unanswered:
-            return snapshot
         with suppress(AdapterError):
             await EligibleLeadersPoller(self._cluster.poll.state, lambda: snapshot).poll()
         return replace(snapshot, leader_candidates=self.newest().leader_candidates)

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence, Set
 from typing import Final
 
-from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS
+from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.activity import ActivityTracker
 from ktui.adapters.rates.exact import ExactRates
@@ -89,8 +89,8 @@ class RateStore:
         """Record a tick's samples for topics, partitions, brokers and the cluster, yielding to the event loop."""
         self.topics.begin()
         sums = TickSums(self.sizes)
-        internal = [tracks[name] for name in sorted(INTERNAL_TOPICS) if name in tracks]
-        others = [track for name, track in tracks.items() if name not in INTERNAL_TOPICS]
+        internal = [tracks[name] for name in sorted(KAFKA_TOPICS) if name in tracks]
+        others = [track for name, track in tracks.items() if name not in KAFKA_TOPICS]
         yield from self._record_topics(others, tick, sums)
         self._application_totals.update(sums, tick.brokers, tick.seconds)
         yield from self._record_topics(internal, tick, sums)

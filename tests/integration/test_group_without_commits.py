@@ -97,7 +97,8 @@ def test_shift_of_a_share_group_delivers_no_records_from_before_it_existed(real:
 
     def first_offset_delivered(partition: int) -> int:
         member, acquired = ShareMember(port(real), "share", "share"), list[tuple[int, int]]()
-        wait_until(member.assigned, WITHIN_S, "it has partitions")
+        if partition == 0:  # A later member gets its assignment as it joins.
+            wait_until(member.assigned, WITHIN_S, "it has partitions")
 
         def has_newest_record() -> bool:
             real.produce("share", 1, partition)

@@ -88,7 +88,7 @@ async def unclean_election_warnings(admin: AdminClient, owner: ConfigOwner) -> t
 async def _read_degraded(admin: AdminClient, owner: ConfigOwner) -> dict[TopicPartition, Partition]:
     """Return the partitions without a leader or a full ISR, of one topic or else of the whole cluster."""
     is_topic = owner.kind is ConfigResourceType.TOPIC
-    names = [owner.name] if is_topic else await admin.client._topic_names()
+    names = [owner.name] if is_topic else await admin.client._topic_names(only_degraded=True)
     return {
         (name, row.index): row
         for name, topic in (await admin.describe_topics(names)).items()

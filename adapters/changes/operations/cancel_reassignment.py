@@ -25,7 +25,10 @@ from ktui.adapters.changes.operations.elect_leaders import (
 )
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.changes.reassignments._unclean_cancellation import ALLOW_UNCLEAN, check_cancellation
+from ktui.adapters.changes.reassignments.batched._unclean_cancellation import (
+    ALLOW_UNCLEAN,
+    check_cancellation,
+)
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.reassignments.move_throttle import involved_brokers
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments

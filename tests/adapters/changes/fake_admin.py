@@ -239,7 +239,7 @@ class _FakeClient(KafkaClient):
     ) -> dict[str, TopicDescription | RequestError]:
         return {name: await self._admin.topic(name) or unknown_topic(name) for name in names}
 
-    async def _topic_names(self) -> list[str]:
+    async def _topic_names(self, *, only_degraded: bool = False) -> list[str]:
         return list(self._admin.topics)
 
     async def on_controller(self, send: Callable[[Link], Awaitable[T]], timeout_s: float) -> T:

@@ -77,7 +77,9 @@ async def _with_facts_for_advice(cluster: OpenCluster, snapshot: ClusterSnapshot
     topics = (snapshot.topics.get(note.about.topic or "") for note in check_single_replica_topics(snapshot))
     if names := [topic.name for topic in topics if topic is not None and topic.settings.min_isr is None]:
         snapshot = await cluster._with_min_isr(snapshot, names)
-    return await cluster._with_leader_candidates(snapshot)
+    if snapshot.topics.health.offline and not snapshot.is_unanswered:
+        snapshot = await cluster._with_leader_candidates(snapshot)
+    return snapshot
 
 
 async def _fetch_connectors(target: ConnectionConfig) -> ConnectorReport:

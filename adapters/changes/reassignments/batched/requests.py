@@ -7,7 +7,7 @@ from functools import partial
 
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui.adapters.changes.reassignments._unclean_cancellation import find_unclean
+from ktui.adapters.changes.reassignments.batched._unclean_cancellation import find_unclean
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code, is_retriable
 from ktui.adapters.client.requests.alter_log_dirs import NOT_CREATED_YET, alter_replica_log_dirs

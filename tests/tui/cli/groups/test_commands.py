@@ -92,7 +92,7 @@ async def test_group_list_json_includes_lag_and_the_brokers_that_could_not_be_qu
     assert report["groups"][1] == {
         "name": "billing", "type": "classic", "protocol": "consumer", "state": "Stable", "coordinator": 1,
         "members": 2, "lag": 100, "lost": 0, "behind_s": 40.0, "trend_per_s": -2.0,
-        "catch_up_s": 50.0, "status": "OK", "standby_of": None, "reason": None,
+        "catch_up_s": 50.0, "status": "OK", "standby_of": None, "uncommitted": [], "reason": None,
     }  # fmt: skip
     unknown = report["groups"][2]
     assert (unknown["members"], unknown["lag"], unknown["status"]) == (None, None, None)
