@@ -53,11 +53,9 @@ def _iter_plan_lines(plan: ChangePlan, cluster: str, environment: str | None, wi
         yield line(TextRun(f"To undo: {safe(plan.undo)}", Tone.MUTED))
 
 
-def _console_text(sentence: str, plan: ChangePlan) -> str:
+def _console_text(text: str, plan: ChangePlan) -> str:
     """Sanitise a sentence of a plan. A restore's advice names the fields of its form instead of options."""
-    return safe(
-        with_field_names(sentence, RESTORE_FIELDS) if isinstance(plan.change, RestoreTopic) else sentence
-    )
+    return safe(with_field_names(text, RESTORE_FIELDS) if isinstance(plan.change, RestoreTopic) else text)
 
 
 def warning_lines(plan: ChangePlan) -> Iterator[Line]:
