@@ -16,6 +16,7 @@ import logging
 import os
 import random
 import sys
+from dataclasses import replace
 from typing import Final, NamedTuple
 
 from textual import events
@@ -23,25 +24,45 @@ from textual.geometry import Size
 from textual.keys import key_to_character
 
 from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live.feed import Feed
-from ktui.tui.actions.commands import COMMANDS
+from ktui.tui.actions.commands import BY_NAME, COMMANDS
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import SCREENS
 from ktui.tui.application.app import KtuiApp
 from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.views.messages import Navigate
 from ktui.widgets.forms.dialog import Dialog
 from tests.support.live import target
 
 WEIGHTS: Final = {
-    "key": 40, "offered": 12, "command": 4, "submit": 8, "click": 10, "double_click": 10, "drag": 3, "wheel": 4,
-    "paste": 5, "resize": 4,
+    "key": 38, "offered": 12, "command": 4, "submit": 8, "click": 10, "double_click": 10, "drag": 3, "wheel": 4,
+    "paste": 5, "resize": 4, "change": 2,
 }  # fmt: skip
 KEYS: Final = (
     *sorted({key for command in COMMANDS for key in command.keys.split(",") if key}),
     *("enter", "escape", "tab", "down") * 8,
-    *("up", "home", "end", "pageup", "pagedown", "delete", "g", "G", "ctrl+p", "ctrl+p", "ctrl+s", "ctrl+y"),
+    *(
+        "up",
+        "home",
+        "end",
+        "pageup",
+        "pagedown",
+        "delete",
+        "g",
+        "G",
+        "ctrl+p",
+        "ctrl+p",
+        "ctrl+s",
+        "ctrl+e",
+        "ctrl+e",
+        "underscore",
+        "t",
+        "t",
+        "ctrl+y",
+    ),
 )
 TEXTS: Final = (
     "",
@@ -58,6 +79,8 @@ TEXTS: Final = (
     "x" * 900,
 )
 SIZES: Final = ((80, 24), (80, 24), (120, 36), (160, 45), (60, 16), (40, 12), (10, 3), (1, 1))
+SPARE_SUFFIX: Final = ".spare"
+"""Names the topic that is created and deleted, so that the one with records stays."""
 MAX_VISIT_ACTIONS: Final = 15
 PAUSES_S: Final = (0, 0, 0.005, 0.03)
 
@@ -120,16 +143,24 @@ class RandomUser:
         self.app.call_later(arrived.set)
         await self.until(lambda: arrived.is_set() and not self.app._keys)
 
+    async def settle(self) -> None:
+        """Wait until the last input has been handled too, and a dialog that it opens is shown."""
+        await self.catch_up()
+        await self.until(lambda: self.app._drain_task is None)
+
     async def visit(self, screen) -> None:
         """Close all dialogs with `escape`, which proves that the console responds, and open a screen."""
         place = Location(screen.name, self.subject(screen))
         async with asyncio.timeout(self.run.freeze_s):
             while True:
-                await self.catch_up()
-                await self.until(lambda: self.app._drain_task is None)
+                await self.settle()
                 if len(self.app.screen_stack) == 1:
                     break
                 self.press("escape")
+        # One random key must not keep the rest of the run away from changes or live data.
+        self.app.state.settings = replace(self.app.state.settings, lock=WriteLock(is_locked=False))
+        if self.app.state.is_paused:
+            self.app.state.toggle_pause()
         if self.size[0] < SIZES[0][0]:
             await self.resize(SIZES[0])
         self.app.post_message(Navigate(place))
@@ -190,6 +221,22 @@ class RandomUser:
             self.press("slash")
         await self.paste(getattr(self.app.screen, "_typed_text", text))
         self.press("enter")
+
+    async def change(self) -> None:
+        """Go to the plan of a valid change, which random text seldom does, and confirm every other one."""
+        command, confirms = self.dice.choice(("create", "delete")), self.dice.random() < 0.5
+        if not self.app.has_dialog:
+            await self.command(
+                f"{BY_NAME[command].aliases[0]} {self.run.topic}{SPARE_SUFFIX * self.run.applies_changes}"
+            )
+            await self.settle()
+        if not isinstance(self.app.screen, ChangeDialog):
+            self.press("ctrl+s")
+            await self.settle()
+        if confirms and isinstance(dialog := self.app.screen, ChangeDialog):
+            await self.until(lambda: dialog._planning is None or dialog._planning.done())
+            await self.paste(dialog._typed_text)
+            self.press("enter")
 
     async def paste(self, text: str | None = None) -> None:
         text = self.text() if text is None else text
