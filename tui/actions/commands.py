@@ -46,7 +46,7 @@ COMMANDS: Final = (
     Command("back", "escape", "back", "clear the filter, or go back", HelpGroup.MOVING, shown="esc", aliases=("back",)),
     Command("last-screen", "minus", "last screen", "switch to the screen shown before this one", HelpGroup.MOVING,
             shown="-", aliases=("last-screen",), keywords="previous screen, previous view, toggle screens"),
-    Command("filter", "slash", "filter", "filter by name: text, !exclude or ~regex", HelpGroup.SHOWING, shown="/",
+    Command("filter", "slash", "filter", "filter: text, !exclude, ~regex, topic:, is:", HelpGroup.SHOWING, shown="/",
             aliases=("filter",), argument=Argument("[text]"), is_local=True, where=_ANY_LIST,
             keywords="search, find, regex, regular expression"),
     Command("sort", "s", "sort", "sort by the next or the named column", HelpGroup.SHOWING, aliases=("sort",),

@@ -19,6 +19,8 @@ def open_help(app: App[Any], dispatch: CommandDispatcher, view: View, screen: st
     """Show the actions of a view, with its legend and the full reference one key further."""
     state, offered, keymap = view.state, dispatch.offered(), dispatch.keymap
     actions = screen_actions(view.ABOUT, view.priority_keys(), offered, keymap)
+    labels = view._key_labels()
+    actions = [each._replace(label=labels.get(each.command.name, each.label)) for each in actions]
     others = other_actions(actions, offered, keymap)
     # These are made now, so that a change is refused if the selection moves while the page covers it.
     callbacks = {

@@ -30,6 +30,7 @@ from ktui.tui.actions.screens import NUMBERED
 from ktui.tui.application import startup_preview
 from ktui.tui.application._pinned_tail import PinnedTail, tail_segments
 from ktui.tui.application._saved_commands import navigation_text
+from ktui.tui.application._subject_line import SubjectLine
 from ktui.tui.application.availability import available_commands, disabled_reason
 from ktui.tui.application.bindings import bindings, palette_entries
 from ktui.tui.application.browser_tab import BrowserTab
@@ -62,6 +63,7 @@ from ktui.tui.views.messages import (
     Say,
     TaskFailed,
     TopicGone,
+    _SubjectChanged,
 )
 from ktui.tui.views.pages import Pages
 from ktui.tui.views.screen_menu import screen_menu_lines
@@ -146,6 +148,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self.tab_bar = ScreenTabs()
         self.pages = Pages(self.state, self.page_stack.here)
         self._pinned_tail = PinnedTail()
+        self._subject_line = SubjectLine()
         self.filter_bar = FilterBar()
         self._filtered_view = self.pages.view
         """The view that the filter bar applies to. The bar's messages can arrive after another view is shown."""
@@ -162,6 +165,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         yield self._pinned_tail
         if self._demo_hint is not None:
             yield self._demo_hint
+        yield self._subject_line
         yield self.filter_bar
         yield self.command_bar
         yield self.key_bar
@@ -275,7 +279,9 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self._may_change = self.state.settings.may_change
         self._update_screen_menu()
         if self.filter_bar.is_open or self.command_bar.is_open:
-            hints = self.pages.view.FILTER_HINTS if self.filter_bar.is_open else keys.COMMAND_LINE_KEY_HINTS
+            hints = (
+                self.pages.view._filter_hints() if self.filter_bar.is_open else keys.COMMAND_LINE_KEY_HINTS
+            )
             self.key_bar.show(hints)
             return
         can_go_back = self.page_stack.can_go_back or self.state.settings.leads_back
@@ -284,7 +290,14 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if self.state.snapshot.is_metadata_frozen:  # An election needs the controller, so do not suggest one.
             offered = frozenset(name for name in offered if not BY_NAME[name].needs_leaders)
         self.key_bar.show(
-            keys.key_bar_entries(offered, keymap, self.size.width, has_way_back=can_go_back, first=first)
+            keys.key_bar_entries(
+                offered,
+                keymap,
+                self.size.width,
+                has_way_back=can_go_back,
+                first=first,
+                labels=self.pages.view._key_labels(),
+            )
         )
 
     @on(CommandBar.CommandEdited)
@@ -337,6 +350,14 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def on_resize(self, event: events.Resize) -> None:
         self.call_after_refresh(self.show_header)
         self.call_after_refresh(self.show_keys)
+        self.call_after_refresh(self._fit_subject_line)
+
+    def _fit_subject_line(self) -> None:
+        self._subject_line.follow(self.pages.view._current_subject(), may_shrink=True)
+
+    @on(_SubjectChanged)
+    def _show_subject(self) -> None:
+        self._subject_line.follow(self.pages.view._current_subject())
 
     # Navigation
 
@@ -347,6 +368,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             self.filter_bar.hide()
         self.command_bar.hide()
         await self.pages.show(place, self.page_stack.places)
+        self._fit_subject_line()
         self.show_header()
         self.show_keys()
         # The visible rows are known only after the view has its size.

@@ -12,6 +12,7 @@ from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.screen_names import ScreenName
 from ktui.tui.tty import terminal
+from ktui.tui.views._choices import PICKABLE
 from ktui.tui.views.view import View
 
 READ_ONLY: Final = "This console is read-only."
@@ -110,6 +111,8 @@ def _forbidden_reason(shown: ConsoleContext, command: Command) -> str | None:
 
 def _inapplicable_reason(shown: ConsoleContext, command: Command, offers: frozenset[str]) -> str | None:
     """Return the reason that the command does not apply to the current view or selection, or None if it applies."""
+    if command.name in PICKABLE and command.name in shown.pages.view._commands_with_choice():
+        return None
     is_missing = (
         (command.is_local and command.name not in offers)
         or (command.needs_topic and shown.pages.view.current_topic() is None)
@@ -153,4 +156,5 @@ def _changes_location(shown: ConsoleContext, command: Command) -> bool:
     if place is None:
         return False
     is_topic_tab = place.screen == ScreenName.TOPIC and place.aspect is not None
-    return command.starts_over or is_topic_tab or place.screen != here.screen
+    is_narrower = place.screen == ScreenName.PROBLEMS and place != here
+    return command.starts_over or is_topic_tab or is_narrower or place.screen != here.screen

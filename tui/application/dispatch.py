@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from dataclasses import replace
-from typing import Protocol
+from typing import Any, Protocol
 
 from textual.theme import BUILTIN_THEMES
 
@@ -31,6 +31,7 @@ from ktui.tui.application.command_line import ParsedCommand
 from ktui.tui.application.replay_handlers import replay_handlers, request_replay, seek
 from ktui.tui.console.state import PACE_STEP, ConsoleState
 from ktui.tui.lists._partition_name import named_partition
+from ktui.tui.screen_names import ScreenName
 from ktui.tui.text.formats import size_with_unit
 from ktui.tui.themes.palettes import OWN_THEMES
 from ktui.widgets.bars.command_bar import CommandBar
@@ -98,6 +99,9 @@ class CommandHost(Protocol):
     def open_change(self, command: Command, chosen: Selection) -> None:
         """Open the dialog for a change to the selection."""
 
+    def _start_dialog_worker(self, work: Coroutine[Any, Any, None], group: str) -> None:
+        """Run a coroutine that opens dialogs."""
+
 
 @method_aliases(
     hears="handles_key",
@@ -132,7 +136,7 @@ class CommandDispatcher:
             "slower": lambda: self._change_pace(PACE_STEP),
             "faster": lambda: self._change_pace(1 / PACE_STEP),
             "scale": self._toggle_shared_scale,
-            "history": lambda: self.go(host.pages.view.history_location() or host.page_stack.here),
+            "history": self._show_history,
             "copy": self._copy_selection,
             "put-off": self._snooze_problem,
             "export": self._export,
@@ -178,6 +182,8 @@ class CommandDispatcher:
         command = BY_NAME[name]
         if command.opens_dialog:
             self._open_change_dialog(command)
+        elif name in self._host.pages.view._commands_with_choice():
+            self._host._start_dialog_worker(self._pick_and_go(name), name)
         elif (place := target_location(self._host, command) or self._screen_location(name)) is not None:
             await (self._restart_at if command.starts_over else self.go)(place)
             # A user who opens a whole list does not expect the filter of an earlier task.
@@ -197,6 +203,17 @@ class CommandDispatcher:
             view = self._host.pages.view
             (view.run_table_command if name in view.table_commands() else view.run_command)(name)
             self._host.show_keys()
+
+    async def _pick_and_go(self, name: str) -> None:
+        from ktui.tui.application._picker import pick_location
+
+        if (place := await pick_location(self._host.pages.view, name)) is not None:
+            await self.go(place)
+
+    async def _show_history(self) -> None:
+        view = self._host.pages.view
+        if (place := view.history_location()) is not None and not view._show_in_place(place):
+            await self.go(place)
 
     def _screen_location(self, name: str) -> Location | None:
         """Return the location that a screen's command opens, or None if the name is not a screen.
@@ -345,8 +362,10 @@ class CommandDispatcher:
     async def _back(self) -> None:
         """Clear the user's filter if there is one, or else return to the previous location."""
         view, here = self._host.pages.view, self._host.page_stack.here
-        # A filter that came with a link to one record was not typed by the user, so it is not cleared first.
-        is_filter_of_place = here.start and view.filter_text == here.aspect
+        # A filter that came with a link was not typed by the user, so it is not cleared first.
+        is_filter_of_place = view.filter_text == (
+            here.subject if here.screen == ScreenName.PROBLEMS else here.start and here.aspect
+        )
         if view.filter_text and not is_filter_of_place:
             view.set_filter("")
             self._host.show_keys()
@@ -517,6 +536,9 @@ class CommandDispatcher:
     def _with_marks(self, command: Command, selection: Selection) -> Selection:
         """Return the selection with the view's marked resources in place of the one under the cursor."""
         marked = self._host.pages.view.marked_resources()
+        target = self._host.pages.view._key_targets().get(command.name)
+        if marked and target is not None and target.kind != marked[0].kind:
+            return selection
         if not marked or resolve_command(command, marked[0]).makes_new:
             return selection
         return replace(selection, resource=marked[0], marked=marked, is_marked=True)

@@ -7,13 +7,12 @@ from collections.abc import Hashable, Sequence
 from typing import Any, Final, NamedTuple
 
 from ktui.adapters.common.steps import Steps, sorted_in_steps, step_chunks
+from ktui.tui.cells._row_filter import is_measurement
 from ktui.tui.cells.values import UNKNOWN_TEXTS, cell_value
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.widgets.tables.rows import OrderedRows, Row, RowModel
-from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Tone, as_line, plain
+from ktui.widgets.text.cells import Cell, ColumnSpec, Tone, as_line, plain
 
-_IDENTIFIERS: Final = frozenset({"id", "partition", "leader", "broker", "producer", "coordinator"})
-"""The keys of the columns whose numbers identify something instead of measuring it."""
 _SEVERITY: Final = {Tone.BAD: 2, Tone.WARN: 1}
 _DIGITS: Final = re.compile(r"([0-9]{1,18})")
 
@@ -43,20 +42,25 @@ class ArrangedRows(NamedTuple):
 
 def starts_descending(column: ColumnSpec) -> bool:
     """Return whether a column is first sorted in descending order, which puts the largest or worst rows on top."""
-    return column.holds_status or (column.align is Align.RIGHT and column.key not in _IDENTIFIERS)
+    return column.holds_status or is_measurement(column)
 
 
-def arrange_rows(model: RowModel, criteria: RowCriteria) -> Steps[ArrangedRows]:
-    """Incrementally filter and sort a model's rows. The sort is stable, and rows without a value always come last."""
+def arrange_rows(
+    model: RowModel, criteria: RowCriteria, among: Sequence[int] | None = None
+) -> Steps[ArrangedRows]:
+    """Incrementally filter and sort a model's rows. The sort is stable, and rows without a value always come last.
+
+    `among` lists the rows that pass the filter. Without it, the filter is matched against every cell.
+    """
     sort, name_filter = criteria
     keys: dict[int, Hashable] = {}
     sort_keys: dict[int, Any] = {}
     without_value: list[int] = []
     unknown = 0
-    for index in range(model.count):
+    for index in range(model.count) if among is None else among:
         row = model.row(index)
         yield
-        if name_filter is not None and not _matches(row, name_filter):
+        if among is None and name_filter is not None and not _matches(row, name_filter):
             continue
         keys[index] = row.key
         cell = row.cells[sort.index_in_row] if sort and sort.index_in_row < len(row.cells) else ()

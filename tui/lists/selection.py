@@ -163,13 +163,14 @@ class PartitionSelector:
         self._may_hold = may_hold
         self._cache: dict[TopicChunk, ChunkSelection | None] = {}
 
-    def _narrowed_to(self, name: str, only: int) -> PartitionSelector:
-        """Return a selector that picks at most one partition of the named topic, and the same as before of others."""
-        pick = self._pick
-        return PartitionSelector(
-            lambda topic: [index for index in pick(topic) if topic.name != name or index == only],
-            self._may_hold,
-        )
+    def _narrowed_by(self, other: Callable[[Topic], Iterable[int]]) -> PartitionSelector:
+        """Return a selector for the partitions that both this one and `other` pick."""
+
+        def pick(topic: Topic) -> Iterable[int]:
+            wanted = set(other(topic))
+            return filter(wanted.__contains__, self._pick(topic)) if wanted else ()
+
+        return PartitionSelector(pick, self._may_hold)
 
     def select(self, topics: TopicMap, limit: int | None = None) -> Steps[SelectedPartitions]:
         """Incrementally select the matching partitions. With a `limit`, stop after the chunk that reaches it."""

@@ -36,6 +36,10 @@ _ALWAYS_SHOWN: Final = ("command", "help")
 FILTER_KEY_HINTS: Final[tuple[KeyEntry, ...]] = (
     ("enter", "apply"), ("esc", "clear"), ("!text", "exclude"), ("~expr", "regular expression"),
 )  # fmt: skip
+QUALIFIER_HINTS: Final[tuple[KeyEntry, ...]] = (
+    ("topic: group: broker:", "related to"), ("is:", "state"), ("!text", "exclude"), ("~expr", "regex"),
+    ("esc", "clear"), ("enter", "apply"),
+)  # fmt: skip
 RECORD_FILTER_KEY_HINTS: Final[tuple[KeyEntry, ...]] = (
     ("key=K", "exact key"), ("word", "contains"), (".field > 1", "JSON"), ("partition=0", "(more in help)"),
     ("esc", "cancel"),
@@ -55,11 +59,12 @@ def key_bar_entries(
     *,
     has_way_back: bool,
     first: Mapping[str, str] = NO_PRIORITY_KEYS,
+    labels: Mapping[str, str] = NO_PRIORITY_KEYS,
 ) -> tuple[KeyEntry, ...]:
     """Return the key hints that fit into `width` cells, most useful first. A wider bar never shows fewer.
 
     `first` maps the view's priority commands to their labels. If it includes the command line, that hint is no
-    longer reserved and can be displaced by those before it.
+    longer reserved and can be displaced by those before it. `labels` replaces the label of any command.
     """
     is_topic_screen = _DELETE in offered and _NON_TOPIC_DELETES.isdisjoint(offered)
     misleading = {_CREATE: not is_topic_screen, "chart": "tail-here" not in offered}
@@ -67,7 +72,7 @@ def key_bar_entries(
     def entry(name: str) -> KeyEntry:
         """Return a command's key and label."""
         command = BY_NAME[name]
-        return key_text(command, keymap), first.get(name, command.title)
+        return key_text(command, keymap), labels.get(name) or first.get(name, command.title)
 
     fixed_entries = [entry(name) for name in _ALWAYS_SHOWN if name not in first]
     fixed_entries.append((entry("quit")[0], "back" if has_way_back else "quit"))

@@ -50,3 +50,7 @@ class TopicGone(Message):
     def __init__(self, name: str) -> None:
         super().__init__()
         self.name = name
+
+
+class _SubjectChanged(Message):
+    """A notification that another object is selected."""

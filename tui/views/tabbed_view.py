@@ -76,6 +76,8 @@ class TabbedView(TableScreen):
         """Refresh the parts common to all tabs. Subclasses fill the active table before calling this."""
         self._end_used_marks()
         self.table.empty_text = self.replace_if_paused(self.table.empty_text)
+        if not self.table.listed_rows.count:
+            self.table.empty_text = self._explained(self.table.empty_text)
         super().update_view()
 
     def focus_content(self) -> None:
@@ -110,6 +112,22 @@ class TabbedView(TableScreen):
         if name in TAB_STEPS:
             tabs = list(self.tables)
             self.go_to_tab(tabs[(tabs.index(self.tab) + TAB_STEPS[name]) % len(tabs)])
+        else:
+            super().run_command(name)
+
+    def _tab_at(self, place: Location | None) -> str | None:
+        """Return the tab of this page that a location stands for, if any."""
+        here = self._location
+        is_here = place and here and (place.screen, place.subject) == (here.screen, here.subject)
+        return place.aspect if place and is_here and place.aspect in self.tables else None
+
+    def _is_showing(self, place: Location | None) -> bool:
+        return self._tab_at(place) == self.tab
+
+    def _show_in_place(self, place: Location) -> bool:
+        if (tab := self._tab_at(place)) is not None:
+            self.go_to_tab(tab)
+        return tab is not None
 
     def export_table(self, name: str, file_format: str) -> bool:
         """Start writing the active tab to a file that is named after the resource and the tab."""

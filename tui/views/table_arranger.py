@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from operator import attrgetter
 from typing import Final
 
@@ -32,6 +32,7 @@ class TableArranger:
         criteria: Callable[[], RowCriteria],
         monotonic: Callable[[], float],
         no_match: Callable[[NameFilter], str] = attrgetter("no_match_message"),
+        select: Callable[[RowModel], Steps[Sequence[int]]] | None = None,
     ) -> None:
         self.sort: tuple[str, bool] | None = None
         """The key of the sort column and whether the order is descending, or None for the view's own order."""
@@ -39,6 +40,7 @@ class TableArranger:
         self._criteria = criteria
         self._monotonic = monotonic
         self._no_match = no_match
+        self._select = select
         self._model = table.model
         self._requested = self._applied = RowCriteria()
         self._arranged: ArrangedRows | None = None
@@ -65,7 +67,8 @@ class TableArranger:
             if is_fresh and (rows := (yield from reapply_order(model, previous.keys))) is not None:
                 self._arranged = previous._replace(rows=rows)
                 return rows
-        arranged = yield from arrange_rows(model, criteria)
+        among = (yield from self._select(model)) if self._select and criteria.name_filter else None
+        arranged = yield from arrange_rows(model, criteria, among)
         self._arranged, self._applied, self._sorted_at = arranged, criteria, self._monotonic()
         return arranged.rows
 

@@ -3,25 +3,30 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Hashable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from pathlib import Path
-from typing import Final
+from typing import ClassVar, Final
 
 from textual import on
 
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject
 from ktui.tui.actions.command import CommandError
-from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Resource
+from ktui.tui.cells._row_filter import passing_rows
 from ktui.tui.cells.row_order import CellSort, RowCriteria, starts_descending
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists._empty_result import explain_empty_result
+from ktui.tui.lists._matching import Matcher
+from ktui.tui.lists._query import STATE, Query
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import InputPriority
 from ktui.tui.lists.sort_argument import parse_sort_argument
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views.keys import FILTER_KEY_HINTS, QUALIFIER_HINTS, KeyEntry
 from ktui.tui.views.messages import OthersInSight, Say
 from ktui.tui.views.table_arranger import TableArranger
 from ktui.tui.views.view import View
@@ -31,6 +36,8 @@ from ktui.widgets.text.cells import NO_VALUE, Cell, ColumnSpec, Line, TextRun, T
 
 MAX_MARKS: Final = 1_000
 """The largest list whose rows can all be marked at once."""
+_ONLY_PROBLEMS: Final = "is:problem"
+_HAVE_PROBLEMS: Final = (Kind.TOPIC, Kind.PARTITION, Kind.BROKER, Kind.GROUP, Kind.CONNECTOR, Kind.MIRRORED)
 _MIN_ROWS_FOR_PROGRESS: Final = 2_000
 
 
@@ -41,14 +48,23 @@ class TableScreen(View):
     includes `effective_marks` in its selection.
     """
 
+    _ROWS: ClassVar[Kind | None] = None
+    """The type of the rows, or CLUSTER for a mix. If None, they are not objects, and qualifiers are plain text."""
+    _SEARCHED: ClassVar[str] = "the names"
+    """What plain text is matched against, if the view does that itself."""
+    _APPLIES_QUALIFIERS: ClassVar[bool] = False
+    """Whether the view asks the matcher itself, because it has too many rows to build them all."""
+    _HAS_PROBLEM_TOGGLE: ClassVar[bool] = False
+    """Whether `z` is a switch of the view that outlasts the filter. Otherwise it adds `is:problem` to the filter."""
+
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self.name_filter = NameFilter()
+        self._parsed = Query(self.name_filter)
         self._arrangers: dict[BigTable, TableArranger] = {}
         self._changes_done = state.changes_done
         self._listed_marks: tuple[object, frozenset[Hashable]] = (None, frozenset())
         """The marks that are among the listed rows, after the rows and marks that they were computed from."""
-        self._location: Location | None = None
 
     @property
     def active_table(self) -> BigTable:
@@ -67,9 +83,12 @@ class TableScreen(View):
         """Fill the active table again, because the user has changed which rows to show or their order."""
         self.update_view()
 
-    def show_location(self, place: Location) -> None:
-        self._location = place
-        super().show_location(place)
+    def _row_subject(self, key: Hashable) -> Subject:
+        """Return what the row with this key stands for. The key is None if the table is empty."""
+        return NO_SUBJECT
+
+    def _current_subject(self) -> Subject:
+        return self._row_subject(self.active_table.cursor_key)
 
     def update_view(self) -> None:
         self._restore_sort()
@@ -116,6 +135,7 @@ class TableScreen(View):
             "mark": table.can_mark and table.cursor_key is not None,
             "mark-all": table.can_mark and table.cursor_key is not None,
             "unmark": bool(self.marks),
+            "problems-only": self._row_kind in _HAVE_PROBLEMS and not self._HAS_PROBLEM_TOGGLE,
         }
         return frozenset(name for name, is_offered in applies.items() if is_offered)
 
@@ -133,6 +153,8 @@ class TableScreen(View):
                 self.sort_by(sort[0], not sort[1])
             case "mark":
                 self.active_table.action_mark()
+            case "problems-only":
+                self._toggle_problems_only()
             case "mark-all":
                 self._mark_all()
             case "unmark":
@@ -168,7 +190,73 @@ class TableScreen(View):
 
     def filter_remark(self) -> Line:
         """Return the title-line note that describes the filter."""
-        return self.name_filter.remark
+        if (error := self._query.error) is not None:
+            return (TextRun(safe(error), Tone.BAD),)
+        note = (TextRun(" (some groups unknown)", Tone.WARN),) if self._lacks_groups else ()
+        return (*self._query.name_filter.remark, *note)
+
+    @property
+    def _lacks_groups(self) -> bool:
+        """Return whether the filter depends on offsets that are not all known, so that it may miss rows."""
+        from ktui.tui.views.topics.consumers import has_all_group_offsets
+
+        needs = (Kind.TOPIC, STATE) if self._row_kind is Kind.GROUP else (Kind.GROUP,)
+        return self._query.uses(*needs) and not has_all_group_offsets(self.state.groups)
+
+    @property
+    def _row_kind(self) -> Kind | None:
+        return self._ROWS
+
+    @property
+    def _active_filter(self) -> NameFilter:
+        return self.row_filter() or self.name_filter
+
+    @property
+    def _query(self) -> Query:
+        if self._parsed.name_filter is not self._active_filter:
+            self._parsed = Query(self._active_filter)
+        return self._parsed
+
+    def _filter_hints(self) -> tuple[KeyEntry, ...]:
+        has_qualifiers = self._row_kind is not None and self.FILTER_HINTS is FILTER_KEY_HINTS
+        return QUALIFIER_HINTS if has_qualifiers else self.FILTER_HINTS
+
+    def _matcher(self) -> Matcher:
+        return Matcher(self._query, self.cluster_state)
+
+    @property
+    def _needs_subjects(self) -> bool:
+        """Return whether the filter takes more than names, so that the arranger applies it instead of the view."""
+        return self._row_kind is not None and not (self._query.is_plain or self._APPLIES_QUALIFIERS)
+
+    @property
+    def _matches_name(self) -> Callable[[str], bool]:
+        """Return the test that a view applies to names while it builds its rows."""
+        return (NameFilter() if self._needs_subjects else self._active_filter).matches
+
+    def _passing_rows(self, model: RowModel) -> Steps[Sequence[int]]:
+        return passing_rows(model, self.table_columns(), self._row_subject, self._matcher())
+
+    def _explained(self, empty_text: str) -> str:
+        """Add what was searched and what to try, if the text says that the filter matches nothing."""
+        if self._active_filter.is_empty or empty_text != self._active_filter.no_match_message:
+            return empty_text
+        searched = "all columns except measurements" if self._searches_cells else self._SEARCHED
+        return f"{empty_text}\n{explain_empty_result(self._matcher(), searched, self._row_kind)}"
+
+    @property
+    def _searches_cells(self) -> bool:
+        model = self.active_table.model
+        return self.row_filter() is not None and not (
+            model.count and self._row_subject(model.row(0).key).text
+        )
+
+    def _toggle_problems_only(self) -> None:
+        text = self.filter_text
+        if _ONLY_PROBLEMS in text.split():
+            self.set_filter(text.replace(_ONLY_PROBLEMS, "").strip())
+        else:
+            self.set_filter(f"{_ONLY_PROBLEMS} {text}".strip())
 
     # Sorting
 
@@ -178,19 +266,24 @@ class TableScreen(View):
         table = self.active_table
         if table not in self._arrangers:
             self._arrangers[table] = TableArranger(
-                table, self, lambda: self._row_criteria(table), self.state.monotonic, self._no_match_message
+                table,
+                self,
+                lambda: self._row_criteria(table),
+                self.state.monotonic,
+                self._no_match_message,
+                self._passing_rows,
             )
         return self._arrangers[table]
 
     def _no_match_message(self, name_filter: NameFilter) -> str:
         """Return the message for a table whose rows the arranger has all filtered out."""
-        return name_filter.no_match_message
+        return self._explained(name_filter.no_match_message)
 
     def _row_criteria(self, table: BigTable) -> RowCriteria:
         """Return the sort order and the filter that a table's arranger must apply. A hidden table needs neither."""
         if table is not self.active_table:
             return RowCriteria()
-        name_filter = self.row_filter()
+        name_filter = self._active_filter if self._needs_subjects else self.row_filter()
         return RowCriteria(
             self._cell_sort, None if name_filter is None or name_filter.is_empty else name_filter
         )

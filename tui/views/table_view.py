@@ -109,7 +109,8 @@ class TableView(TableScreen):
 
     def show_model(self, model: RowModel) -> None:
         """Display a newly built row model. After a filter change, move the cursor to an exact match if there is one."""
-        self.table.empty_text = self.replace_if_paused(self.empty_text(model))
+        empty_text = self.replace_if_paused(self.empty_text(model))
+        self.table.empty_text = empty_text if model.count else self._explained(empty_text)
         previous_key = self.table.cursor_key
         self.table.show(model)
         self._displayed_filter = self.name_filter.text
@@ -242,11 +243,11 @@ class TableView(TableScreen):
     # Commands
 
     def offered_commands(self) -> frozenset[str]:
-        """Return the names of the copy, history and filter commands that currently apply."""
+        """Return the names of the commands of the selected object and of every list."""
         offered = {"filter", "copy"} if self.table.cursor_key is not None else {"filter"}
         if self.history_location() is not None:
             offered.add("history")
-        return frozenset(offered)
+        return super().offered_commands() | offered
 
     @on(BigTable.Highlighted)
     def _handle_cursor_move(self, event: BigTable.Highlighted) -> None:

@@ -18,19 +18,23 @@ from ktui.adapters.cluster.model import _CUT_OFF, _LISTED_AS_PROBLEMS, ReadFailu
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.aliases import method_aliases
+from ktui.tui._subject import NO_SUBJECT, Kind, Ref, Subject, subject_of
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME
-from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.resource_types import KINDS
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.actions.selection import Resource, Selection
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.formats import age
 from ktui.tui.text.read_failures import DEFAULT_FAILURE_LINES, read_failure_lines
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views import _object_keys
+from ktui.tui.views._choices import commands_with_choice
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.keys import FILTER_KEY_HINTS, NO_PRIORITY_KEYS, KeyEntry
-from ktui.tui.views.messages import OffersChanged, TaskFailed
+from ktui.tui.views.messages import Navigate, OffersChanged, TaskFailed, _SubjectChanged
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
@@ -96,6 +100,8 @@ class View(Vertical):
         """The navigation history, ending with the current location."""
         self._input_count_when_shown = 0
         self._last_commands: tuple[object, ...] = ()
+        self._last_objects: tuple[Ref, ...] = ()
+        self._location: Location | None = None
 
     def compose(self) -> ComposeResult:
         yield self.title_line
@@ -108,6 +114,7 @@ class View(Vertical):
 
     def show_location(self, place: Location) -> None:
         """Make the view visible at the given location, refresh it and focus its content."""
+        self._location = place
         self._input_count_when_shown = self._input_count
         self.is_shown = True
         self.display = True
@@ -137,10 +144,13 @@ class View(Vertical):
         self.show_faults()
         snapshot = self.state.snapshot
         can_elect = snapshot.authentication_fault is None and not snapshot.is_metadata_frozen
-        offers = self.all_commands(), self.priority_keys(), can_elect
+        offers = self.all_commands(), self.priority_keys(), self._key_labels(), can_elect
         if offers != self._last_commands:
             self._last_commands = offers
             self.post_message(OffersChanged())
+        if (objects := self._current_subject().chain) != self._last_objects:
+            self._last_objects = objects
+            self.post_message(_SubjectChanged())
 
     def tick(self) -> None:
         """Refresh the view. The application calls this once per second."""
@@ -184,6 +194,49 @@ class View(Vertical):
         names, tail = self.offered_commands() | self.table_commands(), self.state._tail
         return names if tail is None else names | tail.commands()
 
+    # The selected object
+
+    def _current_subject(self) -> Subject:
+        """Return what the selected row, or else the screen, stands for. The keys of its type follow from this."""
+        return NO_SUBJECT
+
+    def _filtered_subject(self) -> Subject:
+        """Return the subject with only those related objects that pass the filter."""
+        return self._current_subject()
+
+    def _key_targets(self, subject: Subject | None = None) -> Mapping[str, Ref]:
+        screen = "" if self._location is None else self._location.screen
+        return _object_keys.key_targets(screen, subject or self._current_subject())
+
+    def _key_labels(self) -> Mapping[str, str]:
+        """Return the labels that name a command's target, where that is not the selected row."""
+        subject = self._current_subject()
+        return _object_keys.key_labels(subject, self._key_targets(subject))
+
+    def _commands_with_choice(self) -> frozenset[str]:
+        """Return the commands that apply to one of the row's topics, which the user may have to pick."""
+        subject = self._current_subject()
+        return commands_with_choice(subject, self._key_targets(subject))
+
+    def _can_apply(self, command: str, target: Ref) -> bool:
+        match command:
+            case _ if target.kind is Kind.CONNECTOR:  # Only the Connect screens know its worker.
+                return False
+            case "elect-unclean":
+                return bool(offline_commands(self.state.snapshot, target.name))
+            case "history" if target.kind is Kind.GROUP and self.state.player is not None:
+                return False
+            case "history" | "describe":
+                return not self._is_showing(_object_keys.destination(command, target))
+        return True
+
+    def _is_showing(self, place: Location | None) -> bool:
+        return place == self._location
+
+    def _show_in_place(self, place: Location) -> bool:
+        """Switch to a location that is a tab of this view, and return whether it is one."""
+        return False
+
     # Hooks for `TableScreen`
 
     def table_commands(self) -> frozenset[str]:
@@ -224,11 +277,15 @@ class View(Vertical):
         return ()
 
     def offered_commands(self) -> frozenset[str]:
-        """Return the names of the view-specific commands that are currently available."""
-        return frozenset()
+        """Return the names of the commands that are available. A view adds its own to those of the selected object."""
+        return frozenset(
+            name for name, target in self._key_targets().items() if self._can_apply(name, target)
+        )
 
     def run_command(self, name: str) -> None:
         """Run one of the commands that this view offers."""
+        if (place := self.location_for_command(name)) is not None and not self._show_in_place(place):
+            self.post_message(Navigate(place))
 
     def visible_topics(self) -> Collection[str]:
         """Return the names of the topics that are currently visible in this view."""
@@ -244,29 +301,33 @@ class View(Vertical):
 
     def current_topic(self) -> str | None:
         """Return the topic under the cursor or the topic being shown, or None if there is neither."""
-        return None
+        topic = self._current_subject().nearest(Kind.TOPIC)
+        return None if topic is None else topic.name
 
     def select_row_for(self, command: str) -> None:
         """Move the cursor to a row that recommends `command`, if the command does not apply to the selected row."""
 
     def location_for_command(self, command: str) -> Location | None:
         """Return the location that `command` opens from the selected row, or None to use the command's default."""
-        return None
+        target = self._key_targets().get(command)
+        return None if target is None else _object_keys.destination(command, target)
 
     def history_location(self) -> Location | None:
         """Return the location of the selected resource's history, or None if it has no history."""
-        topic = self.current_topic()
-        return None if topic is None else Location(ScreenName.TOPIC, topic, "history")
+        target = self._key_targets().get("history") or subject_of(Kind.TOPIC, self.current_topic()).object
+        is_offered = target is not None and self._can_apply("history", target)
+        return _object_keys.destination("history", target) if target and is_offered else None
 
     def current_selection(self) -> Selection:
         """Return the selected resources, which a change command would apply to."""
-        topic = self.current_topic()
-        return Selection() if topic is None else Selection(topics=(topic,))
+        if (topic := self.current_topic()) is not None:
+            return Selection(topics=(topic,))
+        return _object_keys.selection_of(next(iter(self._current_subject().chain), None))
 
     def selection_for_command(self, command: str) -> Selection:
-        """Return the resources that `command` applies to. The default is the current selection."""
-        del command
-        return self.current_selection()
+        """Return the resources that `command` applies to."""
+        shown, target = self.current_selection(), self._key_targets().get(command)
+        return shown if target is None else _object_keys.selection_for(command, target, shown)
 
     def pinned_topics(self) -> Collection[str]:
         """Return the topics marked in this view, whose partition history is kept even while they are not visible."""
@@ -289,6 +350,9 @@ class View(Vertical):
 
     def set_filter(self, text: str) -> None:
         """Apply a filter, so that only matching rows are shown."""
+
+    def _filter_hints(self) -> tuple[KeyEntry, ...]:
+        return self.FILTER_HINTS
 
     def filter_prompt(self) -> str:
         """Return the text that the filter bar opens with."""

@@ -19,7 +19,8 @@ from ktui.widgets.tables.regions import line_regions
 from ktui.widgets.tables.rows import EMPTY_MODEL, OrderedRows, Row, RowModel
 from ktui.widgets.tables.table_lines import GUTTER
 from ktui.widgets.tables.table_painter import TablePainter
-from ktui.widgets.text.cells import ColumnSpec
+from ktui.widgets.text.cells import ColumnSpec, TextRun, plain
+from ktui.widgets.text.fitting import wrap_line
 from ktui.widgets.text.tones import ToneStyles, tone_css
 
 HEADER_HEIGHT = 1
@@ -238,7 +239,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     @empty_text.setter
     def empty_text(self, text: str) -> None:
         self._empty_text = text
-        self._repaint_changed(range(EMPTY_TEXT_LINE, EMPTY_TEXT_LINE + 1))
+        if not self._model.count:
+            self._repaint_changed()
 
     def show(self, model: RowModel) -> None:
         """Display a new immutable model, keeping the cursor and scroll position on the same rows.
@@ -440,8 +442,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
             return _RenderedLine(self._painter.header(width, self._sort))
         index = self.scroll_offset.y + y - HEADER_HEIGHT
         if index >= self._model.count:
-            is_empty = not self._model.count and y == EMPTY_TEXT_LINE
-            return _RenderedLine(self._painter.placeholder(self._empty_text if is_empty else "", width))
+            text = "" if self._model.count else _message_line(self._empty_text, width, y - EMPTY_TEXT_LINE)
+            return _RenderedLine(self._painter.placeholder(text, width))
         cursor, cached = index == self._index, self._row_cache.get(index)
         if cached and cached.cursor == cursor:
             return cached
@@ -508,3 +510,10 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
             self.move_to_index(index)
             if event.chain == 2:
                 self.action_select()
+
+
+def _message_line(message: str, width: int, number: int) -> str:
+    """Return one line of the wrapped message of an empty table, or nothing outside it."""
+    room = max(2, width - GUTTER)
+    lines = [piece for text in message.splitlines() for piece in wrap_line((TextRun(text),), room)]
+    return plain(lines[number]) if 0 <= number < len(lines) else ""

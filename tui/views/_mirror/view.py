@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, ClassVar, Final
 
+from ktui.adapters._mirror.model import MirroredTopic
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps, StepTimer
+from ktui.tui._subject import NO_SUBJECT, Kind, Ref, Subject, subject_of
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text import _mirror as words
@@ -50,6 +52,7 @@ class MirrorView(DetailedTableView):
     COLUMNS = rows.COLUMNS
     HAS_FILTER = False
     KEEPS_DETAILS = True
+    _ROWS = Kind.MIRRORED
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -162,3 +165,14 @@ class MirrorView(DetailedTableView):
             return f"No MirrorMaker flow between this cluster and {safe(result.peer)} was found."
         advice = " :mirror PROFILE names the other cluster." if self.state.settings.can_switch else ""
         return f"No MirrorMaker flow into this cluster was found.{advice}"
+
+    def _row_subject(self, key: Hashable) -> Subject:
+        if (entry := self._entries.get(key)) is None:
+            return NO_SUBJECT
+        item = entry.item
+        topics = (item.name, item.target_name) if isinstance(item, MirroredTopic) else item.topics
+        related = (
+            subject_of(Kind(entry.kind), item.name),
+            *(subject_of(Kind.TOPIC, name) for name in topics),
+        )
+        return Subject(Ref(Kind.MIRRORED, item.name), related=lambda: related)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.acls.queries import fetch_acls
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject, subject_of
 from ktui.tui.actions.selection import Selection
 from ktui.tui.resources.acls import SelectedAcl
 from ktui.tui.views.acls import rows as acl_rows
@@ -34,18 +35,30 @@ class AclsView(AccessView[AclEntry]):
     CAN_MARK = True
     TITLE = "ACLs"
     NONE = "No ACLs. Only super users have access, unless allow.everyone.if.no.acl.found=true."
+    _ROWS = Kind.ACL
+    _SEARCHED = "principals and resource names"
 
     async def fetch(self, cluster: LiveCluster) -> tuple[AclEntry, ...]:
         return await fetch_acls(cluster.pool)
 
     def rows(self, values: tuple[AclEntry, ...]) -> list[Row]:
-        return acl_rows.acl_rows(values, self.name_filter.matches, self.sort[0])
+        return acl_rows.acl_rows(values, self._matches_name, self.sort[0])
 
-    def current_topic(self) -> str | None:
-        """Return the topic that the selected ACL names literally, or None for any other ACL."""
-        key = self.table.cursor_key
-        is_topic = isinstance(key, AclEntry) and key.kind == "Topic" and key.pattern == "literal"
-        return key.name if is_topic and isinstance(key, AclEntry) and key.name != "*" else None
+    def _row_subject(self, key: Hashable) -> Subject:
+        """Return the ACL, with the topic or group that it names, or with all those that its pattern covers."""
+        if not isinstance(key, AclEntry):
+            return NO_SUBJECT
+        subject = subject_of(Kind.ACL, f"{key.principal} on {key.name}").searched_by(key.principal, key.name)
+        if key.kind not in ("Topic", "Group"):
+            return subject
+        kind = Kind(key.kind.lower())
+        if key.pattern == "literal" and key.name != "*":
+            return subject.within(kind, key.name)
+        prefix = "" if key.pattern == "literal" else key.name
+        known = self.state.snapshot.topics if kind is Kind.TOPIC else self.state.groups.listed
+        return subject._replace(
+            related=lambda: (subject_of(kind, each.name) for each in known if each.name.startswith(prefix))
+        )
 
     def offered_commands(self) -> frozenset[str]:
         """Return the table commands, plus those that create ACLs and delete the selected ACL."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from textual import on
@@ -13,6 +13,7 @@ from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
@@ -122,8 +123,10 @@ class BrokerSettingsView(TableView):
         return self.name_filter.no_match_message
 
     def offered_commands(self) -> frozenset[str]:
-        row_commands = set() if self.table.cursor_key is None else {"open"}
-        return super().offered_commands() | {"edit-config"} | row_commands
+        return super().offered_commands() | (set() if self.table.cursor_key is None else {"open"})
+
+    def _row_subject(self, key: Hashable) -> Subject:
+        return NO_SUBJECT.within(Kind.BROKER, self._broker)
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

@@ -14,6 +14,7 @@ from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.problems.model import ProblemKind
+from ktui.tui._subject import Kind, Ref, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.rates import RATE, RateRenderer
@@ -24,7 +25,6 @@ from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.labels import CORDONED_LABEL
 from ktui.tui.text.latency import slow_brokers_text
-from ktui.tui.text.sanitise import safe
 from ktui.tui.views.balance.banner import BalanceBanner
 from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.brokers._placement.panel import PlacementMap
@@ -93,6 +93,7 @@ class BrokersView(DetailedTableView):
     GREATEST_FIRST = brokers.GREATEST_FIRST
     HAS_FILTER = False
     CAN_MARK = True
+    _ROWS = Kind.BROKER
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -189,7 +190,7 @@ class BrokersView(DetailedTableView):
         return (self._map if self._map.is_active else self).name_filter.text
 
     def filter_remark(self) -> Line:
-        return (self._map if self._map.is_active else self).name_filter.remark
+        return self._map.name_filter.remark if self._map.is_active else super().filter_remark()
 
     def set_filter(self, text: str) -> None:
         """Filter the map's topics while the map is active, and otherwise the brokers."""
@@ -204,7 +205,7 @@ class BrokersView(DetailedTableView):
         if not self._map.display:
             return super()._no_match_message(name_filter)
         keys = f"esc, {self.state.key('next-tab')} and {self.state.key('filter')}"
-        return f"No broker matches /{safe(name_filter.text)}. To filter the map's topics, press {keys}."
+        return f"{super()._no_match_message(name_filter)}\nTo filter the map's topics, press {keys}."
 
     def clipboard_text(self) -> str | None:
         """Return the numbers of the map's cell while the map is active, and otherwise the broker's row."""
@@ -330,32 +331,23 @@ class BrokersView(DetailedTableView):
         if self._balance.has_balance:
             offered |= {"cancel-balance"}
         if isinstance(self.table.cursor_key, int):
-            offered |= {"open", "describe", "edit-config", "move", "why-here", "leaders-only", "out-of-sync"}
+            offered |= {"open"}
         return offered
 
     def run_command(self, name: str) -> None:
-        """Open the selected broker's configs or filtered partitions, or switch between the table and the map."""
-        key = self.table.cursor_key
-        if name == "describe" and isinstance(key, int):
-            self.post_message(Navigate(Location(ScreenName.BROKER_SETTINGS, key)))
-        elif name in ("leaders-only", "out-of-sync") and isinstance(key, int):
-            self.post_message(Navigate(Location(ScreenName.BROKER, key, name)))
-        elif name in ("next-tab", "previous-tab"):
+        if name in ("next-tab", "previous-tab"):
             self._activate(is_map=not self._map.is_active)
         else:
             super().run_command(name)
 
-    def location_for_command(self, command: str) -> Location | None:
-        """Return the selected broker's latency for `why-here`."""
-        key = self.table.cursor_key
-        if command == "why-here" and isinstance(key, int):
-            return Location(ScreenName.LATENCY, key)
-        return super().location_for_command(command)
+    def _row_subject(self, key: Hashable) -> Subject:
+        return subject_of(Kind.BROKER, key)
 
-    def current_topic(self) -> str | None:
-        """Return the topic under the map's cursor, or None while the keys apply to the table."""
-        key = self._map.grid.cursor_key
-        return key if self._map.is_active and isinstance(key, str) else None
+    def _current_subject(self) -> Subject:
+        topic, broker = self._map.grid.cursor_key, super()._current_subject()
+        if self._map.is_active and isinstance(topic, str):
+            return Subject(Ref(Kind.TOPIC, topic), broker.chain)
+        return broker
 
     def resource_for(self, key: Hashable) -> SelectedBroker | None:
         """Return the broker with this ID."""
@@ -365,10 +357,12 @@ class BrokersView(DetailedTableView):
         """Return the broker under the cursor as the selection."""
         return Selection(resource=self.resource_for(self.table.cursor_key))
 
-    def history_location(self) -> Location | None:
-        """Return the location of the selected broker's events, or None if no broker is selected."""
-        key = self.table.cursor_key
-        return Location(ScreenName.EVENTS, key) if isinstance(key, int) else None
+    def selection_for_command(self, command: str) -> Selection:
+        """Return the selection. In the map, a reassignment moves the selected topic off the selected broker."""
+        broker, topic = self.table.cursor_key, self.current_topic()
+        if command == "move" and topic is not None and isinstance(broker, int):
+            return Selection(resource=SelectedBroker(broker, topic))
+        return super().selection_for_command(command)
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
 
 from textual import on
@@ -18,6 +18,7 @@ from ktui.adapters.groups.causes.inconclusive import is_inconclusive, with_known
 from ktui.adapters.groups.causes.inspection import GroupInspection
 from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.adapters.groups.model import GroupDetail
+from ktui.tui._subject import Kind, Subject, partition_subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
@@ -83,6 +84,7 @@ class CausesView(DetailedTableView):
     }
     COLUMNS = rows.COLUMNS
     HAS_FILTER = False
+    _ROWS = Kind.PARTITION
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -236,8 +238,7 @@ class CausesView(DetailedTableView):
         return f"Known so far: {known}. {pending}" if known else pending
 
     def offered_commands(self) -> frozenset[str]:
-        row_commands = {"open"} if self.table.cursor_key is not None else set()
-        return super().offered_commands() | {"reset-offsets"} | row_commands
+        return super().offered_commands() | (set() if self.table.cursor_key is None else {"open"})
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the priority keys, labelling the offset reset "skip record" if the group is stuck on a record."""
@@ -256,24 +257,17 @@ class CausesView(DetailedTableView):
         group = SelectedGroup(self._group, _describe_record(finding) if is_stuck else "")
         return Selection((finding.topic,), partitions, resource=group)
 
-    def history_location(self) -> Location | None:
-        """Return the location of the group's history."""
-        return Location(ScreenName.GROUP_HISTORY, self._group)
-
-    def current_topic(self) -> str | None:
-        """Return the topic of the selected finding, if it has one."""
-        return None if self._selected_finding is None else self._selected_finding.topic
+    def _row_subject(self, key: Hashable) -> Subject:
+        found = ((each.topic, each.partition) for each in self._findings if rows.finding_key(each) == key)
+        return partition_subject(next(found, None)).within(Kind.GROUP, self._group)
 
     def location_for_command(self, command: str) -> Location | None:
-        """Return the location of the selected finding's record for `tail-here`, or None in any other case."""
-        location = (
-            None
-            if self._selected_finding is None
-            else rows.finding_location(self._selected_finding, self._group)
-        )
-        return (
-            location if command == "tail-here" and location and location.screen == ScreenName.TAIL else None
-        )
+        """Return the records that the selected cause points to for `tail-here`."""
+        if command == "tail-here" and (finding := self._selected_finding) is not None:
+            location = rows.finding_location(finding, self._group)
+            if location is not None and location.screen == ScreenName.TAIL:
+                return location
+        return super().location_for_command(command)
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

@@ -13,6 +13,7 @@ from textual.widget import Widget
 from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.adapters.rates.keys import RateKey
 from ktui.adapters.rates.snapshot import EMPTY_RATES
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.state import ConsoleState
@@ -214,17 +215,15 @@ class ChartView(View):
         return (tuple(runs),)
 
     def offered_commands(self) -> frozenset[str]:
-        return frozenset(
-            {
-                "next-tab",
-                "shorter",
-                "longer",
-                "break-down",
-                "export",
-                "copy",
-                *(("open",) if self._has_past else ()),
-            }
-        )
+        offered = super().offered_commands() | {
+            "next-tab",
+            "shorter",
+            "longer",
+            "break-down",
+            "export",
+            "copy",
+        }
+        return offered | {"open"} if self._has_past else offered
 
     def run_command(self, name: str) -> None:
         """Switch the measure, change the time range or export the chart."""
@@ -241,6 +240,8 @@ class ChartView(View):
                 self._toggle_breakdown()
             case "export":
                 self.post_message(Say(self._export()))
+            case _:
+                super().run_command(name)
         self.update_view()
 
     def _toggle_breakdown(self) -> None:
@@ -267,14 +268,18 @@ class ChartView(View):
         """Return the topics in the chart."""
         return chart.subject_topics(self._subject)
 
-    def current_topic(self) -> str | None:
-        """Return the first topic in the chart, or None if the chart has no topics."""
-        names = chart.subject_topics(self._subject)
-        return names[0] if names else None
+    def _current_subject(self) -> Subject:
+        if isinstance(self._subject, int):
+            return NO_SUBJECT.within(Kind.BROKER, self._subject)
+        return NO_SUBJECT.within(Kind.TOPIC, next(iter(chart.subject_topics(self._subject)), None))
 
     def location_for_command(self, command: str) -> Location | None:
         """Return this chart's own location for the `chart` command, or None for other commands."""
-        return Location(ScreenName.CHART, self._subject) if command == "chart" else None
+        return (
+            Location(ScreenName.CHART, self._subject)
+            if command == "chart"
+            else super().location_for_command(command)
+        )
 
     def clipboard_text(self) -> str | None:
         """Return the chart as plain text."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from enum import StrEnum
 from functools import partial
 from typing import TYPE_CHECKING, Any, ClassVar, Final
@@ -14,6 +14,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
+from ktui.tui._subject import Kind, Subject, partition_subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.feed_calls import run_on_feed
@@ -21,6 +22,7 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.resources.connectors import SelectedConnector
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors import page_rows
+from ktui.tui.views.connectors._subject import connector_subject
 from ktui.tui.views.connectors.lines import connector_failures
 from ktui.tui.views.connectors.view import (
     CONNECTOR_COMMANDS,
@@ -175,7 +177,7 @@ class ConnectorView(TabbedView):
 
     def _active_tab_rows(self, connector: Connector) -> list[Row]:
         """Return the filtered rows of the active tab."""
-        state, matches = self.state, self.name_filter.matches
+        state, matches = self.state, self._matches_name
         response = None if self.tab not in self._readers else self._readers[self.tab].value
         match self.tab:
             case ConnectorTab.TASKS:
@@ -248,7 +250,7 @@ class ConnectorView(TabbedView):
         offered = {"next-tab", "copy", "filter", *CONNECTOR_COMMANDS}
         if self._can_open_row(connector):
             offered.add("open")
-        return frozenset(offered)
+        return super().offered_commands() | offered
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the priority keys, which include restart only if something has failed."""
@@ -276,16 +278,11 @@ class ConnectorView(TabbedView):
             else Selection(resource=SelectedConnector(connector.name, connector.connect))
         )
 
-    def current_topic(self) -> str | None:
-        """Return the topic under the cursor, or else the connector's topic if it has exactly one."""
-        connector, key = self._connector, self.table.cursor_key
-        if connector is None:
-            return None
-        if self.tab == ConnectorTab.TOPICS and isinstance(key, str):
-            return key
-        if self._shows_group_offsets and isinstance(key, tuple):
-            return str(key[0])
-        return connector.only_topic
+    def _row_subject(self, key: Hashable) -> Subject:
+        if key is None or not (self.tab == ConnectorTab.TOPICS or self._shows_group_offsets):
+            return connector_subject(self._connector, self.state.snapshot.topics)
+        subject = partition_subject(key if isinstance(key, tuple) else (key, None))
+        return subject.within(Kind.CONNECTOR, self.subject).searched_by(subject.chain[0].name)
 
     def clipboard_text(self) -> str | None:
         """Return the full stack traces on the trace tab, or the selected row on any other tab."""
@@ -343,6 +340,12 @@ class ConnectorView(TabbedView):
         self.post_message(
             Navigate(Location(ScreenName.TAIL, position.topic, f"partition={position.partition}", start))
         )
+
+    @property
+    def _row_kind(self) -> Kind | None:
+        if self.tab == ConnectorTab.TOPICS:
+            return Kind.TOPIC
+        return Kind.PARTITION if self._shows_group_offsets else None
 
 
 async def _find_failing_record(

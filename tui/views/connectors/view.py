@@ -11,6 +11,7 @@ from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
+from ktui.tui._subject import Kind, Subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
@@ -18,6 +19,7 @@ from ktui.tui.resources.connectors import SelectedConnector
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors import rows
+from ktui.tui.views.connectors._subject import connector_subject
 from ktui.tui.views.connectors.lines import detail_lines
 from ktui.tui.views.detailed_table import DetailedTableView, heading
 from ktui.tui.views.groups.rows import MAX_PREFETCHED_GROUPS
@@ -80,6 +82,8 @@ class ConnectorListView(DetailedTableView):
     GREATEST_FIRST = rows.GREATEST_FIRST
     KEEPS_DETAILS = True
     CAN_MARK = True
+    _ROWS = Kind.CONNECTOR
+    _SEARCHED = "connector names"
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -92,7 +96,7 @@ class ConnectorListView(DetailedTableView):
 
     def _matches_filters(self, connector: Connector) -> bool:
         """Return whether a connector matches the name filter and uses the view's topic, if one is set."""
-        return self.name_filter.matches(connector.name) and (
+        return self._matches_name(connector.name) and (
             self._topic is None or connector.uses_topic(self._topic)
         )
 
@@ -181,10 +185,8 @@ class ConnectorListView(DetailedTableView):
         """Return the connector under the cursor as the selection."""
         return Selection(resource=self.resource_for(self.table.cursor_key))
 
-    def current_topic(self) -> str | None:
-        """Return the selected connector's topic if it has exactly one, or else None."""
-        connector = self._selected_connector()
-        return None if connector is None else connector.only_topic
+    def _row_subject(self, key: Hashable) -> Subject:
+        return connector_subject(self.state.connectors.by_name.get(str(key)), self.state.snapshot.topics)
 
     def title(self) -> Line:
         suffix = "" if self._topic is None else f" using {safe(self._topic)}"

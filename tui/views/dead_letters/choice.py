@@ -33,10 +33,10 @@ class DeadLetterTopics(TopicsView):
 
     def _build_predicate(self) -> Callable[[Topic], bool]:
         """Return a predicate that accepts possible dead-letter topics that match the name filter."""
-        matches = self.name_filter.matches
         connector_topics = {connector.dead_letters for connector in self.state.connectors.connectors or ()}
         return lambda topic: (
-            (may_be_dead_letter_topic(topic.name) or topic.name in connector_topics) and matches(topic.name)
+            (may_be_dead_letter_topic(topic.name) or topic.name in connector_topics)
+            and self._topic_matcher.matches_topic(topic)
         )
 
     def show_location(self, place: Location) -> None:
@@ -56,8 +56,7 @@ class DeadLetterTopics(TopicsView):
         return super().empty_text(model)
 
     def offered_commands(self) -> frozenset[str]:
-        """Return only the topic list's commands for opening, filtering and copying."""
-        return super().offered_commands() & {"open", "filter", "copy"}
+        return super().offered_commands() - {"internal", "problems-only"}
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

@@ -21,6 +21,7 @@ from ktui.adapters.dead_letters.causes import (
 )
 from ktui.adapters.dead_letters.letter import LetterId
 from ktui.adapters.dead_letters.names import has_dead_letter_name
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
@@ -274,18 +275,18 @@ class DeadLettersView(DetailedTableView):
 
     def offered_commands(self) -> frozenset[str]:
         """Return the table commands except history, plus open and send back if a dead letter is selected."""
-        offered = super().offered_commands() - {"history"}
+        offered = super().offered_commands()
         return offered if self._selected_letter() is None else offered | {"open", "send-back"}
 
     def location_for_command(self, command: str) -> Location | None:
         """Return the location of the selected dead letter's record for `tail-here`, or None in any other case."""
         letter = None if self._cause_id is None else self._selected_letter()
         if letter is None or command != "tail-here":
-            return None
+            return super().location_for_command(command)
         return Location(ScreenName.TAIL, self._topic, f"partition={letter.id[0]}", start=f"+{letter.id[1]}")
 
-    def current_topic(self) -> str | None:
-        return self._topic
+    def _row_subject(self, key: Hashable) -> Subject:
+        return NO_SUBJECT.within(Kind.TOPIC, self._topic)
 
     def resource_for(self, key: Hashable) -> SelectedDeadLetters | None:
         """Return the dead letters of the cause with this ID."""

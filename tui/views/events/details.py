@@ -67,16 +67,22 @@ def entry_lines(entry: TimelineEntry, look: EventTimeFormat, width: int) -> Sequ
     return (header, *((TextRun(_INDENT), *part) for part in wrap_line((text,), width - len(_INDENT) - 1)))
 
 
-def event_group_lines(story: EventGroup, look: EventTimeFormat, width: int, height: int) -> Sequence[Line]:
-    """Return a heading and as many of a group's events as fit, or no lines if its row already shows everything."""
+def event_group_lines(
+    story: EventGroup, look: EventTimeFormat, width: int, height: int, listed: Sequence[int] | None = None
+) -> Sequence[Line]:
+    """Return a heading and as many of a group's events as fit, or no lines if its row already shows everything.
+
+    `listed` holds the indexes of the events that pass the filter.
+    """
     if not is_expandable(story):
         return ()
     summary = [part for part in (describe_consequences(story), describe_outcome(story, look.now)) if part]
     rest = TextRun(f"  {', '.join(summary)}" if summary else "", Tone.MUTED)
     header = heading((TextRun(event_group_title(story), event_group_tone(story)), rest), width)
     available = max(1, height - 1)
-    shown = story.size if story.size <= available else available - 1
-    entries = [story.entry(index) for index in range(shown)]
+    listed = listed or range(story.size)
+    shown = len(listed) if len(listed) <= available else available - 1
+    entries = [story.entry(index) for index in listed[:shown]]
     cells = [(entry, *split_event_text(entry)) for entry in entries]
     times = [f"{_INDENT}{format_entry_time(entry, look.times, look.now)}  " for entry in entries]
     facts_width = max(
@@ -94,7 +100,7 @@ def event_group_lines(story: EventGroup, look: EventTimeFormat, width: int, heig
         )
         for time, subject, (entry, _, description) in zip(times, subjects, cells, strict=True)
     ]
-    remaining = story.size - shown
+    remaining = len(listed) - shown
     if remaining:
         lines.append((TextRun(f"{_INDENT}and {number(remaining)} more", Tone.MUTED),))
     wrapped = [part for line in lines for part in wrap_line(line, width)]

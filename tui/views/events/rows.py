@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from array import array
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Final
@@ -13,16 +13,19 @@ from typing import Final
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
-from ktui.adapters.timeline.changes import ChangeBlock
-from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.adapters.timeline.kinds import UNCLEAN
 from ktui.adapters.timeline.milestones import with_milestones
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
+from ktui.tui._subject import NO_SUBJECT
 from ktui.tui.cells._names import topic_names
 from ktui.tui.cells.values import time_cell
 from ktui.tui.console._saved.history import TimelineWithHistory
+from ktui.tui.lists._matching import EffectMatcher
+from ktui.tui.lists._query import Query
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.events import (
     OBSERVED,
@@ -36,6 +39,7 @@ from ktui.tui.text.events import (
 )
 from ktui.tui.text.formats import number
 from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.events import _subjects
 from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
@@ -48,7 +52,6 @@ COLUMNS: Final = (
     ColumnSpec("outcome", "", 12, Align.RIGHT),
 )
 CLOSED, OPEN = "▸", "▾"
-TOPICS_PER_STEP: Final = 2_000
 
 
 def is_expandable(story: EventGroup) -> bool:
@@ -218,6 +221,13 @@ class EventGroupFilter:
         self._broker = broker
         self._cached_matches: dict[EventGroup, bool] = {}
         self._times: TimeFormatter | None = None
+        self._matcher = EffectMatcher(Query(name_filter), ClusterState())
+
+    def _use_state(self, state: ClusterState) -> None:
+        """Look up brokers and groups in a newer cluster state."""
+        before, self._matcher = self._matcher, EffectMatcher(self._matcher.query, state)
+        if self._matcher.cache_key != before.cache_key:
+            self._cached_matches = {}
 
     def select(
         self, view: TimelineSnapshot, opened: Collection[int], times: TimeFormatter | None = None
@@ -250,53 +260,33 @@ class EventGroupFilter:
         return FilteredEventGroups(groups, entries)
 
     def _matches(self, group: EventGroup) -> Steps[bool]:
-        """Check incrementally whether a group involves the broker and its text or topics pass the filter."""
+        """Check incrementally whether a group involves the broker and passes the filter."""
         if self._broker is not None and not _involves_broker(group, self._broker):
             return False
         if self._filter.is_empty:
             return True
-        matches = self._filter.matches
-        combine = any if not self._filter.is_inverse else all
         # Match the time only if the filter looks like one, because a broker ID such as 3 occurs in most timestamps.
         is_time = ":" in self._filter.text
         when = f" {self._times.clock(group.started_at)}" if self._times and is_time else ""
-        if (
-            matches(f"{event_group_title(group)} {describe_consequences(group)}{when}")
-            is not self._filter.is_inverse
-        ):
-            return not self._filter.is_inverse
-        for part in group.parts:
-            names = part.topics
-            for first in range(0, len(names), TOPICS_PER_STEP):
-                found = combine(map(matches, names[first : first + TOPICS_PER_STEP]))
-                if found is not self._filter.is_inverse:
-                    return found
-                yield
-        return self._filter.is_inverse
+        text = f"{event_group_title(group)} {describe_consequences(group)}{when}"
+        return (
+            yield from self._matcher.first_effect(_subjects.group_subject(group).searched_by(text))
+        ) is not None
 
     def _matching_entries(self, group: EventGroup) -> Steps[Sequence[int] | None]:
-        """Find the indexes of a group's events whose topic matches the filter, incrementally.
+        """Find the indexes of a group's events that pass the filter, incrementally.
 
-        Returns None, meaning all events, if no topic matches, because the filter then matched the group itself.
+        Returns None, meaning all events, if none passes, because the filter then matched the group itself.
         """
-        found = array("i")
-        start = 0
-        for part in group.parts:
-            for row in _matching_indexes(part, self._filter.matches):
-                found.append(start + row)
-            start += part.size
+        found: list[int] = []
+        for effect, positions in _subjects.event_subjects(group):
+            passing = self._matcher.passing(NO_SUBJECT, effect)
+            if passing is not None and passing.object is not None and passing.object != effect.object:
+                found += (each for each in positions if group.entry(each).partition in passing.object.indexes)
+            elif passing is not None:
+                found += positions
             yield
-        return found or None
-
-
-def _matching_indexes(part: EntryBatch, matches: Callable[[str], bool]) -> Iterator[int]:
-    """Yield the indexes of the events in one part of a group whose topic name matches."""
-    if isinstance(part, ChangeBlock):
-        topic_indexes = {topic_index for topic_index, name in enumerate(part.topics) if matches(name)}
-        if topic_indexes:
-            yield from (row for row, topic_index in enumerate(part.topic) if topic_index in topic_indexes)
-    elif any(map(matches, part.topics)):
-        yield 0
+        return array("i", sorted(found)) or None
 
 
 def _involves_broker(group: EventGroup, broker: int) -> bool:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from functools import partial
 from typing import ClassVar
 
 from textual import on
@@ -12,16 +13,19 @@ from textual.widget import Widget
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.milestones import Milestone
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.recordings import is_recorded
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.event_json import entry_line
 from ktui.tui.exports.new_files import write_new_files
+from ktui.tui.lists._matching import EffectMatcher
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.events import OBSERVED, summarize_event_group
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.events import rows as events
+from ktui.tui.views.events._subjects import entry_subject, group_subject
 from ktui.tui.views.events.details import earlier_events_hint, entry_lines, event_group_lines
 from ktui.tui.views.events.rows import FilteredEventGroups
 from ktui.tui.views.help_page import HelpPage
@@ -53,6 +57,9 @@ class EventsView(DetailedTableView):
     KEYS: ClassVar[Mapping[str, str]] = {"open": "open", "filter": "filter", "export": "export"}
     COLUMNS = events.COLUMNS
     KEEPS_DETAILS = True
+    _ROWS = Kind.CLUSTER
+    _SEARCHED = "events and all that they affected"
+    _APPLIES_QUALIFIERS = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -90,6 +97,7 @@ class EventsView(DetailedTableView):
     def build(self) -> Steps[RowModel]:
         """Filter the timeline incrementally and build its row model."""
         state = self.state
+        self._search._use_state(state.picture)
         groups = yield from self._search.select(state.timeline, self._expanded, state.times)
         return events.EventRows(
             groups, events.EventTimeFormat(state.times, state.now()), state.snapshot.topics
@@ -97,7 +105,6 @@ class EventsView(DetailedTableView):
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the list of events in the selected group, or the untruncated text of a single event."""
-        yield from ()
         model, index = self.table.model, self.table.cursor_index
         if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
             return ()
@@ -107,7 +114,8 @@ class EventsView(DetailedTableView):
             return entry_lines(group.entry(entry_index or 0), time_format, self.size.width)
         if group.id in self._expanded:
             return ()
-        return event_group_lines(group, time_format, self.size.width, self.detail_height)
+        listed = None if self.name_filter.is_empty else (yield from self._search._matching_entries(group))
+        return event_group_lines(group, time_format, self.size.width, self.detail_height, listed)
 
     @property
     def _keeps_details(self) -> bool:
@@ -174,15 +182,14 @@ class EventsView(DetailedTableView):
         if location is not None:
             self.post_message(Navigate(location))
 
-    def current_topic(self) -> str | None:
-        """Return the topic of the selected event, or None if it has none or an expandable group is selected."""
-        model, index = self.table.model, self.table.cursor_index
-        if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
-            return None
+    def _row_subject(self, key: Hashable) -> Subject:
+        model = self.table.model
+        if not isinstance(model, events.EventRows) or (index := model.index_of(key)) is None:
+            return NO_SUBJECT
         group, entry_index = model.event_at(index)
-        if entry_index is None and events.is_expandable(group):
-            return None
-        return group.entry(entry_index or 0).topic if group.size else None
+        if not group.size or (entry_index is None and events.is_expandable(group)):
+            return group_subject(group)
+        return entry_subject(group.entry(entry_index or 0))
 
     async def _export(self) -> None:
         """Export the listed events to the current directory, and report the result in a notification."""
@@ -190,6 +197,13 @@ class EventsView(DetailedTableView):
         if isinstance(model, events.EventRows):
             message = await asyncio.to_thread(_write_export_files, model.chosen, self.state)
             self.post_message(Say(message))
+
+    def _matcher(self) -> EffectMatcher:
+        return EffectMatcher(self._query, self.cluster_state)
+
+    def _filtered_subject(self) -> Subject:
+        subject = self._current_subject()
+        return subject._replace(related=partial(self._matcher().effects, subject))
 
 
 def _event_location(entry: TimelineEntry) -> Location | None:

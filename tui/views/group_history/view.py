@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from datetime import timedelta
 from typing import TYPE_CHECKING, ClassVar, Final
 
@@ -13,11 +13,10 @@ from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.history.lag import GroupHistory, compute_history, read_history
 from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject
 from ktui.tui.actions.page_stack import Location
-from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.group_history import rows
 from ktui.tui.views.help_page import HelpPage
@@ -196,10 +195,11 @@ class GroupHistoryView(TableScreen):
         )
 
     def offered_commands(self) -> frozenset[str]:
-        return frozenset({"why-here", "shorter", "longer", "copy", "filter"})
+        return super().offered_commands() | {"shorter", "longer", "copy", "filter"}
 
     def run_command(self, name: str) -> None:
         """Handle `shorter` and `longer` by changing the time range and recomputing the history."""
+        super().run_command(name)
         span = min(len(SPANS) - 1, max(0, self._span + _SPAN_STEPS.get(name, 0)))
         if span != self._span:
             self._span = span
@@ -207,9 +207,8 @@ class GroupHistoryView(TableScreen):
             self._reader.invalidate()
             self.update_view()
 
-    def current_selection(self) -> Selection:
-        """Return the group being shown as the selection."""
-        return Selection(resource=SelectedGroup(self._group))
+    def _row_subject(self, key: Hashable) -> Subject:
+        return NO_SUBJECT.within(Kind.GROUP, self._group)
 
     def clipboard_text(self) -> str | None:
         """Return the selected row as tab-separated text, or the group's name if no row is selected."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from enum import StrEnum
 from typing import ClassVar
 
@@ -14,6 +14,7 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition
 from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.tui._subject import Kind, Subject, partition_subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.console.state import ConsoleState
@@ -24,6 +25,8 @@ from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.internal_topics import no_groups_hint, no_groups_reason
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED
+from ktui.tui.views._choices import unread_records
+from ktui.tui.views._object_keys import IRREVERSIBLE
 from ktui.tui.views.groups import group_rows
 from ktui.tui.views.groups._configs import GroupConfigs
 from ktui.tui.views.groups.notes import retention_lookup
@@ -120,7 +123,7 @@ class GroupView(TabbedView):
 
     def _active_tab_rows(self, detail: GroupDetail | None) -> RowModel:
         """Return the row model for the active tab: the members, or the partitions with lagging ones first."""
-        matches = self.name_filter.matches
+        matches = self._matches_name
         if detail is None:
             return EMPTY_MODEL
         if self.tab == GroupTab.MEMBERS:
@@ -170,21 +173,12 @@ class GroupView(TabbedView):
         return group_rows.title(self.subject, self._group)
 
     def offered_commands(self) -> frozenset[str]:
-        """Return the commands that apply to the group, its loaded offsets and the selected partition."""
-        offered = {"next-tab", "copy", "filter", "edit-config"} | (
-            {"history"} if self.state.player is None else set()
-        )
-        if self.tab == GroupTab.PARTITIONS and self.table.cursor_key is not None:
-            offered |= {"open", "delete-offsets"}
-        if self.tab != GroupTab.CONFIGS:
-            offered.add("describe")
-        elif self.table.cursor_key is not None:
-            offered.add("open")
-        if self._group is not None:
-            offered |= {"why-here", "reset-offsets", "delete", "delete-group"}
-        if self._detail is not None and self._detail.parts:
-            offered.add("export")
-        return frozenset(offered)
+        offered = super().offered_commands() | {"next-tab", "copy", "filter"}
+        if self.tab != GroupTab.MEMBERS and self.table.cursor_key is not None:
+            offered |= {"open", "delete-offsets"} if self.tab == GroupTab.PARTITIONS else {"open"}
+        if self._group is None:  # Its configs and its history can outlive it.
+            offered -= {"why-here", *IRREVERSIBLE}
+        return offered | {"export"} if self._detail is not None and self._detail.parts else offered
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels for the active tab."""
@@ -192,9 +186,9 @@ class GroupView(TabbedView):
             return {"edit-config": "edit", "open": "details", "next-tab": "next tab", "filter": "filter"}
         return super().priority_keys()
 
-    def history_location(self) -> Location | None:
-        """Return the location of the group's history."""
-        return Location(ScreenName.GROUP_HISTORY, self.subject)
+    def _row_subject(self, key: Hashable) -> Subject:
+        subject = partition_subject(key).within(Kind.GROUP, self.subject)
+        return subject.searched_by(key[0]) if isinstance(key, tuple) else subject
 
     def current_selection(self) -> Selection:
         """Return the group as the selection, with the marked partitions or else the one under the cursor."""
@@ -214,8 +208,6 @@ class GroupView(TabbedView):
     def run_command(self, name: str) -> None:
         """Handle tab switching, and export the group's offsets to a CSV file for `export`."""
         super().run_command(name)
-        if name == "describe":
-            self.go_to_tab(GroupTab.CONFIGS)
         if name == "export" and self._detail is not None:
             message = export_offsets(self.subject, self._detail.parts or (), self.state.now())
             if self._detail.is_partial:
@@ -232,22 +224,18 @@ class GroupView(TabbedView):
             event.stop()
             self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0], partition=event.key[1])))
 
-    def current_topic(self) -> str | None:
-        """Return the topic of the selected partition, or None if no partition is selected."""
-        key = self.table.cursor_key
-        return key[0] if isinstance(key, tuple) else None
-
     def location_for_command(self, command: str) -> Location | None:
-        """Return the selected partition's records from the committed offset for `tail-here`, or else None."""
+        """Return the selected partition's records from the committed offset for `tail-here`."""
         if command != "tail-here":
-            return None
+            return super().location_for_command(command)
         key = self.table.cursor_key
         parts = self._detail.parts if self._detail is not None else None
         part = next((part for part in parts or () if (part.topic, part.index) == key), None)
-        if part is None:
-            return None
-        start = "" if part.committed is None else f"+{part.committed}"
-        return Location(ScreenName.TAIL, part.topic, f"partition={part.index}", start)
+        return None if part is None else unread_records(part)
+
+    @property
+    def _row_kind(self) -> Kind | None:
+        return Kind.PARTITION if self.tab == GroupTab.PARTITIONS else None
 
 
 def export_offsets(group: str, parts: Iterable[GroupPartition], now: float) -> str:

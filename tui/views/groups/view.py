@@ -9,10 +9,16 @@ from textual import on
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.steps import Steps
-from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest
+from ktui.adapters.groups.model import GroupListing
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest, GroupsSnapshot
+from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selection import Selection
+from ktui.tui.cells._row_filter import displayed_states
+from ktui.tui.cells.group_cells import group_state
+from ktui.tui.cells.lag_cells import LATE, is_behind
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists._query import STATE
+from ktui.tui.lists._relations import PROBLEM
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.text.formats import number
@@ -21,7 +27,6 @@ from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.groups import rows
 from ktui.tui.views.groups.details import GroupDetailOptions, group_lines
-from ktui.tui.views.groups.group_view import GroupTab
 from ktui.tui.views.groups.notes import retention_lookup
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate, OthersInSight
@@ -69,6 +74,9 @@ class GroupListView(DetailedTableView):
     GREATEST_FIRST = rows.GREATEST_FIRST
     SPARKS = rows.SPARKS
     CAN_MARK = True
+    _ROWS = Kind.GROUP
+    _SEARCHED = "group names"
+    _APPLIES_QUALIFIERS = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -90,11 +98,15 @@ class GroupListView(DetailedTableView):
         loaded_count = (
             sum(detail.behind_s is not None for detail in snapshot.details.values()) if is_numeric else 0
         )
-        cache_key = (id(snapshot.listed), self.sort, self.name_filter.text, loaded_count)
+        if self._query.has_qualifiers:
+            self._query.check_names(snapshot.by_name)
+        passing = (yield from self._qualified_groups()) if self._query.has_qualifiers else None
+        matches = self.name_filter.matches if passing is None else passing.__contains__
+        cache_key = (id(snapshot.listed), self.sort, self.name_filter.text, loaded_count, passing)
         is_expired = is_numeric and now - self._ordered_at >= RESORT_S
         if cache_key != self._cache_key or is_expired:
             groups = yield from rows.filter_and_sort_groups(
-                snapshot, self.name_filter.matches, column, is_reversed=is_reversed
+                snapshot, matches, column, is_reversed=is_reversed
             )
             self._cache_key, self._cached_rows, self._ordered_at = (
                 cache_key,
@@ -102,6 +114,18 @@ class GroupListView(DetailedTableView):
                 now,
             )
         return self._cached_rows.over(snapshot, self.spark_width)
+
+    def _qualified_groups(self) -> Steps[frozenset[str]]:
+        """Incrementally find the groups that pass a filter with qualifiers."""
+        matcher, groups, found = self._matcher(), self.state.groups, []
+        for group in groups.listed:
+            subject = self._row_subject(group.name).searched_by(group.name)
+            if matcher.query.uses(STATE):
+                subject = subject._replace(states=(*_group_states(group, groups), *matcher.states(subject)))
+            if matcher.matches(subject):
+                found.append(group.name)
+            yield
+        return frozenset(found)
 
     def show_model(self, model: RowModel) -> None:
         """Display new rows, and keep the cursor on the top row until the user presses a key or clicks."""
@@ -183,42 +207,30 @@ class GroupListView(DetailedTableView):
         return GroupInterest(has_list=True, groups=frozenset(names))
 
     def offered_commands(self) -> frozenset[str]:
-        """Return the table commands, plus the commands for the selected group."""
-        row_commands = {
-            "open",
-            "why-here",
-            "reset-offsets",
-            "delete",
-            "delete-group",
-            "describe",
-            "edit-config",
-        }
-        return super().offered_commands() | (row_commands if self.table.cursor_key is not None else set())
+        return super().offered_commands() | (set() if self.table.cursor_key is None else {"open"})
 
-    def run_command(self, name: str) -> None:
-        """Open the selected group's configs for `describe`."""
-        if name == "describe" and isinstance(key := self.table.cursor_key, str):
-            self.post_message(Navigate(Location(ScreenName.GROUP, key, GroupTab.CONFIGS)))
-        else:
-            super().run_command(name)
-
-    def history_location(self) -> Location | None:
-        """Return the location of the selected group's history, or None in a replay or without a selection."""
-        key = self.table.cursor_key
-        is_live = self.state.player is None
-        return Location(ScreenName.GROUP_HISTORY, key) if is_live and isinstance(key, str) else None
+    def _row_subject(self, key: Hashable) -> Subject:
+        return subject_of(Kind.GROUP, key)
 
     def resource_for(self, key: Hashable) -> SelectedGroup | None:
         """Return the group with this name."""
         return SelectedGroup(str(key))
-
-    def current_selection(self) -> Selection:
-        """Return the group under the cursor as the selection."""
-        key = self.table.cursor_key
-        return Selection(resource=SelectedGroup(key) if isinstance(key, str) else None)
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
         """Navigate to the selected group."""
         event.stop()
         self.post_message(Navigate(Location(ScreenName.GROUP, str(event.key))))
+
+
+def _group_states(group: GroupListing, groups: GroupsSnapshot) -> tuple[str, ...]:
+    """Return the state that the list shows for a group, and the one that Kafka reports."""
+    if groups.is_stale(group):
+        return ("unknown", PROBLEM)
+    detail = groups.details.get(group.name)
+    lagging = (LATE,) if detail is not None and is_behind(detail) else ()
+    return (
+        *displayed_states(rows.group_status_cell(group, detail)),
+        group_state(group, detail) or "",
+        *lagging,
+    )

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from typing import ClassVar
 
 from textual import on
 
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.latency.model import BrokerLatency
+from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.rates import SparkWidths
-from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.latency import slow_brokers_text
 from ktui.tui.views.detailed_table import DetailedTableView, heading
 from ktui.tui.views.help_page import HelpPage
@@ -56,6 +55,8 @@ class LatencyView(DetailedTableView):
     @property
     def _has_metrics(self) -> bool:
         return any(each.metrics_wait_s is not None for each in self._brokers.values())
+
+    _ROWS = Kind.BROKER
 
     def show_location(self, place: Location) -> None:
         """Show the table, and select the location's broker or else a slow one."""
@@ -102,9 +103,8 @@ class LatencyView(DetailedTableView):
     def offered_commands(self) -> frozenset[str]:
         return super().offered_commands() | (set() if self.table.cursor_key is None else {"open"})
 
-    def current_selection(self) -> Selection:
-        key = self.table.cursor_key
-        return Selection(resource=SelectedBroker(key) if isinstance(key, int) else None)
+    def _row_subject(self, key: Hashable) -> Subject:
+        return subject_of(Kind.BROKER, key)
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

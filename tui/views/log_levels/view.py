@@ -12,6 +12,7 @@ from ktui.adapters.changes.loggers import read_loggers
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
+from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
@@ -134,3 +135,6 @@ class LogLevelsView(TableView):
     def current_selection(self) -> Selection:
         """Return the logger under the cursor."""
         return Selection(resource=self.resource_for(self.table.cursor_key), listed=SelectedLogger.kind)
+
+    def _row_subject(self, key: Hashable) -> Subject:
+        return subject_of(Kind.LOGGER, key).within(Kind.BROKER, self._broker)

@@ -16,6 +16,7 @@ from ktui.adapters.restarts.judge import node_ids
 from ktui.adapters.restarts.model import ReasonKind, StopVerdict
 from ktui.adapters.restarts.observation import node_statuses, unexplained_problems
 from ktui.adapters.restarts.rolling_restart import RestartAdvice, RestartStage, RollingRestart
+from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
@@ -69,6 +70,7 @@ class MayStopView(DetailedTableView):
     HAS_FILTER = False
     CAN_MARK = True
     KEEPS_DETAILS = True
+    _ROWS = Kind.BROKER
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -308,11 +310,23 @@ class MayStopView(DetailedTableView):
             else self.current_selection()
         )
 
-    def current_selection(self) -> Selection:
-        """Return the broker under the cursor as the selection, which is empty for a dedicated controller."""
-        key = self.table.cursor_key
+    def _row_subject(self, key: Hashable) -> Subject:
         is_broker = isinstance(key, int) and self.state.newest.broker(key) is not None
-        return Selection(resource=SelectedBroker(key) if is_broker and isinstance(key, int) else None)
+        return subject_of(Kind.BROKER, key if is_broker else None)
+
+    def priority_keys(self) -> Mapping[str, str]:
+        """Return the key bar's labels, with an election or more replicas only if that is the next step."""
+        awaits_election = self._broker_awaiting_election is not None
+        is_due = {"elect": awaits_election, "move": bool(self._unreplicated_topics) and not awaits_election}
+        return {name: label for name, label in self.KEYS.items() if is_due.get(name, True)}
+
+    def _key_labels(self) -> Mapping[str, str]:
+        labels = dict(super()._key_labels())
+        if (broker := self._broker_awaiting_election) not in (None, self.table.cursor_key):
+            labels["elect"] = f"elect for broker {broker}"
+        if self._unreplicated_topics:
+            labels["move"] = self.KEYS["move"]
+        return labels
 
     def run_command(self, name: str) -> None:
         """Toggle the bell, skip or requeue the selected node, or delegate any other command."""

@@ -13,6 +13,7 @@ from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
+from ktui.tui._subject import NO_SUBJECT, Kind, Ref, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.resource_types import resource_at, troubleshooting_commands
 from ktui.tui.actions.selection import Selection
@@ -36,6 +37,7 @@ from ktui.widgets.charts.area_chart import Points
 from ktui.widgets.panels.board import PanelBoard
 from ktui.widgets.text.cells import Line
 
+_PAGES: Final = (ScreenName.TOPIC, ScreenName.BROKER, ScreenName.GROUP, ScreenName.CONNECTOR)
 DEFAULT_LIMIT: Final = 5
 MAX_LISTED_TOPICS: Final = 15
 """The number of busiest and largest topics to find, which is more than any terminal shows."""
@@ -207,25 +209,25 @@ class OverviewView(View):
             return Location(ScreenName.SCHEMAS)
         if command == "why-here" and (row := self._suggested_commands().get(command)) is not None:
             return Location(ScreenName.WHY, row.place.subject)
-        location = self._selected_location
-        has_rate = location is not None and location.screen in (ScreenName.TOPIC, ScreenName.BROKER)
+        return super().location_for_command(command)
+
+    def _key_targets(self, subject: Subject | None = None) -> Mapping[str, Ref]:
+        """Return the row's keys, except those that the health panel offers, which work from every row."""
+        targets = dict(super()._key_targets(subject))
+        targets.pop("elect-unclean", None)
+        is_group = "why-here" in targets and targets["why-here"].kind is Kind.GROUP
+        if not is_group and (row := self._suggested_commands().get("why-here")) is not None:
+            targets["why-here"] = Ref(Kind.GROUP, str(row.place.subject))
+        return targets
+
+    def _current_subject(self) -> Subject:
+        place = self._selected_location
         return (
-            Location(ScreenName.CHART, location.subject)
-            if command == "chart" and location and has_rate
-            else None
+            subject_of(Kind(place.screen), place.subject) if place and place.screen in _PAGES else NO_SUBJECT
         )
 
-    def current_topic(self) -> str | None:
-        """Return the topic that the selected row links to, or None if it does not link to a topic."""
-        location = self._selected_location
-        is_topic = location is not None and location.screen == ScreenName.TOPIC
-        return str(location.subject) if location is not None and is_topic else None
-
     def current_selection(self) -> Selection:
-        """Return the selected group or connector, which troubleshooting commands act on.
-
-        All other commands act on the whole cluster.
-        """
+        """Return the selected group or connector, which troubleshooting commands act on."""
         return Selection(resource=resource_at(self._selected_location, self.cluster_state))
 
     def visible_topics(self) -> Collection[str]:
@@ -240,25 +242,21 @@ class OverviewView(View):
         return ()
 
     def offered_commands(self) -> frozenset[str]:
-        """Return the names of the commands that are available for the current selection."""
-        schemas = {"schema-here"} if self.state.settings.schema_registry else set()
-        return frozenset(
-            {
-                "open",
-                "next-tab",
-                "previous-tab",
-                "copy",
-                "elect",
-                *schemas,
-                *offline_commands(self.state.snapshot),
-                *self._suggested_commands(),
-                *(("balance",) if any(self.state.problems.of(ProblemKind.DISK_FULL)) else ()),
-            }
-        ) | troubleshooting_commands(self.current_selection().resource)
+        offered = super().offered_commands() - {"schema-here"}
+        return offered.union(
+            ("open", "next-tab", "previous-tab", "copy"),
+            ("schema-here",) if self.state.settings.schema_registry else (),
+            ("balance",) if any(self.state.problems.of(ProblemKind.DISK_FULL)) else (),
+            offline_commands(self.state.snapshot),
+            self._suggested_commands(),
+            troubleshooting_commands(self.current_selection().resource),
+        )
 
     def run_command(self, name: str) -> None:
         if name in ("next-tab", "previous-tab"):
             self._board.action_next_panel(1 if name == "next-tab" else -1)
+        else:
+            super().run_command(name)
 
     def clipboard_text(self) -> str:
         """Return the text of the panels for the clipboard."""

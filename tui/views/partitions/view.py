@@ -16,6 +16,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
 from ktui.aliases import method_aliases
+from ktui.tui._subject import Kind, Subject, partition_subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.cells.partition_cells import BrokerStates
@@ -28,7 +29,6 @@ from ktui.tui.lists.ordering import LIMIT
 from ktui.tui.lists.partition_filters import BrokerPartitionFilter
 from ktui.tui.lists.selection import AllPartitions, PartitionIndex, PartitionSelector, TopicSelector
 from ktui.tui.resources.brokers import SelectedBroker
-from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.formats import number
 from ktui.tui.text.verdict import NO_TOPICS
 from ktui.tui.views.brokers import rows as brokers
@@ -68,6 +68,9 @@ class PartitionTableView(TableView):
     GREATEST_FIRST = GREATEST_FIRST
     SPARKS = OF_PARTITIONS
     CAN_MARK = True
+    _ROWS = Kind.PARTITION
+    _SEARCHED = "topic and partition names"
+    _APPLIES_QUALIFIERS = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -76,6 +79,7 @@ class PartitionTableView(TableView):
         self._name_selector_key: Hashable = None
         self._selector: PartitionSelector | None = None
         self._selector_key: Hashable = None
+        self._partition_matcher = self._matcher()
         self._order: CachedOrder[OrderedPartitions] = CachedOrder(state.monotonic)
 
     def filter_key(self) -> Hashable:
@@ -104,12 +108,19 @@ class PartitionTableView(TableView):
         """Build a model of the partitions that pass the filters. Unless `is_complete`, a sorted one is limited."""
         snapshot = self.state.snapshot
         named = named_partition(self.name_filter.text, snapshot.topics)
+        self._partition_matcher = matcher = self._matcher()  # The selector outlives each cluster state.
         topics = yield from self._filter_by_name(snapshot.topics, named)
+        if topics and not matcher.query.is_literal:
+            matcher.query.check_names(topic.name for topic in snapshot.topics)
+        if named is not None:
+            matcher.query.make_literal()
+        narrowing = named if matcher.query.is_literal else matcher.cache_key
+        topics = topics if matcher.query.is_literal else snapshot.topics
         index: PartitionIndex = AllPartitions(topics)
         filter_key = self.filter_key()
-        if filter_key is not None or named is not None:
-            if (filter_key, named) != self._selector_key or self._selector is None:
-                self._selector, self._selector_key = self._selector_for(named), (filter_key, named)
+        if filter_key is not None or narrowing is not None:
+            if (filter_key, narrowing) != self._selector_key or self._selector is None:
+                self._selector, self._selector_key = self._selector_for(named), (filter_key, narrowing)
             index = yield from self._selector.select(topics)
         column, is_descending = self.sort
         if column != "topic":
@@ -140,12 +151,18 @@ class PartitionTableView(TableView):
         return rate_sort_key(self.state.rates) if column == RATE else column
 
     def _selector_for(self, named: tuple[str, int] | None) -> PartitionSelector:
-        """Create the screen's selector, narrowed to one partition of a topic if the filter names one."""
+        """Create the screen's selector, narrowed to the partitions that pass the filter."""
         if self.filter_key() is None:
             selector = PartitionSelector(lambda topic: range(topic.partition_count))
         else:
             selector = self.create_selector()
-        return selector if named is None else selector._narrowed_to(*named)
+        if not self._query.is_literal:
+            return selector._narrowed_by(lambda topic: self._partition_matcher.partitions(topic))
+        if named is None:
+            return selector
+        return selector._narrowed_by(
+            lambda topic: named[1:] if topic.name == named[0] else range(topic.partition_count)
+        )
 
     def _filter_by_name(self, topics: TopicMap, named: tuple[str, int] | None) -> Steps[TopicMap]:
         """Return the topics that match the name filter, and that of the partition which it names."""
@@ -191,21 +208,7 @@ class PartitionTableView(TableView):
         return f"  {number(model.count)} of {number(total)}"
 
     def offered_commands(self) -> frozenset[str]:
-        """Return the names of the available commands, including those for the partition under the cursor."""
-        offered = super().offered_commands()
-        if self.table.cursor_key is None:
-            return offered
-        return (
-            offered
-            | {"open", "describe", "elect", "move"}
-            | offline_commands(self.state.snapshot, self.current_topic())
-        )
-
-    def run_command(self, name: str) -> None:
-        if name == "describe":
-            self.post_message(Navigate(Location(ScreenName.TOPIC, self.current_topic(), "configuration")))
-        else:
-            super().run_command(name)
+        return super().offered_commands() | (set() if self.table.cursor_key is None else {"open"})
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
@@ -216,15 +219,16 @@ class PartitionTableView(TableView):
 
     def location_for_command(self, command: str) -> Location | None:
         """Return the records of only the selected partition for `tail-here`, if the filter names it."""
-        named = named_partition(self.name_filter.text, self.state.snapshot.topics)
-        if command == "tail-here" and named is not None and named == self.table.cursor_key:
-            return Location(ScreenName.TAIL, named[0], f"partition={named[1]}")
+        if command == "tail-here" and isinstance(key := self.table.cursor_key, tuple):
+            is_abbreviated = not (
+                self._query.is_literal or self._query.has_qualifiers or self.name_filter.is_inverse
+            )
+            if is_abbreviated or key == named_partition(self.name_filter.text, self.state.snapshot.topics):
+                return Location(ScreenName.TAIL, key[0], f"partition={key[1]}")
         return super().location_for_command(command)
 
-    def current_topic(self) -> str | None:
-        """Return the topic of the partition under the cursor, or None if there is no row."""
-        key = self.table.cursor_key
-        return key[0] if isinstance(key, tuple) else None
+    def _row_subject(self, key: Hashable) -> Subject:
+        return partition_subject(key)
 
     def current_selection(self) -> Selection:
         """Return the marked partitions, or the partition under the cursor if none is marked."""
@@ -261,6 +265,7 @@ class PartitionsView(PartitionTableView):
         "open": "open", "elect-unclean": "unclean election", "filter": "filter", "problems-only": "problems",
         "sort": "sort", "elect": "elect", "move": "reassign",
     }  # fmt: skip
+    _HAS_PROBLEM_TOGGLE = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -364,9 +369,8 @@ class BrokerPartitionsView(PartitionTableView):
         """Create a selector for the broker's partitions that pass the active filter."""
         return partition_filters.broker_partition_selector(self._broker, self._partition_filter)
 
-    def history_location(self) -> Location | None:
-        """Return the location of this broker's events."""
-        return Location(ScreenName.EVENTS, self._broker)
+    def _row_subject(self, key: Hashable) -> Subject:
+        return super()._row_subject(key).within(Kind.BROKER, self._broker)
 
     def title(self) -> Line:
         name = TextRun(f"Broker {self._broker}", Tone.TITLE)
@@ -407,14 +411,9 @@ class BrokerPartitionsView(PartitionTableView):
         return super().empty_text(model)
 
     def offered_commands(self) -> frozenset[str]:
-        """Return the names of the available commands, including the broker's filters and configs."""
-        on_broker = set() if self.marks else {"edit-config"}
-        return super().offered_commands() | {"leaders-only", "out-of-sync", "describe"} | on_broker
+        return super().offered_commands() - ({"edit-config"} if self.marks else set())
 
     def run_command(self, name: str) -> None:
-        if name == "describe":
-            self.post_message(Navigate(Location(ScreenName.BROKER_SETTINGS, self._broker)))
-            return
         requested = _BROKER_FILTERS.get(name)
         if requested is None:
             super().run_command(name)
@@ -429,3 +428,7 @@ class BrokerPartitionsView(PartitionTableView):
         if self.effective_marks:
             return replace(super().current_selection(), resource=SelectedBroker(self._broker))
         return Selection(resource=SelectedBroker(self._broker, self.current_topic()))
+
+    def selection_for_command(self, command: str) -> Selection:
+        """Return the selection with its broker, because every change here is limited to that broker's replicas."""
+        return self.current_selection()

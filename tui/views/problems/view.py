@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Hashable, Mapping, Sequence
 from enum import Enum
+from functools import partial
 from typing import ClassVar, Final
 
 from textual import on
@@ -14,6 +15,7 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.parsing.durations import parse_duration_ms
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject, partition_subject, subject_of
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.resource_types import resource_at, troubleshooting_commands
@@ -21,14 +23,17 @@ from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists._matching import EffectMatcher
+from ktui.tui.lists._query import Query
+from ktui.tui.lists._relations import Relations
 from ktui.tui.lists.impact import NO_IMPACT, ImpactScanner
 from ktui.tui.lists.selection import TopicSelector
+from ktui.tui.problems._subjects import problem_subject
 from ktui.tui.problems.all_clear import no_problems_message
 from ktui.tui.problems.descriptions import next_step
 from ktui.tui.problems.locations import problem_location
 from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
 from ktui.tui.resources.brokers import SelectedBroker
-from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.resources.transactions import SelectedTransaction, blocking_transaction
 from ktui.tui.text.formats import number
 from ktui.tui.text.read_failures import MAX_FAILURE_LINES
@@ -39,6 +44,7 @@ from ktui.tui.views.messages import Navigate, Say
 from ktui.tui.views.problems import by_topic as topic_problems
 from ktui.tui.views.problems import problem_rows
 from ktui.tui.views.problems import rows as problems
+from ktui.tui.views.problems._filtering import FilteredProblemRows, effect_lines, matching_problems
 from ktui.tui.views.problems.affected_clients import KnownClients
 from ktui.tui.views.problems.details import detail_lines, offers_unclean_election, problem_heading
 from ktui.tui.views.problems.related_events import related_event_lines
@@ -97,10 +103,14 @@ class ProblemsView(DetailedTableView):
     FAULTS_SHOWN = MAX_FAILURE_LINES
     LISTS_UNSUPPORTED = True
     COLUMNS = problem_rows.columns(80)
+    _SEARCHED = "problems and all that they affect"
+    _HAS_PROBLEM_TOGGLE = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._mode = ProblemTableMode.ALL
+        self._own_filter: tuple[ProblemTableMode, str] | None = None
+        """The table and the filter to return to after showing the problems of one topic."""
         self._create_searches(None)
         self._impact_scan: tuple[int | None, ImpactScanner] = (None, ImpactScanner())
         self._name_selector: TopicSelector | None = None
@@ -138,16 +148,13 @@ class ProblemsView(DetailedTableView):
         """Incrementally build the table model for the current mode and filter."""
         state, snapshot = self.state, self.state.snapshot
         if self._mode is ProblemTableMode.ALL:
-            found = problem_rows.listed_problems(state.problems, self.name_filter)
-            return problem_rows.ProblemListRows(
-                found, self.available_width, state.times, state.now(), state.hint, state.snoozed_until
-            )
+            return (yield from self._problem_rows())
         if (stalls := lasting_stalls(snapshot)) != self._stalls:
             self._create_searches(stalls)
         topics = snapshot.topics
         if not self.name_filter.is_empty:
             if self._name_selector is None:
-                matches = self.name_filter.matches
+                matches = self._matches_name
                 self._name_selector = TopicSelector(lambda topic: matches(topic.name))
             topics = yield from self._name_selector.select(topics)
         if self._mode is ProblemTableMode.TOPICS:
@@ -160,6 +167,50 @@ class ProblemsView(DetailedTableView):
         return problems.PartitionProblemRows(
             rows, problems.PartitionProblemContext(self._broker_states, snapshot.problem_since, state.now())
         )
+
+    def _problem_rows(self) -> Steps[RowModel]:
+        state, every = self.state, self.state.problems
+        display = (self.available_width, state.times, state.now(), state.hint, state.snoozed_until)
+        if self.name_filter.is_empty:
+            return problem_rows.ProblemListRows(
+                problem_rows.listed_problems(every, self.name_filter), *display
+            )
+        effects = yield from matching_problems(every.problems, self._effect_matcher())
+        rows = FilteredProblemRows([every.by_key[key] for key in effects], *display)
+        rows.effects = effects
+        return rows
+
+    def _effect_matcher(self) -> EffectMatcher:
+        return EffectMatcher(Query(self.name_filter), self.cluster_state)
+
+    def _filtered_subject(self) -> Subject:
+        subject = self._current_subject()
+        return subject._replace(related=partial(self._effect_matcher().effects, subject))
+
+    @property
+    def _row_kind(self) -> Kind | None:
+        return (Kind.CLUSTER, Kind.TOPIC, Kind.PARTITION)[_MODES.index(self._mode)]
+
+    @property
+    def _needs_subjects(self) -> bool:
+        return self._mode is not ProblemTableMode.ALL and super()._needs_subjects
+
+    def _explained(self, empty_text: str) -> str:
+        hidden = 0 if self.name_filter.is_empty else len(self.state.problems.counted_problems)
+        note = f"\nThe filter hides {counted(hidden, 'problem')}." if hidden else ""
+        return super()._explained(empty_text) + (note if self._mode is ProblemTableMode.ALL else "")
+
+    def show_location(self, place: Location) -> None:
+        """Show the screen. A location's subject is a filter, which lasts only until the user leaves that location."""
+        if place.subject is not None and place is not self._location:
+            self._own_filter = self._own_filter or (self._mode, self.filter_text)
+            self._start_over()
+            self.set_filter(str(place.subject))
+        elif place.subject is None and self._own_filter is not None:
+            (mode, text), self._own_filter = self._own_filter, None
+            self._switch_to(mode)
+            self.set_filter(text)
+        super().show_location(place)
 
     @property
     def _broker_states(self) -> BrokerStates:
@@ -213,7 +264,10 @@ class ProblemsView(DetailedTableView):
                 problem, state.problems, state.snapshot, impact, clients, state.hint, width, state.times
             )
             events = related_event_lines(problem, state.timeline, state.times, state.now(), width)
+            model = self.table.model
+            effects = model.effects.get(problem.key, ()) if isinstance(model, FilteredProblemRows) else ()
             return (
+                *effect_lines(effects, self._effect_matcher(), width),
                 problem_heading(problem, state.snapshot, state.now(), width),
                 *body,
                 *(((), *events) if events else ()),
@@ -292,12 +346,12 @@ class ProblemsView(DetailedTableView):
             return offered
         problem = self._selected_problem
         if problem is None:
-            return offered | {"open", "elect"} | offline_commands(self.state.snapshot, self.current_topic())
+            return offered | {"open"}
         suggested = next_step(problem).command
         snooze = {"put-off"} if self.state.player is None else set()
         return (
-            offered
-            | {"open", "elect", *([suggested] if suggested else [])}
+            (offered - {"elect-unclean"})
+            | {"open", *([suggested] if suggested else [])}
             | troubleshooting_commands(self.current_selection().resource)
             | snooze
             | ({"elect-unclean"} if offers_unclean_election(problem, self.state.snapshot) else set())
@@ -368,24 +422,10 @@ class ProblemsView(DetailedTableView):
         return super().current_selection() if resource is None else Selection(resource=resource)
 
     def selection_for_command(self, command: str) -> Selection:
-        """Return the selection, with two exceptions.
-
-        Fencing applies to the transaction that blocks the selected group. An unclean election applies to the
-        partition under the cursor, if the table lists unmarked partitions.
-        """
+        """Return the selection, except that fencing applies to the transaction that blocks the selected group."""
         if command == "fence-producer":
             return Selection(resource=self._blocking_transaction)
-        key = self.table.cursor_key
-        if command == "elect-unclean" and isinstance(key, tuple) and not self.effective_marks:
-            return Selection(partitions={key[0]: (key[1],)})
         return super().selection_for_command(command)
-
-    def location_for_command(self, command: str) -> Location | None:
-        """Return the log levels of the broker that the selected problem is about, whichever screen `enter` opens."""
-        problem = self._selected_problem
-        if command == ScreenName.LOG_LEVELS and problem is not None and problem.about.broker is not None:
-            return Location(ScreenName.LOG_LEVELS, problem.about.broker)
-        return super().location_for_command(command)
 
     @property
     def _blocking_transaction(self) -> SelectedTransaction | None:
@@ -395,13 +435,13 @@ class ProblemsView(DetailedTableView):
             return None
         return blocking_transaction(problem.about.group or "", self.cluster_state)
 
-    def current_topic(self) -> str | None:
-        """Return the topic of the row under the cursor, or None if the row is not about a topic."""
-        problem, key = self._selected_problem, self.table.cursor_key
-        if isinstance(self.table.model, problem_rows.ProblemListRows):
-            return None if problem is None else problem.about.topic
-        name = key[0] if isinstance(key, tuple) else key
-        return name if isinstance(name, str) else None
+    def _row_subject(self, key: Hashable) -> Subject:
+        if isinstance(key, tuple):
+            return partition_subject(key).searched_by(key[0])
+        if self._mode is not ProblemTableMode.ALL and self.state.snapshot.topics.get(str(key)) is not None:
+            return subject_of(Kind.TOPIC, key).searched_by(str(key))
+        problem = self.state.problems.by_key.get(str(key))
+        return NO_SUBJECT if problem is None else problem_subject(problem, Relations(self.cluster_state))
 
     def visible_topics(self) -> Collection[str]:
         """Return the names of the topics in the visible topic or partition rows."""

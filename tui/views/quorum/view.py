@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import Mode, QuorumReplica
 from ktui.adapters.common.steps import Steps
-from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.resources.brokers import _SelectedReplica
@@ -60,6 +60,7 @@ class QuorumView(TableView):
     KEYS: ClassVar[Mapping[str, str]] = {"history": "history", "refresh": "refresh", "copy": "copy"}
     COLUMNS = quorum.COLUMNS
     HAS_FILTER = False
+    _ROWS = Kind.BROKER
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -163,9 +164,10 @@ class QuorumView(TableView):
     def focus_content(self) -> None:
         (self.table if self.table.display else self._summary_panel).focus()
 
-    def history_location(self) -> Location:
-        """Return the location of the cluster events."""
-        return Location(ScreenName.EVENTS)
+    def _row_subject(self, key: Hashable) -> Subject:
+        node = key[0] if isinstance(key, tuple) else key
+        is_broker = isinstance(node, int) and self.state.snapshot.broker(node) is not None
+        return subject_of(Kind.BROKER, node if is_broker else None)
 
     def title(self) -> Line:
         mode = MODE_LABELS[self.state.snapshot.mode]

@@ -12,6 +12,7 @@ from ktui.adapters.changes.reassignments.progress import ReassignmentProgress, f
 from ktui.adapters.changes.reassignments.throttle import ThrottleStatus, fetch_throttle_status
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.steps import Steps
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject, partition_subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.console.state import ConsoleState
@@ -64,6 +65,8 @@ class ReassignmentsView(TableView):
     }
     COLUMNS = rows.COLUMNS
     CAN_MARK = True
+    _ROWS = Kind.PARTITION
+    _SEARCHED = "topic and partition names"
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -111,7 +114,7 @@ class ReassignmentsView(TableView):
 
     def build(self) -> Steps[RowModel]:
         yield from ()
-        matches = self.name_filter.matches
+        matches = self._matches_name
         shown = [move for move in self._reassignments or () if matches(move.topic)]
         return TupleModel(rows.reassignment_rows(shown, self._copy_rates, self.marks))
 
@@ -157,10 +160,8 @@ class ReassignmentsView(TableView):
             is_marked=bool(self.effective_marks),
         )
 
-    def current_topic(self) -> str | None:
-        """Return the topic of the row under the cursor, or None if there is no row."""
-        key = self.table.cursor_key
-        return key[0] if isinstance(key, tuple) else None
+    def _row_subject(self, key: Hashable) -> Subject:
+        return partition_subject(key).searched_by(key[0]) if isinstance(key, tuple) else NO_SUBJECT
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

@@ -17,6 +17,7 @@ from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.adapters.parsing.durations import parse_duration_ms
 from ktui.adapters.review.model import DEFAULT_IDLE_MS, Finding, FindingKind, TopicReview
 from ktui.adapters.review.reviewer import TopicReviewer
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
@@ -70,6 +71,7 @@ class ReviewView(DetailedTableView):
     CAN_MARK = True
     KEEPS_DETAILS = True
     TABLE_SHARE = 0.5
+    _ROWS = Kind.TOPIC
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -207,12 +209,11 @@ class ReviewView(DetailedTableView):
         return f"No findings in {counted(review.topic_count, 'topic')}."
 
     def offered_commands(self) -> frozenset[str]:
-        """Return the names of the available commands, including the changes to the selected topic."""
-        changes = () if self._selected is None else ("open", "edit-config", "delete", "delete-records")
-        return super().offered_commands().union(changes)
+        return super().offered_commands() | (set() if self.table.cursor_key is None else {"open"})
 
-    def current_topic(self) -> str | None:
-        return None if (finding := self._selected) is None else finding.topic
+    def _row_subject(self, key: Hashable) -> Subject:
+        finding = self._listed.get(key)
+        return NO_SUBJECT if finding is None else subject_of(Kind.TOPIC, finding.topic)
 
     def current_selection(self) -> Selection:
         """Return the topics of the marked findings, or else the topic under the cursor."""

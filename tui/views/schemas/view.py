@@ -13,6 +13,7 @@ from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.schemas.subject_cache import SchemaUsage, ShownSubjects, SubjectCache, parse_schema_id
 from ktui.adapters.schemas.subjects import SchemaSubject, SubjectRegistry, SubjectVersion, subject_topic
+from ktui.tui._subject import NO_SUBJECT, Kind, Ref, Subject
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
@@ -66,6 +67,8 @@ class SchemasView(DetailedTableView):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,enter", "leave_schema", "Back to the list", show=False, id="schemas.leave")
     ]
+    _ROWS = Kind.SCHEMA
+    _SEARCHED = "subject names"
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -92,7 +95,7 @@ class SchemasView(DetailedTableView):
         if self._filtered[0] != cache_key:
             matching: list[str] = []
             for start in range(0, len(names), _BATCH_SIZE):
-                matching += filter(self.name_filter.matches, names[start : start + _BATCH_SIZE])
+                matching += filter(self._matches_name, names[start : start + _BATCH_SIZE])
                 yield
             self._filtered = (
                 cache_key,
@@ -265,10 +268,11 @@ class SchemasView(DetailedTableView):
         """Return the subject under the cursor and its topic."""
         return replace(super().current_selection(), resource=self.resource_for(self.table.cursor_key))
 
-    def current_topic(self) -> str | None:
-        """Return the first topic that uses the selected subject, or None if there is none."""
-        topics = () if self._selected_subject is None else self._topics_for_subject(self._selected_subject)
-        return topics[0] if topics else None
+    def _row_subject(self, key: Hashable) -> Subject:
+        if not isinstance(key, str):
+            return NO_SUBJECT
+        topics = tuple(Ref(Kind.TOPIC, topic) for topic in self._topics_for_subject(key))
+        return Subject(Ref(Kind.SCHEMA, key), topics, text=(key,))
 
     def title(self) -> Line:
         name = TextRun("Schemas", Tone.TITLE)

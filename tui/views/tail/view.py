@@ -26,6 +26,7 @@ from ktui.adapters.records.search.topics import is_multi_topic
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, Start, StartOffsets, parse_start
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
@@ -399,7 +400,7 @@ class TailView(View):
             offered.add("schema-here")
         if self._tail is not None and self._tail.spec.filter.exact_key is not None:
             offered.add("all-partitions")
-        return frozenset(offered)
+        return (super().offered_commands() - {"schema-here"}) | offered
 
     def why_unavailable(self, command: str) -> str | None:
         if command in ("open", "copy") and self.lines.cursor is None:
@@ -441,6 +442,8 @@ class TailView(View):
                 self._change_tail(replace(self._run.spec, reads_all_partitions=reads_all))
             case "export":
                 self.export_table(self._topic, "json")
+            case _:
+                super().run_command(name)
 
     @property
     def _has_failed(self) -> bool:
@@ -530,12 +533,11 @@ class TailView(View):
         """Return the current topic as a set, which is empty if there is none."""
         return {self.current_topic() or ""} - {""}
 
-    def current_topic(self) -> str | None:
-        """Return the tailed topic, or the selected record's topic in a search of several topics."""
+    def _current_subject(self) -> Subject:
         if not is_multi_topic(self._topic):
-            return self._topic
+            return NO_SUBJECT.within(Kind.TOPIC, self._topic)
         record = self._command_record or self._selected_record()
-        return None if record is None else record.topic
+        return NO_SUBJECT.within(Kind.TOPIC, None if record is None else record.topic)
 
     def current_selection(self) -> Selection:
         """Return the selected record and its topic, or only the topic if no record is selected."""
@@ -546,8 +548,10 @@ class TailView(View):
         return replace(super().current_selection(), listed="" if is_read else SelectedRecord.kind)
 
     def location_for_command(self, command: str) -> Location | None:
-        """Return the location of the selected record's schema for `schema-here`, or None for any other command."""
-        return schema_location(self._selected_record(), self.decoder) if command == "schema-here" else None
+        """Return the selected record's schema for `schema-here`."""
+        if command == "schema-here":
+            return schema_location(self._selected_record(), self.decoder)
+        return super().location_for_command(command)
 
     # The filter is validated while it is typed, and applied when it is submitted.
 

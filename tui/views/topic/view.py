@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Hashable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -13,13 +13,14 @@ from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.tui._subject import Kind, Subject, partition_subject, subject_of
+from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import IncrementalRebuilder
-from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailPanel
 from ktui.tui.views.help_page import LEADER, REPLICAS, HelpPage
@@ -31,6 +32,7 @@ from ktui.tui.views.topic.details import DetailsReader
 from ktui.tui.views.topic.partition_details import MIN_HEIGHT, PartitionDetails
 from ktui.tui.views.topic.summary import summary_lines, title
 from ktui.tui.views.topic.tabs import TABS, TabContext, TopicTab
+from ktui.tui.views.topic.tabs.groups import GroupsTab
 from ktui.tui.views.topic.tabs.keys import KeysTab
 from ktui.tui.views.topic.tabs.partitions import PartitionsTab
 from ktui.widgets.lines.lines_panel import LinesPanel
@@ -180,9 +182,13 @@ class TopicView(TabbedView):
             (TextRun(safe(self.subject), Tone.TITLE),) if topic is None else title(topic, self.state.snapshot)
         )
 
-    def filter_remark(self) -> Line:
-        """Return the note that describes the active tab's filter."""
-        return self._active_tab.name_filter.remark
+    @property
+    def _row_kind(self) -> Kind | None:
+        return {PartitionsTab.NAME: Kind.PARTITION, GroupsTab.NAME: Kind.GROUP}.get(self.tab)
+
+    @property
+    def _active_filter(self) -> NameFilter:
+        return self._active_tab.name_filter
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels for the active tab."""
@@ -192,23 +198,22 @@ class TopicView(TabbedView):
             "open": "tail partition" if self.tab == PartitionsTab.NAME else "open",
             "next-tab": "next tab",
         }
+        if self.tab == GroupsTab.NAME:
+            return {**keys, "why-here": "diagnose", "reset-offsets": "reset offsets", "delete": "delete"}
         keys |= {"elect-unclean": "unclean election", "tail-here": "tail"}
         if self.state.settings.schema_registry is not None:
             keys["schema-here"] = "schema"
         return {**keys, "chart": "chart", "add-partitions": "add partitions", "delete": "delete"}
 
     def offered_commands(self) -> frozenset[str]:
-        """Return the names of the commands that apply to the topic and the active tab."""
-        offered = {"next-tab", "copy", "filter", "schema-here", *self._active_tab.offers()}
-        if self._topic is not None:
-            offered |= {"create-like", "delete", "add-partitions", "edit-config"}
-            offered |= offline_commands(self.state.snapshot, self._topic.name)
-        return frozenset(offered)
+        offered = super().offered_commands() | {"next-tab", "copy", "filter", *self._active_tab.offers()}
+        if self._topic is None:
+            return frozenset(name for name in offered if not BY_NAME[name].changes_cluster)
+        return offered
 
     def run_command(self, name: str) -> None:
-        if name in TAB_STEPS:
-            super().run_command(name)
-        else:
+        super().run_command(name)
+        if name not in TAB_STEPS:
             self._active_tab.run_command(name)
 
     def current_selection(self) -> Selection:
@@ -235,9 +240,12 @@ class TopicView(TabbedView):
             event.stop()
             self._active_tab.open_row()
 
-    def current_topic(self) -> str | None:
-        """Return the name of the displayed topic."""
-        return self.subject
+    def _row_subject(self, key: Hashable) -> Subject:
+        if self.tab == PartitionsTab.NAME and key is not None:
+            return partition_subject((self.subject, key))
+        group = key if self.tab == GroupsTab.NAME else None
+        subject = subject_of(Kind.GROUP, group).within(Kind.TOPIC, self.subject)
+        return subject if group is None else subject.searched_by(str(group))
 
     def visible_topics(self) -> Collection[str]:
         """Return the name of the displayed topic as a set."""

@@ -13,6 +13,8 @@ from ktui.adapters.common.steps import Steps
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rates import RATE
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists._query import Query
+from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.resources.records import tail_filter
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
@@ -75,7 +77,7 @@ class TopicChoice(TopicsView):
     def preview_filter(self, text: str) -> None:
         """Filter the topics by the first word of `text` while it is being typed."""
         self._record_filter, self._is_exact_name = "", False
-        super().set_filter(text.strip().partition(" ")[0])
+        super().set_filter(_split_filter(text)[0])
 
     def retain_filter(self, text: str) -> None:
         """Keep the typed filter without opening a topic."""
@@ -84,7 +86,7 @@ class TopicChoice(TopicsView):
     def set_filter(self, text: str) -> None:
         """Apply a submitted filter. A full topic name opens that topic, and any text after the name is searched for."""
         self.preview_filter(text)
-        self._record_filter = tail_filter(text.strip().partition(" ")[2])
+        self._record_filter = tail_filter(_split_filter(text)[1])
         self._is_exact_name = self.state.snapshot.topics.get(self.filter_text) is not None
         self.rebuild_from_start()
 
@@ -142,13 +144,15 @@ class TopicChoice(TopicsView):
             return Location(ScreenName.TAIL, self.current_topic(), self._record_filter)
         return super().location_for_command(command)
 
-    def offered_commands(self) -> frozenset[str]:
-        """Return only the commands that help to find and pick a topic."""
-        return super().offered_commands() & {"open", "filter", "internal", "copy"}
-
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
         """Open the records of the selected topic instead of its page."""
         event.stop()
         event.prevent_default()
         self._open_records(str(event.key))
+
+
+def _split_filter(text: str) -> tuple[str, str]:
+    """Split the text into a filter for topics and one for records. After a qualifier, all of it is for topics."""
+    first, _, rest = text.strip().partition(" ")
+    return (text, "") if Query(NameFilter(first)).has_qualifiers else (first, rest)

@@ -13,6 +13,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.aliases import method_aliases
+from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.partition_cells import BrokerStates
@@ -24,7 +25,6 @@ from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.lists.ordering import LIMIT, KeyOrder
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.topic_order import OrderedTopics, sort_topics
-from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.verdict import NO_TOPICS
@@ -41,8 +41,6 @@ from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
-CHANGES: Final = frozenset({"add-partitions", "edit-config", "elect", "move"})
-"""The commands that change the selected topics."""
 _RATE_COLUMNS: Final = (RATE, "bytes", "day")
 BUSIEST: Final = "busiest"
 STOPPED: Final = "stopped"
@@ -86,6 +84,10 @@ class TopicsView(DetailedTableView):
     SORTS = rows.SORTS
     GREATEST_FIRST = rows.GREATEST_FIRST
     CAN_MARK = True
+    _ROWS = Kind.TOPIC
+    _SEARCHED = "topic names"
+    _APPLIES_QUALIFIERS = True
+    _HAS_PROBLEM_TOGGLE = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -104,6 +106,7 @@ class TopicsView(DetailedTableView):
         self._newest = NewestRecords(state, self, self._refresh_details)
         self._selector: TopicSelector | None = None
         self._selector_key: Hashable = None
+        self._topic_matcher = self._matcher()
         self._order: CachedOrder[OrderedTopics] = CachedOrder(state.monotonic)
         self._ordered_by = (state.rates, state.snapshot.sizes.by_topic)
         """The rates and sizes at the time of the last sort."""
@@ -224,13 +227,13 @@ class TopicsView(DetailedTableView):
     def _activity_change_index(self) -> Steps[rows.TopicIndex]:
         """Return the topics that recently became active or went idle, newest change first."""
         yield from ()
-        topics, matches = self.state.snapshot.topics, self.name_filter.matches
+        topics, matches = self.state.snapshot.topics, self._matcher().matches_topic
         changes = recent_activity_changes(self.state.rates, self._activity_filter, self.state.now())
         if self._activity_filter == STOPPED:
             changes = sorted(
                 [*changes, *find_interrupted_topics(topics, self.state.rates)], key=lambda entry: -entry.at
             )
-        names = [name for change in changes if topics.get(name := change.topic) is not None and matches(name)]
+        names = [topic.name for change in changes if (topic := topics.get(change.topic)) and matches(topic)]
         return OrderedTopics(KeyOrder(list(dict.fromkeys(names))), topics)
 
     def _sorted_topic_index(self, consumers: ConsumerIndex, *, is_complete: bool) -> Steps[rows.TopicIndex]:
@@ -314,13 +317,13 @@ class TopicsView(DetailedTableView):
 
     def _topic_selector(self) -> TopicSelector | None:
         """Return the cached selector for the current filters, or None if no filter is active."""
+        self._topic_matcher = self._matcher()  # The selector outlives the cluster state that it was made for.
         stalls = lasting_stalls(self.state.snapshot) if self._problems_only else None
-        cache_key = (self.name_filter.text, self._is_hiding_internal, self._problems_only, stalls)
+        cache_key = (self._topic_matcher.cache_key, self._is_hiding_internal, self._problems_only, stalls)
         if cache_key != self._selector_key:
             self._selector_key = cache_key
-            self._selector = (
-                None if cache_key == ("", False, False, None) else TopicSelector(self._build_predicate())
-            )
+            lists_all = self.name_filter.is_empty and not (self._is_hiding_internal or self._problems_only)
+            self._selector = None if lists_all else TopicSelector(self._build_predicate())
         return self._selector
 
     @property
@@ -330,7 +333,6 @@ class TopicsView(DetailedTableView):
 
     def _build_predicate(self) -> Callable[[Topic], bool]:
         """Return a function that tests whether a topic passes the name, internal and problems-only filters."""
-        matches = self.name_filter.matches
         hides_internal, problems_only = self._is_hiding_internal, self._problems_only
         stalls = lasting_stalls(self.state.snapshot)
 
@@ -340,7 +342,7 @@ class TopicsView(DetailedTableView):
                 return False
             if problems_only and not (has_problem(topic, stalls) or topic.is_deleting):
                 return False
-            return matches(topic.name)
+            return self._topic_matcher.matches_topic(topic)
 
         return passes_filters
 
@@ -392,20 +394,8 @@ class TopicsView(DetailedTableView):
         }
 
     def offered_commands(self) -> frozenset[str]:
-        """Return the names of the available commands, including those for the topic under the cursor."""
         offered = super().offered_commands() | {"internal", "problems-only"}
-        if self.table.cursor_key is not None:
-            offered |= {
-                "open",
-                "describe",
-                "schema-here",
-                "create-like",
-                "delete",
-                "delete-records",
-                *CHANGES,
-            }
-            offered |= offline_commands(self.state.snapshot, self.current_topic())
-        return frozenset(offered)
+        return offered if self.table.cursor_key is None else offered | {"open"}
 
     def run_command(self, name: str) -> None:
         match name:
@@ -415,8 +405,6 @@ class TopicsView(DetailedTableView):
             case "problems-only":
                 self._problems_only = not self._problems_only
                 self.rebuild_from_start()
-            case "describe":
-                self.post_message(Navigate(Location(ScreenName.TOPIC, self.current_topic(), "configuration")))
             case _:
                 super().run_command(name)
 
@@ -432,10 +420,8 @@ class TopicsView(DetailedTableView):
         event.stop()
         self.post_message(Navigate(Location(ScreenName.TOPIC, str(event.key))))
 
-    def current_topic(self) -> str | None:
-        """Return the name of the topic under the cursor, or None if there is no row."""
-        key = self.table.cursor_key
-        return key if isinstance(key, str) else None
+    def _row_subject(self, key: Hashable) -> Subject:
+        return subject_of(Kind.TOPIC, key)
 
     def current_selection(self) -> Selection:
         """Return the marked topics that still exist, or the topic under the cursor if there are none."""

@@ -14,6 +14,7 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps, step_chunks
 from ktui.adapters.transactions.model import TRANSACTIONS, PartitionTransaction, TransactionsSnapshot
 from ktui.adapters.transactions.verdict import MOST_SERIOUS_FIRST, TransactionStatus
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject, partition_subject, subject_of
 from ktui.tui.actions.commands import BY_NAME, how_to_run
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
@@ -67,6 +68,8 @@ class TransactionsView(DetailedTableView):
     }
     COLUMNS = rows.COLUMNS
     KEEPS_DETAILS = True
+    _ROWS = Kind.PARTITION
+    _SEARCHED = "partitions, verdicts, transactional IDs and groups"
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -105,7 +108,7 @@ class TransactionsView(DetailedTableView):
         built: list[Row] = []
         now = self.state.now()
         for chunk in step_chunks(self._scan.transactions):
-            matching = [t for t in chunk if self.name_filter.matches(rows.search_text(t))]
+            matching = [t for t in chunk if self._matches_name(rows.search_text(t))]
             listed |= {rows.row_key(transaction): transaction for transaction in matching}
             built += (rows.transaction_row(transaction, now) for transaction in matching)
             yield
@@ -186,8 +189,14 @@ class TransactionsView(DetailedTableView):
         }
         return super().offered_commands() | {"open", *remedies.get(transaction.status, ())}
 
-    def current_topic(self) -> str | None:
-        return None if (transaction := self._selected) is None else transaction.topic
+    def _row_subject(self, key: Hashable) -> Subject:
+        if (transaction := self._listed.get(key)) is None:
+            return NO_SUBJECT
+        subject = partition_subject((transaction.topic, transaction.partition))
+        return subject._replace(
+            related=lambda: (subject_of(Kind.GROUP, name) for name in transaction.groups or ()),
+            text=(rows.search_text(transaction),),
+        )
 
     def selection_for_command(self, command: str) -> Selection:
         """Return the selected transaction for its own commands, and its topic for all others."""

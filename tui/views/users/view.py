@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from ktui.adapters.acls.model import ScramUser
 from ktui.adapters.acls.queries import fetch_users
+from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.selection import Selection
 from ktui.tui.resources.users import SelectedUser
 from ktui.tui.views.acls.access_view import AccessView
@@ -62,3 +63,6 @@ class UsersView(AccessView[ScramUser]):
     def current_selection(self) -> Selection:
         """Return the user under the cursor."""
         return Selection(resource=self.resource_for(self.table.cursor_key), listed=SelectedUser.kind)
+
+    def _row_subject(self, key: Hashable) -> Subject:
+        return subject_of(Kind.USER, key)

@@ -10,9 +10,13 @@ from textual import on
 from textual.containers import Vertical
 
 from ktui.adapters.common.steps import Steps
+from ktui.tui._subject import Kind
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists._empty_result import explain_empty_result
+from ktui.tui.lists._matching import Matcher
+from ktui.tui.lists._query import Query
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.tui.lists.selection import TopicSelector
@@ -52,6 +56,7 @@ class PlacementMap(Vertical):
         self.is_active = False
         """Whether the keys apply to the map. It stays active while the user types a filter."""
         self.name_filter = NameFilter()
+        self._matcher = Matcher(Query(self.name_filter), state.picture)
         self._state = state
         self._on_broker = on_broker
         self._broker: object = None
@@ -90,9 +95,7 @@ class PlacementMap(Vertical):
     def set_filter(self, text: str) -> None:
         """Show only the topics that match a name filter."""
         if text != self.name_filter.text:
-            name_filter = self.name_filter = NameFilter(text)
-            selector = TopicSelector(lambda topic: name_filter.matches(topic.name))
-            self._selector = None if name_filter.is_empty else selector
+            self.name_filter = NameFilter(text)
             self._rebuilder.request(from_start=True)
 
     def set_active(self, is_active: bool) -> None:
@@ -113,6 +116,7 @@ class PlacementMap(Vertical):
         snapshot = self._state.snapshot
         states = BrokerStates.from_snapshot(snapshot)
         layout = choose_layout(snapshot, self._width - _SCROLLBAR_WIDTH)
+        self._update_selector()
         if self._selector is None:
             source = MapInput(snapshot.topics, states, layout, (yield from count_cluster(snapshot, states)))
         else:
@@ -125,11 +129,19 @@ class PlacementMap(Vertical):
             yield from model.prepare_row(index)
         return model
 
+    def _update_selector(self) -> None:
+        before, self._matcher = self._matcher, Matcher(Query(self.name_filter), self._state.picture)
+        if self._matcher.cache_key != before.cache_key:
+            selector = TopicSelector(lambda topic: self._matcher.matches_topic(topic))
+            self._selector = None if self.name_filter.is_empty else selector
+
     def _show(self, model: PlacementRows) -> None:
         if model is self._model:
             return
         self._model = model
-        self.grid.empty_text = self.name_filter.no_match_message
+        if not model.count:
+            advice = explain_empty_result(self._matcher, "topic names", Kind.TOPIC)
+            self.grid.empty_text = f"{self.name_filter.no_match_message}\n{advice}"
         self.grid.set_columns(model.source.layout.specs)
         if not self.is_active:
             self.grid.stay_on_top()

@@ -21,9 +21,10 @@ class GroupsTab(TopicTab):
 
     NAME = "groups"
     COLUMNS = rows.COLUMNS
+    HAS_FILTER = False
 
     def draw(self, topic: Topic | None) -> None:
-        """Show the consumer groups of the topic that have been found so far and match the filter."""
+        """Show the consumer groups of the topic that have been found so far."""
         groups = self.state.groups
         consumers = groups.readers
         if topic is None:
@@ -34,7 +35,7 @@ class GroupsTab(TopicTab):
         if consumers is None or consumers.topic != topic.name:
             self.table.show(EMPTY_MODEL)
             return
-        names = sorted(name for name in consumers.names if self.name_filter.matches(name))
+        names = sorted(consumers.names)
         self.table.show(TupleModel([rows.row(name, topic.name, groups) for name in names]))
 
     def _empty_text(self) -> str:

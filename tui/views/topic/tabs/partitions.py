@@ -65,9 +65,9 @@ class PartitionsTab(TopicTab):
         self.table.show(topic_partitions.TopicPartitionRows(topic, context, self.context.details.details))
 
     def offers(self) -> frozenset[str]:
-        """Return the names of the commands that elect leaders, reassign partitions and tail one."""
+        """Return the `open` command if a partition can be tailed."""
         can_tail = self.table.cursor_key is not None and self.state.has_records
-        return frozenset({"elect", "move", *(("open",) if can_tail else ())})
+        return frozenset({"open"} if can_tail else ())
 
     def open_row(self) -> None:
         """Tail the selected partition."""

@@ -1,0 +1,122 @@
+"""The current states of topics, partitions, brokers and groups, and how these objects are connected."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from functools import cached_property
+from typing import Final
+
+from ktui.adapters.cluster._partition_states import (
+    State,
+    is_under_replicated,
+    lasting_stalls,
+    partition_state,
+    summarize_topic,
+)
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.partitions import Column, column, partition_at
+from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui._subject import Kind, Ref
+from ktui.tui.text._partition_states import STATE_TEXTS
+
+PROBLEM: Final = "problem"
+"""The state of everything that `z` keeps."""
+_UNHEALTHY: Final = tuple(each for each in PartitionClass if each is not PartitionClass.OK)
+_HARMLESS: Final = (State.OK, State.REASSIGNING, State.NOT_LOADED, State.ISR_UNKNOWN)
+
+
+def brokers_of(topic: Topic, indexes: Iterable[int] = ()) -> set[int]:
+    """Return the brokers that host these partitions, or else any partition of the topic."""
+    sets = column(topic.table, Column.REPLICAS)
+    used = {sets[index] for index in indexes if index < len(sets)} or set(sets)
+    return {broker for number in used for broker in lookup_replicas(number)}
+
+
+def topics_on_broker(topics: TopicMap, broker: int) -> Iterator[Topic]:
+    return (topic for topic in topics if broker in brokers_of(topic))
+
+
+def state_words(*states: State) -> tuple[str, ...]:
+    """Return the states as screens and JSON spell them, the first one as it is displayed."""
+    words = tuple(word for state in states for word in (STATE_TEXTS[state].text, state.value))
+    return words if all(state in _HARMLESS for state in states) else (*words, PROBLEM)
+
+
+class Relations:
+    """Lookups in one cluster state. They need no request, so a group that is not loaded yet reads no topic."""
+
+    def __init__(self, state: ClusterState) -> None:
+        self.state = state
+        self.topics = state.snapshot.topics
+
+    @cached_property
+    def stalls(self) -> Stalls | None:
+        return lasting_stalls(self.state.snapshot)
+
+    def states(self, ref: Ref) -> tuple[str, ...]:
+        """Return the states of an object. A topic is in every state that one of its partitions is in."""
+        if ref.kind in (Kind.TOPIC, Kind.PARTITION) and (topic := self.topics.get(ref.name)) is not None:
+            if ref.kind is Kind.TOPIC:
+                return self._topic_states(topic)
+            return self._partition_states(topic, ref.indexes[0])
+        return (PROBLEM,) if (ref.kind, ref.name) in self._troubled else ()
+
+    def _topic_states(self, topic: Topic) -> tuple[str, ...]:
+        health = topic.health
+        counts = {State(each.value): health.of_class(each) for each in _UNHEALTHY if health.troubled}
+        counts[State.UNDER_REPLICATED] = health.under_replicated
+        counts[State.REASSIGNING] = health.moving
+        return state_words(summarize_topic(topic, self.stalls).state, *filter(counts.get, counts))
+
+    def _partition_states(self, topic: Topic, index: int) -> tuple[str, ...]:
+        if index >= topic.partition_count:
+            return ()
+        partition = partition_at(topic.table, index)
+        also = {
+            State.UNDER_REPLICATED: is_under_replicated(topic, partition),
+            State.REASSIGNING: index in topic.moving,
+        }
+        return state_words(partition_state(topic, partition, self.stalls), *filter(also.get, also))
+
+    @cached_property
+    def _troubled(self) -> set[tuple[Kind, str]]:
+        about = [problem.about for problem in self.state.problems.problems if problem.affects_health]
+        return {
+            (kind, str(name))
+            for each in about
+            for kind, name in (
+                (Kind.BROKER, each.broker),
+                (Kind.GROUP, each.group),
+                (Kind.CONNECTOR, each.connector),
+            )
+            if name is not None
+        }
+
+    def linked(self, ref: Ref, kind: Kind) -> Iterable[Ref]:
+        """Return the topics, groups or brokers that an object of another kind reads, hosts or depends on."""
+        groups = self.state.groups
+        names: Iterable[object] = ()
+        match ref.kind, kind:
+            case Kind.TOPIC | Kind.PARTITION, Kind.BROKER if topic := self.topics.get(ref.name):
+                names = brokers_of(topic, ref.indexes)
+            case Kind.TOPIC | Kind.PARTITION, Kind.GROUP:
+                names = self.readers.get(ref.name, ())
+            case Kind.GROUP, Kind.TOPIC if detail := groups.details.get(ref.name):
+                return (Ref(Kind.PARTITION, part.topic, (part.index,)) for part in detail.parts or ())
+            case Kind.GROUP, Kind.BROKER if group := groups.by_name.get(ref.name):
+                names = (group.coordinator,)
+            case Kind.BROKER, Kind.GROUP:
+                names = (each.name for each in groups.listed if str(each.coordinator) == ref.name)
+        return (Ref(kind, str(name)) for name in names)
+
+    @cached_property
+    def readers(self) -> dict[str, list[str]]:
+        """Return the groups that read each topic."""
+        found: dict[str, list[str]] = {}
+        for name, detail in self.state.groups.details.items():
+            for topic in {part.topic for part in detail.parts or ()}:
+                found.setdefault(topic, []).append(name)
+        return found
