@@ -8,13 +8,14 @@ from typing import Final, NamedTuple
 
 
 class Kind(StrEnum):
-    """The type of an object. The values are the names of the resource types in `tui/resources/`."""
+    """The type of an object. Where `tui/resources/` has a resource type for it, the value is its name."""
 
     CLUSTER = "cluster"
     TOPIC = "topic"
     PARTITION = "partition"
     BROKER = "broker"
     GROUP = "group"
+    MEMBER = "member"
     CONNECTOR = "connector"
     SCHEMA = "schema"
     ACL = "rule"

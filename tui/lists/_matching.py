@@ -101,7 +101,9 @@ class Matcher:
 
     def _finds_linked(self, term: Term, subject: Subject) -> bool:
         kind = Kind(term.qualifier)
-        ref = next((each for each in subject.chain if each.kind in (*_TOPICS, Kind.BROKER, Kind.GROUP)), None)
+        # A row that lists what it uses, such as a group's member, does not inherit the rest from its parent.
+        sources = _TOPICS if subject.related else (*_TOPICS, Kind.BROKER, Kind.GROUP)
+        ref = next((each for each in subject.chain if each.kind in sources), None)
         if ref is not None and (ref.kind, kind) == (Kind.BROKER, Kind.TOPIC):
             return int(ref.name) in self._hosting_brokers(term)
         return ref is not None and any(self.names(term, other) for other in self.relations.linked(ref, kind))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Mapping, Sequence
 from enum import StrEnum
-from typing import ClassVar
+from typing import ClassVar, Final
 
 from textual import on
 
@@ -12,9 +12,9 @@ from ktui.adapters.changes.groups.offsets_file import format_offsets_csv
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.formats import counted
 from ktui.adapters.groups.health import has_members
-from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, Member
 from ktui.adapters.groups.snapshot import GroupInterest
-from ktui.tui._subject import Kind, Subject, partition_subject
+from ktui.tui._subject import NO_SUBJECT, Kind, Ref, Subject, partition_subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.console.state import ConsoleState
@@ -44,6 +44,9 @@ class GroupTab(StrEnum):
     PARTITIONS = "partitions"
     MEMBERS = "members"
     CONFIGS = "configs"
+
+
+_ROW_KINDS: Final[Mapping[str, Kind]] = {GroupTab.PARTITIONS: Kind.PARTITION, GroupTab.MEMBERS: Kind.MEMBER}
 
 
 class GroupView(TabbedView):
@@ -187,8 +190,12 @@ class GroupView(TabbedView):
         return super().priority_keys()
 
     def _row_subject(self, key: Hashable) -> Subject:
-        subject = partition_subject(key).within(Kind.GROUP, self.subject)
-        return subject.searched_by(key[0]) if isinstance(key, tuple) else subject
+        subject, seen = NO_SUBJECT, self._detail and self._detail.seen
+        if isinstance(key, tuple):
+            subject = partition_subject(key).searched_by(key[0])
+        elif self.tab == GroupTab.MEMBERS and seen is not None:
+            subject = next((_member_subject(each) for each in seen.members if each.id == key), subject)
+        return subject.within(Kind.GROUP, self.subject)
 
     def current_selection(self) -> Selection:
         """Return the group as the selection, with the marked partitions or else the one under the cursor."""
@@ -235,7 +242,16 @@ class GroupView(TabbedView):
 
     @property
     def _row_kind(self) -> Kind | None:
-        return Kind.PARTITION if self.tab == GroupTab.PARTITIONS else None
+        return _ROW_KINDS.get(self.tab)
+
+
+def _member_subject(member: Member) -> Subject:
+    assigned = (member.assigned or {}).items()
+    return Subject(
+        Ref(Kind.MEMBER, member.client_id),
+        related=lambda: (Subject(Ref(Kind.TOPIC, topic, indexes)) for topic, indexes in assigned if indexes),
+        text=(member.client_id, member.id, member.host),
+    )
 
 
 def export_offsets(group: str, parts: Iterable[GroupPartition], now: float) -> str:

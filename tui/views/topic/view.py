@@ -13,7 +13,7 @@ from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups.snapshot import GroupInterest
-from ktui.tui._subject import Kind, Subject, partition_subject, subject_of
+from ktui.tui._subject import Kind, Subject
 from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
@@ -184,7 +184,7 @@ class TopicView(TabbedView):
 
     @property
     def _row_kind(self) -> Kind | None:
-        return {PartitionsTab.NAME: Kind.PARTITION, GroupsTab.NAME: Kind.GROUP}.get(self.tab)
+        return self._active_tab._ROWS
 
     @property
     def _active_filter(self) -> NameFilter:
@@ -241,11 +241,7 @@ class TopicView(TabbedView):
             self._active_tab.open_row()
 
     def _row_subject(self, key: Hashable) -> Subject:
-        if self.tab == PartitionsTab.NAME and key is not None:
-            return partition_subject((self.subject, key))
-        group = key if self.tab == GroupsTab.NAME else None
-        subject = subject_of(Kind.GROUP, group).within(Kind.TOPIC, self.subject)
-        return subject if group is None else subject.searched_by(str(group))
+        return self._active_tab._row_subject(key)
 
     def visible_topics(self) -> Collection[str]:
         """Return the name of the displayed topic as a set."""

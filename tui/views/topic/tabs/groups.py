@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Hashable, Sequence
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest
+from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.text.formats import number
 from ktui.tui.views.messages import Navigate
@@ -20,6 +21,7 @@ class GroupsTab(TopicTab):
     """The tab that lists the groups that consume the topic, with their lag."""
 
     NAME = "groups"
+    _ROWS = Kind.GROUP
     COLUMNS = rows.COLUMNS
     HAS_FILTER = False
 
@@ -77,3 +79,6 @@ class GroupsTab(TopicTab):
     def open_row(self) -> None:
         """Open the page of the selected group."""
         self.context.view.post_message(Navigate(Location(ScreenName.GROUP, str(self.table.cursor_key))))
+
+    def _row_subject(self, key: Hashable) -> Subject:
+        return subject_of(Kind.GROUP, key).within(Kind.TOPIC, self.topic_name).searched_by(str(key))

@@ -2,13 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Hashable
+
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.timeline.event_group import EMPTY_TIMELINE
+from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console._saved.history import TimelineWithHistory
+from ktui.tui.lists._query import Query
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import IncrementalRebuilder
+from ktui.tui.text.events import describe_entry
+from ktui.tui.views.events._subjects import entry_subject
 from ktui.tui.views.events.rows import EventTimeFormat
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.topic import history_rows as topic_history
@@ -21,12 +27,14 @@ class HistoryTab(TopicTab):
     """The tab that lists the topic's recent events."""
 
     NAME = "history"
+    _ROWS = Kind.CLUSTER
     COLUMNS = topic_history.COLUMNS
 
     def __init__(self, context: TabContext) -> None:
         super().__init__(context)
         self._search = topic_history.HistorySearch("", NameFilter())
         self._searched_for = ("", "")
+        self._rows: topic_history.HistoryRows | None = None
         self._rebuild: IncrementalRebuilder[tuple[topic_history.HistoryMatch, ...]] = IncrementalRebuilder(
             context.view, self._find_entries, self._show_entries
         )
@@ -41,7 +49,10 @@ class HistoryTab(TopicTab):
         search_key = (self.topic_name, self.name_filter.text)
         has_changed = search_key != self._searched_for
         if has_changed:
-            self._search = topic_history.HistorySearch(self.topic_name, self.name_filter)
+            plain = (
+                self.name_filter if Query(self.name_filter).is_plain else NameFilter()
+            )  # The page does the rest.
+            self._search = topic_history.HistorySearch(self.topic_name, plain)
             self._searched_for = search_key
         self._rebuild.request(from_start=has_changed)
 
@@ -53,7 +64,8 @@ class HistoryTab(TopicTab):
         """Fill the table with the entries that were found."""
         self.table.empty_text = self._empty_text()
         context = EventTimeFormat(self.state.times, self.state.now())
-        self.table.show(topic_history.HistoryRows(found, context))
+        self._rows = topic_history.HistoryRows(found, context)
+        self.table.show(self._rows)
 
     def _empty_text(self) -> str:
         """Return the message that explains why the table has no rows."""
@@ -88,3 +100,13 @@ class HistoryTab(TopicTab):
         if not isinstance(model, topic_history.HistoryRows) or not 0 <= index < model.count:
             return None
         return model.found[index][0].broker
+
+    def _row_subject(self, key: Hashable) -> Subject:
+        if self._rows is None or (index := self._rows.index_of(key)) is None:
+            return super()._row_subject(key)
+        group, number = self._rows.found[index]
+        entry = group.entry(number)
+        subject = entry_subject(entry).searched_by(
+            describe_entry(entry), topic_history.describe_entry_cause(group, entry)
+        )
+        return subject._replace(related=lambda: (subject_of(Kind.BROKER, group.broker),))

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Hashable, Sequence
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
+from ktui.tui._subject import Kind, Subject, partition_subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.partition_cells import BrokerStates
@@ -23,6 +24,7 @@ class PartitionsTab(TopicTab):
     """The tab that lists the topic's partitions with their leaders, replicas and offsets."""
 
     NAME = "partitions"
+    _ROWS = Kind.PARTITION
     COLUMNS = topic_partitions.COLUMNS
     HAS_FILTER = False
     CAN_MARK = True
@@ -88,3 +90,6 @@ class PartitionsTab(TopicTab):
     def note(self) -> Line:
         """Return the age of the offsets if they are stale."""
         return age_note("offsets", self.context.details.age_s())
+
+    def _row_subject(self, key: Hashable) -> Subject:
+        return super()._row_subject(key) if key is None else partition_subject((self.topic_name, key))

@@ -10,6 +10,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
@@ -52,6 +53,7 @@ class TopicTab:
     HAS_FILTER: ClassVar[bool] = True
     """Whether `draw` applies `name_filter` itself. Otherwise, the filter is matched against every cell."""
     CAN_MARK: ClassVar[bool] = False
+    _ROWS: ClassVar[Kind | None] = None
 
     def __init__(self, context: TabContext) -> None:
         self.context = context
@@ -126,6 +128,9 @@ class TopicTab:
             else " in this cluster"
         )
         return f"Topic {safe(self.topic_name)} does not exist{suffix}."
+
+    def _row_subject(self, key: Hashable) -> Subject:
+        return NO_SUBJECT.within(Kind.TOPIC, self.topic_name)
 
 
 def age_note(what: str, held_s: float | None) -> Line:

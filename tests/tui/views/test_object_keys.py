@@ -1,0 +1,69 @@
+from __future__ import annotations
+
+from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.application._picker import Picker
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.resources.groups import SelectedGroup
+from tests.tui.views.filled_console import filled_console
+
+
+def target(ui, command):
+    return ui.app.dispatch._current_selection(BY_NAME[command])
+
+
+async def test_the_map_reassigns_the_selected_topic(monkeypatch, tmp_path):
+    async with filled_console(monkeypatch, tmp_path) as ui:
+        await ui.press("2", "g", "tab")
+        await ui.command("filter invoices")
+        assert target(ui, "move").resource == SelectedBroker(1, "invoices")
+        assert target(ui, "delete").topics == ("invoices",)
+
+
+async def test_the_key_bar_names_a_target_that_is_not_the_row(monkeypatch, tmp_path):
+    async with filled_console(monkeypatch, tmp_path) as ui:
+        await ui.until(lambda: "E elect all" in ui.keys)
+        await ui.app.dispatch.go(Location("topic", "orders", "groups"))
+        await ui.until(lambda: "^d delete topic" in ui.keys)
+        assert (target(ui, "delete").topics, target(ui, "delete").resource) == (("orders",), None)
+        assert target(ui, "delete-group").resource == SelectedGroup("archiver")
+        await ui.press("W")
+        assert ui.app.page_stack.here == Location("why", "archiver")
+
+
+async def test_no_deletion_falls_through_to_a_parent(monkeypatch, tmp_path):
+    places = [("partitions",), ("transactions",), ("chart", "orders"), ("why", "billing"), ("mirror",)]
+    async with filled_console(monkeypatch, tmp_path) as ui:
+        for place in places:
+            await ui.app.dispatch.go(Location(*place))
+            await ui.until(lambda: "tail-here" in ui.app.dispatch.offered())
+            assert not {"delete", "delete-records", "delete-group"} & ui.app.dispatch.offered()
+
+
+async def test_a_key_picks_among_the_topics_of_a_problem_or_the_partitions_of_a_group(monkeypatch, tmp_path):
+    async with filled_console(monkeypatch, tmp_path) as ui:
+        for screen, text, typed, expected in (
+            ("problems", "missing", "", Location("tail", "orders")),
+            ("problems", "missing", "inv", Location("tail", "invoices")),
+            ("problems", "payments", None, Location("tail", "payments")),
+            ("groups", "billing", "", Location("tail", "orders", "partition=0", "+900")),
+        ):
+            await ui.command(f"{screen} {text}")
+            await ui.press("g", "t")
+            if typed is not None:
+                await ui.until(lambda: isinstance(ui.app.screen, Picker))
+                await ui.press(*typed, "enter")
+            await ui.until(lambda: ui.app.page_stack.here.screen == "tail")
+            assert ui.app.page_stack.here == expected
+
+
+async def test_the_problems_of_a_topic_are_one_step_from_it_and_leave_no_filter(monkeypatch, tmp_path):
+    async with filled_console(monkeypatch, tmp_path) as ui:
+        await ui.command("topics invoices")
+        await ui.press("W")
+        await ui.until(lambda: "6 matching partitions" in ui.text)
+        assert ui.app.pages.view.table.cursor_key == "broker-missing:2"
+        await ui.press("escape")
+        assert ui.app.page_stack.here == Location("topics")
+        await ui.app.dispatch.go(Location("problems"))
+        assert ui.app.pages.view.filter_text == ""
