@@ -18,12 +18,15 @@ from ktui.adapters.cluster.partitions import Column, column, partition_at
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.tui._subject import Kind, Ref
 from ktui.tui.text._partition_states import STATE_TEXTS
 
 PROBLEM: Final = "problem"
 """The state of everything that `z` keeps."""
+_ELECTION_PROTOCOLS: Final = ("connect", "sr")
+"""The protocols of groups that only elect a leader: Kafka Connect and Schema Registry."""
 _UNHEALTHY: Final = tuple(each for each in PartitionClass if each is not PartitionClass.OK)
 _HARMLESS: Final = (State.OK, State.REASSIGNING, State.NOT_LOADED, State.ISR_UNKNOWN)
 
@@ -43,6 +46,18 @@ def state_words(*states: State) -> tuple[str, ...]:
     """Return the states as screens and JSON spell them, the first one as it is displayed."""
     words = tuple(word for state in states for word in (STATE_TEXTS[state].text, state.value))
     return words if all(state in _HARMLESS for state in states) else (*words, PROBLEM)
+
+
+def has_all_group_offsets(groups: GroupsSnapshot) -> bool:
+    """Return whether the offsets of all consumer groups are loaded, so that no topic has unknown consumers."""
+    if not groups.is_listed or groups.stale_coordinators or groups.faults:
+        return False
+    details = groups.details
+    return all(
+        (detail := details.get(name)) is not None and detail.parts is not None and not detail.is_partial
+        for name, group in groups.by_name.items()
+        if group.protocol not in _ELECTION_PROTOCOLS
+    )
 
 
 class Relations:

@@ -90,6 +90,7 @@ def _falls_through(command: str, row: Ref | None) -> bool:
 def key_labels(subject: Subject, targets: Mapping[str, Ref]) -> dict[str, str]:
     """Return the labels of the commands whose usual title would not say what they do on this row."""
     labels = {name: KEYS[ref.kind][name] for name, ref in targets.items() if ref is not subject.object}
+    labels.pop("reset-offsets", None)  # On a group's own pages, its form opens on the selected row.
     if (ref := targets.get("why-here")) is not None:
         labels.setdefault("why-here", _DIAGNOSES.get(ref.kind, "problems"))
     return labels

@@ -37,8 +37,7 @@ FILTER_KEY_HINTS: Final[tuple[KeyEntry, ...]] = (
     ("enter", "apply"), ("esc", "clear"), ("!text", "exclude"), ("~expr", "regular expression"),
 )  # fmt: skip
 QUALIFIER_HINTS: Final[tuple[KeyEntry, ...]] = (
-    ("topic: group: broker:", "related to"), ("is:", "state"), ("!text", "exclude"), ("~expr", "regex"),
-    ("esc", "clear"), ("enter", "apply"),
+    ("enter", "apply"), ("esc", "clear"), ("topic: group: broker: is:", "only"), ("!text", "not"), ("~expr", "regex"),
 )  # fmt: skip
 RECORD_FILTER_KEY_HINTS: Final[tuple[KeyEntry, ...]] = (
     ("key=K", "exact key"), ("word", "contains"), (".field > 1", "JSON"), ("partition=0", "(more in help)"),

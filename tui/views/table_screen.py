@@ -20,6 +20,7 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists._empty_result import explain_empty_result
 from ktui.tui.lists._matching import Matcher
 from ktui.tui.lists._query import STATE, Query
+from ktui.tui.lists._relations import has_all_group_offsets
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import InputPriority
 from ktui.tui.lists.sort_argument import parse_sort_argument
@@ -198,8 +199,6 @@ class TableScreen(View):
     @property
     def _lacks_groups(self) -> bool:
         """Return whether the filter depends on offsets that are not all known, so that it may miss rows."""
-        from ktui.tui.views.topics.consumers import has_all_group_offsets
-
         needs = (Kind.TOPIC, STATE) if self._row_kind is Kind.GROUP else (Kind.GROUP,)
         return self._query.uses(*needs) and not has_all_group_offsets(self.state.groups)
 

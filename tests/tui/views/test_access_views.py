@@ -83,7 +83,7 @@ async def test_acl_screen_explains_why_it_is_empty(
     set_response(response)
     async with console(small(), cluster=Cluster()) as ui:
         await go(ui, "acls")
-        await ui.until(lambda: message in ui.text)
+        await ui.until(lambda: message in " ".join(ui.text.split()))
 
 
 @pytest.mark.parametrize("where", ["acls", "topic orders"])

@@ -251,7 +251,7 @@ async def test_characters_typed_into_the_filter_bar_do_not_trigger_shortcuts() -
         await ui.type("pq3")
         assert "PAUSED" not in ui.header
         assert ui.lines[-2].startswith("/pq3")
-        assert ui.keys == "enter apply  esc clear  !text exclude  ~expr regular expression"
+        assert ui.keys == "enter apply  esc clear  topic: group: broker: is: only  !text not  ~expr regex"
 
 
 async def test_help_lists_the_commands_and_their_keys() -> None:

@@ -37,6 +37,8 @@ from tests.tui.views.filled_console import SUBJECTS, exported_files, filled_cons
 ONE_AT_A_TIME: Final = {
     "problems": "each problem has a different remedy",
     "transactions": "each transaction needs its own verdict and confirmation",
+    "quorum": "voters change one at a time, and brokers are marked on Brokers",
+    "latency": "brokers are marked on Brokers",
     "why": "each cause has a different remedy",
     "dlq/letters": "a send-back takes whole causes or one dead letter",
     "tail/picker": "the picker only opens a topic",

@@ -246,7 +246,7 @@ async def test_leader_election_targets_the_restarted_broker_regardless_of_the_cu
         await poll_again(ui, later_s=SETTLE_TIME_S)
         await ui.until(lambda: "leadership of 1 partition" in ui.text)
         await ui.press("g")
-        assert "E elect leaders" in ui.keys
+        assert "E elect for broker 2" in ui.keys
         assert ui.app.pages.view.selection_for_command("elect").values["broker"] == 2
 
 

@@ -46,7 +46,7 @@ async def test_schemas_screen_lists_subjects_and_shows_what_changed_in_the_lates
             await ui.press("down")
             await ui.until(lambda: "+ currency: string, default EUR" in ui.text)
             assert "Changes since version 1" in ui.text
-            assert "t records" in ui.keys
+            assert "t tail topic" in ui.keys
             await go(ui, "schemas nothing")
             assert "No matches for /nothing" in ui.text
 
@@ -152,7 +152,7 @@ async def test_subject_row_names_the_topic_whose_records_use_the_schema() -> Non
             ui.app.state.schemas_met.add((number, "orders"))
             await go_to_schemas(ui, "shop.Order  version 1")
             await ui.until(lambda: ui.line_with(" shop.Order ").split()[-1] == "orders")
-            assert "t records" in ui.keys
+            assert "t tail topic" in ui.keys
 
 
 @pytest.fixture

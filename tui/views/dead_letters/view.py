@@ -186,11 +186,11 @@ class DeadLettersView(DetailedTableView):
     def build(self) -> Steps[RowModel]:
         """Build the filtered rows for the causes, or for the open cause's dead letters, incrementally."""
         causes, cause = self._loaded_causes, self._selected_cause()
-        times, now, matches = self.state.times, self.state.now(), self.name_filter.matches
+        times, now, matches = self.state.times, self.state.now(), self._matches_name
         table_rows: list[Row] = []
         if causes is not None and self._cause_id is None:
             for entry in causes.causes:
-                if matches(f"{entry.cause.topic or ''} {cause_text(entry.cause)} {entry.cause.id}"):
+                if matches(_search_text(entry)):
                     table_rows.append(rows.cause_row(entry, times, now))
                 yield
         elif causes is not None and cause is not None:
@@ -286,7 +286,15 @@ class DeadLettersView(DetailedTableView):
         return Location(ScreenName.TAIL, self._topic, f"partition={letter.id[0]}", start=f"+{letter.id[1]}")
 
     def _row_subject(self, key: Hashable) -> Subject:
-        return NO_SUBJECT.within(Kind.TOPIC, self._topic)
+        subject = NO_SUBJECT.within(Kind.TOPIC, self._topic)
+        causes = () if self._loaded_causes is None else self._loaded_causes.causes
+        if (entry := next((each for each in causes if each.cause.id == key), None)) is None:
+            return subject
+        return subject.within(Kind.TOPIC, entry.cause.topic).searched_by(_search_text(entry))
+
+    @property
+    def _row_kind(self) -> Kind | None:
+        return Kind.CLUSTER if self._cause_id is None else None
 
     def resource_for(self, key: Hashable) -> SelectedDeadLetters | None:
         """Return the dead letters of the cause with this ID."""
@@ -325,3 +333,7 @@ class DeadLettersView(DetailedTableView):
                 else self.location_for_command("tail-here") or Location(ScreenName.TAIL, self._topic)
             )
         )
+
+
+def _search_text(entry: CauseCount) -> str:
+    return f"{entry.cause.topic or ''} {cause_text(entry.cause)} {entry.cause.id}"

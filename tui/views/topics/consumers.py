@@ -16,6 +16,7 @@ from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.cells._names import names_or_count
 from ktui.tui.cells.lag_cells import is_late
+from ktui.tui.lists._relations import has_all_group_offsets
 from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
@@ -25,8 +26,6 @@ NO_GROUP: Final = "none"
 MAX_NAMES: Final = 4
 BATCH_SIZE: Final = 2_000
 """The number of group partitions to process before yielding to the event loop."""
-_ELECTION_PROTOCOLS: Final = ("connect", "sr")
-"""The protocols of groups that only elect a leader: Kafka Connect and Schema Registry."""
 _SEVERITY_RANK: Final = {severity: rank for rank, severity in enumerate(Severity)}
 _PROBLEM_LABELS: Final = {
     ProblemKind.GROUP_LOSING_RECORDS: " losing records",
@@ -220,15 +219,3 @@ def _group_topics(detail: GroupDetail) -> _GroupTopics:
         part.topic for part in parts if part.status not in (None, LagStatus.OK) or part.lost or is_late(part)
     )
     return _GroupTopics(detail, tuple(dict.fromkeys(part.topic for part in parts)), lagging)
-
-
-def has_all_group_offsets(groups: GroupsSnapshot) -> bool:
-    """Return whether the offsets of all consumer groups are loaded, so that no topic has unknown consumers."""
-    if not groups.is_listed or groups.stale_coordinators or groups.faults:
-        return False
-    details = groups.details
-    return all(
-        (detail := details.get(name)) is not None and detail.parts is not None and not detail.is_partial
-        for name, group in groups.by_name.items()
-        if group.protocol not in _ELECTION_PROTOCOLS
-    )
