@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from datetime import UTC, datetime, tzinfo
+from datetime import UTC, datetime, timedelta, tzinfo
 from decimal import Decimal
 from typing import Final
 
@@ -13,6 +13,9 @@ _ISO_TIME: Final = re.compile(
         (?:\[[\w/+-]+\])?  # Java's ZonedDateTime appends the region.""",
     re.VERBOSE | re.ASCII,
 )
+_EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
+_MICROSECOND: Final = timedelta(microseconds=1)
+_MICROSECOND_LENGTH: Final = len("2026-03-01T10:00:00.000000Z")
 _NS_PER_S: Final = 10**9
 _EPOCH_UNITS: Final = tuple(
     (10**8 * per_second, 10**10 * per_second, _NS_PER_S // per_second)
@@ -23,6 +26,12 @@ _EPOCH_UNITS: Final = tuple(
 
 def parse_instant(text: str, zone: tzinfo | None) -> int | None:
     """Return the instant of an ISO date or time, or None for other text. `zone` applies if the text names none."""
+    try:
+        # The usual form, in UTC with at most microseconds, is much faster without the pattern.
+        if text[4:17:3] == "--T::" and text[-1] == "Z" and len(text) <= _MICROSECOND_LENGTH:
+            return (datetime.fromisoformat(text) - _EPOCH) // _MICROSECOND * 1000
+    except ValueError:
+        pass
     match = _ISO_TIME.fullmatch(text)
     if match is None:
         return None
