@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 from ktui.adapters.changes.change import Change
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import java_trim
 from ktui.adapters.parsing.durations import parse_duration_ms
 from ktui.adapters.parsing.fields import FieldTimeContext
 from ktui.adapters.parsing.sizes import parse_size_bytes
@@ -156,7 +157,10 @@ def parse_configs(pairs: Iterable[str]) -> dict[str, str]:
             raise ConfigError(f"Invalid config {pair!r}: expected NAME=VALUE.")
         if name in configs:
             raise ConfigError(f"Config {name} is specified twice.")
-        configs[name] = to_broker_value(name, value.strip())
+        # A Unicode space around a value is left over from a web page, but it can be part of a password.
+        configs[name] = (
+            java_trim(value) if name.endswith("password") else to_broker_value(name, value.strip())
+        )
         if name.endswith(".ms") and re.fullmatch(r"\d[\d.,]* ?[A-Za-z]+", configs[name]):
             try:
                 parse_duration_ms(configs[name])

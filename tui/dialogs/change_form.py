@@ -170,7 +170,11 @@ def parse_field(
         if text and typed.get(field.name + _REPEAT_SUFFIX, "") != text:
             raise FieldError(replace(field, name=field.name + _REPEAT_SUFFIX), "the two entries do not match")
         return parse_field_value(field, text, now)
-    text, initial_text = text.strip(), offered.get(field.name, "")
+    # Lines of NAME=VALUE carry data, which can end in a Unicode space.
+    text, initial_text = (
+        text.strip(" \n" if field.split is split_lines else None),
+        offered.get(field.name, ""),
+    )
     if (
         field.emptied and initial_text
     ):  # Someone may have changed the value since, so an untouched input must not set it back.

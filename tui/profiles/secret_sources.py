@@ -15,6 +15,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
+from ktui.adapters.common._line_limit import MAX_CANONICAL_BYTES
 from ktui.adapters.common.errors import ConfigError, PromptRequiredError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import decode_text_file, read_text
@@ -111,9 +112,15 @@ def _read_from_prompt(table: ConfigTable, name: str, value: Any) -> str:
         )
     prompt = value if isinstance(value, str) and value else f"{'.'.join((*table.path, name))}: "
     try:
-        return getpass.getpass(prompt)
+        secret = getpass.getpass(prompt)
     except (EOFError, KeyboardInterrupt):
         raise ConfigError("no secret was entered") from None
+    if len(secret.encode("utf-8", "surrogateescape")) >= MAX_CANONICAL_BYTES:
+        raise table.error(
+            name,
+            f"the terminal cut the secret at {MAX_CANONICAL_BYTES:,} bytes. Read it from a file or a command instead",
+        )
+    return secret
 
 
 def _reject_prompt(table: ConfigTable, name: str, value: Any) -> str:

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import os
 from codecs import getincrementaldecoder
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from select import select
 from threading import Event
@@ -16,9 +16,12 @@ from textual._time import get_time
 from textual._xterm_parser import XTermParser
 from textual.app import App
 from textual.drivers.linux_driver import LinuxDriver
+from textual.events import Paste
+from textual.message import Message
 
 from ktui.tui.tty import terminal
 from ktui.tui.tty._size import terminal_size
+from ktui.widgets.forms._pastes import PASTE_END, PasteSplitter
 
 FINAL_READ_TIMEOUT_S: Final = 0.1
 """The time to wait for the terminal's last input at shutdown."""
@@ -29,6 +32,17 @@ FALLBACK_POLL_INTERVAL_S: Final = 0.1
 def _reraise(error: Exception) -> None:
     """Raise an error from the input thread on the application's event loop."""
     raise error
+
+
+def _parse_input(text: str, parser: XTermParser, pastes: PasteSplitter) -> Iterator[Message]:
+    """Yield the events in terminal input. Pastes bypass the parser, which drops NULs and turns escapes into keys."""
+    for piece, is_pasted in pastes.split(text):
+        if is_pasted:
+            yield Paste(piece)
+            continue
+        typed = piece.encode("utf-8", "surrogateescape").decode("utf-8", "replace")
+        events = parser.feed(typed + PASTE_END if pastes.is_pasting else typed)
+        yield from (event for event in events if not isinstance(event, Paste))
 
 
 class _SelectableEvent(Event):
@@ -92,7 +106,8 @@ class BlockingInputDriver(LinuxDriver):
     def _read_keys(self, parser: XTermParser) -> None:
         """Read and dispatch terminal input until the exit event is set."""
         # A terminal that uses another encoding sends bytes that are not valid UTF-8.
-        decode = getincrementaldecoder("utf-8")("replace").decode
+        decode = getincrementaldecoder("utf-8")("surrogateescape").decode
+        pastes = PasteSplitter()
         sources = [self.exit_event.reader, self.fileno]
 
         def read(sources: Sequence[int], timeout_s: float | None) -> bool:
@@ -100,8 +115,7 @@ class BlockingInputDriver(LinuxDriver):
             data = None
             if self.fileno in select(sources, [], [], timeout_s)[0]:
                 data = os.read(self.fileno, 4096)
-                text = decode(data)
-                for event in parser.feed(text) if text else ():
+                for event in _parse_input(decode(data), parser, pastes):
                     self.process_message(event)
             for event in parser.tick():
                 self.process_message(event)

@@ -6,14 +6,22 @@ from collections.abc import Sequence
 from typing import ClassVar
 
 from rich.style import Style
+from rich.text import Text
+from textual import events
 from textual.binding import Binding, BindingType
 from textual.message import Message
 from textual.strip import Strip
 from textual.widgets import TextArea
-from textual.widgets.text_area import Edit, EditResult
+from textual.widgets.text_area import DocumentNavigator
 
 from ktui.aliases import method_aliases
-from ktui.widgets.forms.line_input import printable
+from ktui.widgets.forms._exact_text import (
+    ExactDocument,
+    MaskedWrapping,
+    masked_text,
+    take_invisible_character,
+    take_paste,
+)
 from ktui.widgets.lines.line_widget import LineWidget
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
@@ -69,12 +77,29 @@ class LinesInput(TextArea):
         else:
             super().action_cursor_down(select)
 
-    def edit(self, edit: Edit) -> EditResult:
-        """Apply an edit after removing non-printable characters other than line breaks."""
-        edit.text = "\n".join(printable(part) for part in edit.text.splitlines() or [edit.text]) + (
-            "\n" if edit.text.endswith(("\n", "\r")) else ""
-        )
-        return super().edit(edit)
+    def on_paste(self, event: events.Paste) -> None:
+        self._insert_input(take_paste(self, event))
+
+    def on_key(self, event: events.Key) -> None:
+        self._insert_input(take_invisible_character(event))
+
+    def _insert_input(self, text: str) -> None:
+        if text and not self.read_only:
+            self.move_cursor(
+                self.replace(text, *self.selection, maintain_selection_offset=False).end_location
+            )
+
+    def get_line(self, line_index: int) -> Text:
+        """Return a line for display, with `?` for each non-printable character."""
+        return masked_text(self.document.get_line(line_index), keep="\t")
+
+    def _set_document(self, text: str, language: str | None) -> None:
+        """Load the text into an `ExactDocument`. Textual has no public way to choose the class."""
+        super()._set_document("", language)
+        self.document = ExactDocument(text)
+        self.wrapped_document = MaskedWrapping(self.document, tab_width=self.indent_width)
+        self.navigator = DocumentNavigator(self.wrapped_document)
+        self._rewrap_and_refresh_virtual_size()
 
 
 def _common_prefix(words: Sequence[str]) -> str:

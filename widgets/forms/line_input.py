@@ -1,15 +1,17 @@
-"""A borderless single-line text input that rejects control characters."""
+"""A borderless single-line text input that keeps its text unchanged."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 
-from rich.highlighter import Highlighter
+from rich.cells import cell_len
 from rich.text import Text
 from textual import events
 from textual.actions import SkipAction
 from textual.suggester import Suggester
 from textual.widgets import Input
+
+from ktui.widgets.forms._exact_text import mask, masked_text, take_invisible_character, take_paste
 
 
 def printable(text: str) -> str:
@@ -17,19 +19,8 @@ def printable(text: str) -> str:
     return "".join(character for character in text if character.isprintable())
 
 
-class _ControlCharacterMask(Highlighter):
-    """A highlighter that displays non-printable characters as `?`.
-
-    A value from a file or a cluster is left unchanged, but cannot send escape sequences to the terminal.
-    """
-
-    def highlight(self, text: Text) -> None:
-        """Replace each non-printable character in the displayed text with `?`."""
-        text.plain = "".join(character if character.isprintable() else "?" for character in text.plain)
-
-
 class LineInput(Input):
-    """A compact single-line input with a steady cursor that drops control characters."""
+    """A compact single-line input with a steady cursor that displays non-printable characters as `?`."""
 
     DEFAULT_CSS = """
     LineInput, LineInput:focus {
@@ -56,7 +47,6 @@ class LineInput(Input):
         super().__init__(
             value,
             placeholder,
-            _ControlCharacterMask(),
             suggester=suggester,
             password=is_secret,
             select_on_focus=False,
@@ -66,17 +56,32 @@ class LineInput(Input):
         )
         self.cursor_blink = False
         self.takes_pasted: Callable[[str], bool] | None = None
-        """A hook that sees pasted text first and returns whether it handled it. If not, the first line is inserted."""
+        """A hook that sees pasted text first and returns whether it handled it. If not, the text is inserted."""
 
     def on_paste(self, event: events.Paste) -> None:
-        """Offer pasted text to the `takes_pasted` hook, and suppress the paste if the hook handles it."""
-        if self.takes_pasted is not None and self.takes_pasted(event.text):
-            event.prevent_default()
-            event.stop()
+        """Insert pasted text without its final line break, unless the `takes_pasted` hook handles it."""
+        text = take_paste(self, event)
+        if not text or (self.takes_pasted is not None and self.takes_pasted(event.text)):
+            return
+        text = text.removesuffix("\r\n" if text.endswith("\r\n") else "\n")
+        if self.password and "\n" in text:  # Nobody would see the mistake.
+            self.notify(
+                "Nothing was pasted: the text has several lines. Copy only the secret.", severity="error"
+            )
+        else:
+            self.replace(text, *self.selection)
 
-    def replace(self, text: str, start: int, end: int) -> None:
-        """Replace a range of the value with `text`, dropping non-printable characters."""
-        super().replace(printable(text), start, end)
+    def on_key(self, event: events.Key) -> None:
+        if character := take_invisible_character(event):
+            self.replace(character, *self.selection)
+
+    @property
+    def _value(self) -> Text:
+        """Return the text to display. A highlighter would get it only after Rich has removed some characters."""
+        return super()._value if self.password else masked_text(self.value)
+
+    def _position_to_cell(self, position: int) -> int:
+        return position if self.password else cell_len(mask(self.value[:position]))
 
     def action_copy(self) -> None:
         """Copy the selection to the clipboard, unless the text is a secret."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import Final
 
 from rich.segment import Segment
 from rich.style import Style
@@ -11,6 +12,8 @@ from textual.strip import Strip
 from ktui.widgets.text.cells import Line
 from ktui.widgets.text.fitting import fit_line
 from ktui.widgets.text.tones import ToneStyles
+
+_CONTROLS: Final = dict.fromkeys((*range(0x20), *range(0x7F, 0xA0)))
 
 
 def build_strip(pieces: Iterable[tuple[str, Style]], width: int) -> Strip:
@@ -28,6 +31,8 @@ def build_strip(pieces: Iterable[tuple[str, Style]], width: int) -> Strip:
         else:
             texts.append(text)
             styles.append(style)
+    # Titles and errors quote what the user entered, and a paste can contain escape sequences.
+    texts = [text if text.isprintable() else text.translate(_CONTROLS) for text in texts]
     return Strip([Segment(text, style) for text, style in zip(texts, styles, strict=True)], width)
 
 

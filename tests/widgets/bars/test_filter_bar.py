@@ -74,14 +74,15 @@ async def test_match_count_in_the_filter_bar_is_right_aligned() -> None:
         assert note.region.right == 40
 
 
-async def test_filter_bar_strips_pasted_control_characters() -> None:
+async def test_filter_bar_keeps_but_never_displays_pasted_control_characters() -> None:
     app = FilterApp()
     async with app.run_test(size=(40, 10)) as pilot:
         app.bar.open()
         await pilot.pause()
         app.post_message(Paste("a\x1b]0;x\x07b"))
         await pilot.pause()
-        assert app.bar.text == "a]0;xb"
+        assert app.bar.text == "a\x1b]0;x\x07b"
+        assert app.bar._input.render_line(0).text.rstrip() == "a?]0;x?b"
 
 
 async def test_typing_in_a_reopened_filter_bar_replaces_the_previous_filter() -> None:

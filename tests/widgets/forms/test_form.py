@@ -263,7 +263,7 @@ async def test_long_form_scrolls_to_keep_the_focused_field_visible() -> None:
         assert app.form.query_one("#fields").region.contains_region(focused.region)
 
 
-async def test_multiline_form_field_strips_pasted_control_characters() -> None:
+async def test_multiline_form_field_keeps_but_never_displays_pasted_control_characters() -> None:
     app = FormApp()
     async with app.run_test(size=SIZE) as pilot:
         rows = list(app.form.query(FieldRow))
@@ -271,7 +271,8 @@ async def test_multiline_form_field_strips_pasted_control_characters() -> None:
         await pilot.pause()
         app.post_message(Paste("a=1\x1b[2J\r\nb=2"))
         await pilot.pause()
-        assert rows[3].value == "a=1[2J\nb=2"
+        assert rows[3].value == "a=1\x1b[2J\r\nb=2"
+        assert rows[3].field.render_line(0).text.rstrip() == "a=1?[2J?"
 
 
 async def test_enter_moves_past_a_choice_field_without_changing_it() -> None:
