@@ -251,6 +251,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     "produce": (
         "echo '{\"amount\": 12}' | ktui produce orders --key c42 -p dev",
         "ktui produce orders --key-separator '\\t' -p dev < orders.tsv",
+        "ktui produce orders --key c42 --single-record -p dev < order.json",
         "# Copy records to another cluster",
         "ktui tail orders --json -p prod | ktui produce orders --json -p dev",
     ),

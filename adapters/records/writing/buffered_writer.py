@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import random
 from collections import deque
 from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
@@ -59,7 +60,8 @@ class BufferedWriter:
         self._batch_bytes = min(batch_bytes, (largest_batch or JAVA_LIMIT) - _COMPRESSION_OVERHEAD)
         self._count = len(topic.partitions)
         self._keyless = sorted({*range(self._count)} - {*topic.leaderless}) or range(self._count)
-        self._turn = 0
+        # Otherwise, a shell loop of short runs would fill only the first partition.
+        self._turn = random.randrange(len(self._keyless) or 1)
         self._filling: dict[int, tuple[BatchBuilder, int]] = {}
         self._queues: dict[int, deque[_QueuedBatch]] = {}
         self._buffered_bytes = 0

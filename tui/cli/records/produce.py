@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -17,7 +19,8 @@ produce = ChangeCommand(
     "produce",
     """Produce records from standard input.
 
-    Each line becomes one record. Records are written without duplicates and acknowledged by all in-sync replicas.
+    Each line becomes one record, unless you add --single-record.
+    Records are written without duplicates and acknowledged by all in-sync replicas.
     The topic must already exist. With --json, you can pipe in the output of `ktui tail --json` to copy keys, values
     and headers.
 
@@ -41,12 +44,16 @@ def handle_produce(target: ConnectionConfig, given: dict[str, Any]) -> None:
     partitioner, ignores_tiered_storage = values.pop("partitioner"), values.pop("ignores_tiered_storage")
     if partitioner is not None and (values["partition"] is not None or values["keep_partition"]):
         raise ConfigError("--partitioner cannot be used with --partition or --keep-partition")
+    is_single_record = values.pop("is_single_record")
+    values["keep_bytes"] |= is_single_record and not values["as_json"] and url is None
     lines = build_line_parser(**values)
     if url is None and (message is not None or in_headers):
         raise ConfigError("--message and --schema-in-headers require --schema-registry")
     if url is None and any(subjects):
         raise ConfigError("--key-subject and --value-subject require --schema-registry")
     registry = None if url is None else RegistryOptions(url, message, in_headers, *subjects)
+    # The registry with which `tail` decodes is the one that makes plain JSON look right.
+    target = replace(target, schema_registry=os.environ.get("KTUI_SCHEMA_REGISTRY") or target.schema_registry)
     run_command(
         lambda: produce_lines(
             target,
@@ -57,6 +64,7 @@ def handle_produce(target: ConnectionConfig, given: dict[str, Any]) -> None:
             by=registry,
             partitioner=partitioner,
             ignores_tiered_storage=ignores_tiered_storage,
+            is_single_record=is_single_record,
         )
     )
 

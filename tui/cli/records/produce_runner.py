@@ -10,7 +10,7 @@ import json
 import os
 import sys
 from collections.abc import AsyncIterator, Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final
@@ -28,14 +28,17 @@ from ktui.adapters.records.encoding.topic_encoders import (
     fetch_latest_encoders,
     load_file_encoders,
 )
+from ktui.adapters.records.writing._first_record import TopicSchemas, look_up_schemas
 from ktui.adapters.records.writing.lines import MAX_LINE_BYTES, JsonLineParser, LineParser
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.schemas.subjects import call_registry
 from ktui.frozen import frozen
-from ktui.tui.cli.changes.run_change import report_dry_run, report_lost
-from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error
+from ktui.tui.cli.changes.run_change import is_interactive, report_dry_run, report_lost
+from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error, print_note
 from ktui.tui.cli.printing import print_change_result
 from ktui.tui.cli.progress_line import ProgressLine
+from ktui.tui.cli.records._produce_check import ProduceCheck
+from ktui.tui.cli.records._terminal_input import TerminalInput
 from ktui.tui.cli.records.registry_options import RegistryOptions
 from ktui.tui.text.sanitise import safe
 
@@ -67,9 +70,12 @@ class InputRecords:
     tally: ProduceProgress = field(default_factory=ProduceProgress)
     """The produce tally. Its record size limit bounds how much of a line is buffered."""
     position: InputPosition = field(default_factory=InputPosition)
+    is_single_record: bool = field(default=False, kw_only=True)
+    """Whether the whole input counts as one line."""
+    _check: ProduceCheck | None = field(default=None, kw_only=True)
 
     async def __aiter__(self) -> AsyncIterator[NewRecord | None]:
-        line_number, buffer = 1, bytearray()
+        line_number, buffer, check = 1, bytearray(), self._check
         next_chunk = self._start_read()
         while True:
             if not next_chunk.done():
@@ -83,12 +89,14 @@ class InputRecords:
                 await asyncio.sleep(_SIGNAL_GRACE_S)
                 break
             next_chunk = self._start_read()
-            first, *others = chunk.split(b"\n")
+            first, *others = [chunk] if self.is_single_record else chunk.split(b"\n")
             buffer += first
             self._check_length(buffer, line_number)
             for start in others:
                 record = self.lines.parse_line(bytes(buffer), line_number)
                 if record is not None:
+                    if check is not None and not check.is_done:
+                        await check.inspect(record)
                     yield record
                 self.position.lines = line_number
                 line_number += 1
@@ -97,6 +105,8 @@ class InputRecords:
                     await asyncio.sleep(0)
         record = self.lines.parse_line(bytes(buffer), line_number) if buffer else None
         if record is not None:
+            if check is not None and not check.is_done:
+                await check.inspect(record)
             yield record
 
     def _check_length(self, buffer: bytearray, line_number: int) -> None:
@@ -128,21 +138,31 @@ async def produce_lines(
     by: RegistryOptions | None = None,
     partitioner: str | None = None,
     ignores_tiered_storage: bool = False,
+    is_single_record: bool = False,
 ) -> int:
     """Produce the lines from standard input, print where they were written and return the exit code.
 
     Records are encoded with schemas if `by` names a registry or the profile has schema files.
     """
-    if by is not None or target.schema_files:
-        lines = replace(lines, encoders=await call_registry(partial(_load_encoders, target, topic, by)))
-    async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
-        await cluster.wait_until_reachable()
-        tally = ProduceProgress()
-        records = InputRecords(lines, tally=tally)
+    with (
+        TerminalInput() if TerminalInput.is_needed() and not target.is_dry_run else nullcontext() as terminal
+    ):
+        if by is not None or target.schema_files:
+            lines = replace(lines, encoders=await call_registry(partial(_load_encoders, target, topic, by)))
+        schemas = await look_up_schemas(target, topic) if by is None else TopicSchemas()
+        confirm = terminal.confirm if terminal is not None and is_interactive() else None
+        check = ProduceCheck(topic, schemas, lines, is_single_record, confirm)
+        if schemas.failure:
+            print_note(schemas.failure)
+        if target.is_dry_run and schemas.parts and not as_json:
+            print_note(check.schema_warning(schemas.parts))
+        records = InputRecords(lines, is_single_record=is_single_record, _check=check)
+        if terminal is not None:
+            records = replace(records, read=terminal.read)
         change = Produce(
             topic,
             records,
-            tally,
+            records.tally,
             largest_record=largest_record,
             partitioner=partitioner,
             partitions_by_key=_partitions_by_key(lines),
@@ -150,6 +170,16 @@ async def produce_lines(
         )
         if isinstance(lines, JsonLineParser):
             change = replace(change, warn=lines.warn)
+        return await _run_produce(target, change, records, as_json=as_json)
+
+
+async def _run_produce(
+    target: ConnectionConfig, change: Produce, records: InputRecords, *, as_json: bool
+) -> int:
+    """Plan and apply the change, print its result and return the exit code."""
+    topic, tally = change.topic, change.tally
+    async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
+        await cluster.wait_until_reachable()
         plan = await cluster.operator.plan(change)
         if target.is_dry_run:
             return report_dry_run([plan], print_error if as_json else print_change_result)

@@ -44,6 +44,7 @@ class ProduceForm(FormScreen):
     def __init__(self, state: ConsoleState, topic: str, *, key: str = "") -> None:
         self._state = state
         self._topic = topic
+        self._accepts_plain_text = False
         self.sentence = ""
         """The confirmation message with the record's partition and offset, set after a successful send."""
         topic_state = state.newest.topics.get(topic)
@@ -68,12 +69,30 @@ class ProduceForm(FormScreen):
         """Build the record from the form's values and produce it, returning success or the error message."""
         try:
             record = new_record.build_record(values, await self._load_encoders())
+            if warning := await self._schema_warning(record):
+                return FormOutcome(False, safe(warning))
             change = Produce(self._topic, SingleRecord(record), origin="the console")
             await run_on_feed(self._state.feed, lambda cluster: write(cluster, change))
         except (AdapterError, ValueError) as error:
             return FormOutcome(False, safe(str(error)))
         self.sentence = new_record.produce_confirmation(self._topic, change.tally)
         return FormOutcome(True)
+
+    async def _schema_warning(self, record: NewRecord) -> str:
+        """Return a warning, once, if the topic has a schema that the record lacks."""
+        from ktui.adapters.records.writing._first_record import describe_unencoded, look_up_schemas
+
+        if self._accepts_plain_text or not self._state.settings.schema_registry:
+            return ""
+        schemas = await run_on_feed(
+            self._state.feed, lambda cluster: look_up_schemas(cluster.target, self._topic)
+        )
+        parts = schemas.unencoded(record)
+        if not (parts or schemas.failure):
+            return ""
+        self._accepts_plain_text = True
+        problem = describe_unencoded(self._topic, parts) if parts else schemas.failure
+        return f"{problem} Send again to write it anyway, or use ktui produce --schema-registry."
 
     def _schema_file(self, part: RecordPart) -> SchemaFile | None:
         """Return the schema file that the profile configures for this topic's keys or values, or None."""

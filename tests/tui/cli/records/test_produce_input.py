@@ -1,0 +1,74 @@
+"""The line editor of `ktui produce`, the checks of its first record, and its first partition."""
+
+from __future__ import annotations
+
+import termios
+from random import Random
+from unittest.mock import Mock
+
+import pytest
+
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.schema_ids import ID_HEADERS
+from ktui.adapters.records.writing._first_record import TopicSchemas
+from ktui.adapters.records.writing.buffered_writer import BufferedWriter
+from ktui.adapters.records.writing.lines import TextLineParser
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.tui.cli.records._line_editor import LineEditor
+from ktui.tui.cli.records._produce_check import ProduceCheck
+from ktui.tui.cli.records.produce_runner import InputRecords
+from tests.support.random_text import random_text
+
+KEYS = {
+    "\x03": termios.VINTR, "\x04": termios.VEOF, "\x7f": termios.VERASE, "\x15": termios.VKILL,
+    "\x16": termios.VLNEXT, "\x17": termios.VWERASE,
+}  # fmt: skip
+PLAIN, KEYED, VALUE = TextLineParser(), TextLineParser(separator=b":", null=b"null"), (RecordPart.VALUE,)
+
+
+@pytest.mark.parametrize("size", [1, 2, 5, 7, 4096])
+def test_editor_edits_typed_text_and_keeps_pasted_text_wherever_reads_end(size: int) -> None:
+    text = random_text(Random(size), 500).encode()
+    data = b"gone\x15one two \x17\xc3\xa9\x7f\x16\x03\xff\r\x1b[200~%b\r\x1b[201~\x1b[A\x04\x04\x03" % text
+    results: list[object] = []
+    echoed: list[str] = []
+    editor = LineEditor(KEYS, echo=echoed.append, deliver=results.append, interrupt=results.append)
+    for start in range(0, len(data), size):
+        editor.feed(data[start : start + size])
+    assert results == [b"one \x03\xff\n", text + b"\n", b"\x1b[A", b"", termios.VINTR]
+    assert {each for each in "".join(echoed) if not each.isprintable()} == {"\b", "\n"}
+
+
+@pytest.mark.parametrize(
+    ("data", "lines", "subjects", "option"),
+    [
+        (b'{\n "a": 1\n}', PLAIN, (), "--single-record"),
+        (b'[{"a": 1},\r\n{}]', PLAIN, (), "--single-record"),
+        (b'{"id":1,"q":1}', KEYED, (), "--key-separator"),
+        (b"{}\n{}", PLAIN, VALUE, "--schema-registry"),
+        (b"a:null\nb:null", KEYED, (RecordPart.KEY,), "--schema-registry"),
+        (b'{"a": 1}\n{', PLAIN, (), None),
+        (b"[INFO] started", PLAIN, (), None),
+        (b'[1]:{"a": 1}', KEYED, (), None),
+        (b"a:null", KEYED, VALUE, None),
+        (b"\0\0\0\0\1\2", TextLineParser(keeps_bytes=True), VALUE, None),
+        (b"\2", TextLineParser(headers=((ID_HEADERS[RecordPart.VALUE], b"\1"),)), VALUE, None),
+    ],
+)
+async def test_likely_mistake_is_reported_once_before_the_first_record(
+    data: bytes,
+    lines: TextLineParser,
+    subjects: tuple[RecordPart, ...],
+    option: str | None,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    check = ProduceCheck("orders", TopicSchemas(subjects), lines)
+    records = InputRecords(lines, Mock(side_effect=[data, b""]), _check=check)
+    first, *later = [capsys.readouterr().err async for record in records if record]
+    assert option in first if option else not first
+    assert not any(later)
+
+
+def test_keyless_records_can_start_at_any_partition_with_a_leader() -> None:
+    topic = Mock(partitions=range(4), leaderless=(2,))
+    assert {BufferedWriter(Mock(), topic)._choose_partition(NewRecord(b"x")) for _ in range(100)} == {0, 1, 3}
