@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.authentication._property_uses import PropertyUse, account_for
 from ktui.adapters.authentication.client_properties import kafka_opts_login
 from ktui.adapters.authentication.config_providers import PLACEHOLDER, PROVIDERS, USUAL_ALIASES
 from ktui.adapters.authentication.file_formats import misread_reason
@@ -27,16 +28,16 @@ class ClientFile:
 
     def __init__(self, path: str) -> None:
         """Read the file. Raises ConfigError if it is unreadable or invalid, or if reading would use it up."""
-        if _is_read_once(Path(path)):
+        if is_read_once(Path(path)):
             raise ConfigError(
                 f"{path} can be read only once, so it cannot supply the brokers. Add -b HOST:PORT"
             )
         text = read_text(path, largest=_MAX_FILE_BYTES, otherwise="latin-1")
         self._path = path
+        self._written = parse_properties(text, path)
         # Rename the key and certificate settings here, so that their files, which may be pipes, are not read.
         entries = {
-            FILE_PROPERTIES.get(normalize_key(key), key): entry
-            for key, entry in parse_properties(text, path).items()
+            FILE_PROPERTIES.get(normalize_key(key), key): entry for key, entry in self._written.items()
         }
         self._entries = with_java_names(entries, path)
         self._properties = PropertyValues(self._entries, path)
@@ -50,6 +51,10 @@ class ClientFile:
             if text := self._properties.text(key):
                 return parse_addresses(text, self._properties.where(key))
         raise ConfigError(f"no cluster specified: {self._path} has no bootstrap.servers. Add -b HOST:PORT")
+
+    def _property_uses(self) -> tuple[PropertyUse, ...]:
+        """Return the use of each property, or nothing for a file in another format, which has its own note."""
+        return () if self._misread else account_for(self._written)
 
     def notes(self) -> Iterator[str]:
         """Yield a message for each way in which the connection may differ from what the user expects."""
@@ -66,7 +71,7 @@ class ClientFile:
                 )
 
 
-def _is_read_once(path: Path) -> bool:
+def is_read_once(path: Path) -> bool:
     """Return whether a second read would block, as on a named pipe or a terminal. `<(…)` does not block."""
     try:
         path = path.expanduser()

@@ -1,6 +1,6 @@
 """Reads `Security` settings, including the `sasl.*` properties, from a Java `client.properties` file.
 
-Properties unrelated to security are ignored.
+`_property_uses.py` accounts for the other properties.
 """
 
 from __future__ import annotations

@@ -5,12 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import field, replace
 from enum import StrEnum
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.authentication._property_uses import PropertyUse
+    from ktui.adapters.authentication._tls_restrictions import TlsRestrictions
 
 
 class SecurityProtocol(StrEnum):
@@ -121,6 +125,7 @@ class TlsSettings:
     """
     key_choice: str = ""
     """A phrase that says which key was chosen from a keystore that has several, or an empty string."""
+    _restrictions: TlsRestrictions | None = field(default=None, kw_only=True, repr=False)
 
 
 @frozen
@@ -140,6 +145,8 @@ class Security:
     """A function that reloads these settings from their file, or None if their source is unknown."""
     reread_starts_program: bool = field(default=False, repr=False, compare=False)
     """True if reloading runs a command to get the secret, which may prompt the user."""
+    _properties: tuple[PropertyUse, ...] = field(default=(), kw_only=True, repr=False, compare=False)
+    """The use of each property, if the settings came from a profile's table."""
 
     @property
     def principal(self) -> str | None:

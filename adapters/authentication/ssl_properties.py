@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
+from ktui.adapters.authentication._tls_restrictions import parse_restrictions
 from ktui.adapters.authentication.key_stores import (
     LoadedStore,
     StoreOptions,
@@ -38,6 +39,7 @@ def parse_tls_settings(properties: PropertyValues) -> TlsSettings:
         checks_host_name=_should_verify_host_name(properties),
         source=properties.what,
         reread=partial(reload_tls_settings, properties),
+        _restrictions=parse_restrictions(properties.text),
     )
 
 

@@ -23,6 +23,11 @@ def connection_notes(target: ConnectionConfig) -> tuple[str, ...]:
 
         with contextlib.suppress(ConfigError):
             notes += ClientFile(path).notes()
+    files = target.command_config, target.controller_command_config, target.zk_config
+    if any(files) or target.security or target.controller_security:
+        from ktui.tui.cli._property_report import ignored_property_notes
+
+        notes += ignored_property_notes(target)
     return tuple(dict.fromkeys(notes))
 
 

@@ -34,6 +34,12 @@ STORE_PASSWORDS: Final = {
     "ssl.key.password": FieldSpec("key_password", "Key password", kind=FieldKind.SECRET),
 }
 """The field for each store password, by property name."""
+_RESTRICTIONS: Final = (
+    FieldSpec("protocols", "TLS versions", hint="ssl.enabled.protocols"),
+    FieldSpec("ciphers", "Cipher suites", hint="ssl.cipher.suites"),
+    FieldSpec("crl", "Revocation list", hint="path to a PEM file"),
+)
+"""The fields that appear only if pasted settings restrict TLS."""
 NAME: Final = FieldSpec("name", "Save as", hint="name for `ktui -p NAME`; passwords are never saved")
 PRODUCTION: Final = FieldSpec(
     "production", "Production", value="yes", kind=FieldKind.CHOICE, choices=("yes", "no"),
@@ -65,7 +71,15 @@ def credential_fields(offered: Sequence[str]) -> tuple[FieldSpec, ...]:
 def prefilled_fields(found: Mapping[str, str]) -> tuple[FieldSpec, ...]:
     """Return the form fields for the values that were extracted from pasted text, with those values filled in."""
     login = credential_fields(PASSWORD_MECHANISMS) if "user" in found else ()
-    specs = (ADDRESS, CA_CERTIFICATE, CERTIFICATE, KEY_ALIAS, *STORE_PASSWORDS.values(), *login)
+    specs = (
+        ADDRESS,
+        CA_CERTIFICATE,
+        CERTIFICATE,
+        KEY_ALIAS,
+        *STORE_PASSWORDS.values(),
+        *_RESTRICTIONS,
+        *login,
+    )
     return tuple(replace(spec, value=found[spec.key]) for spec in specs if spec.key in found)
 
 
@@ -144,12 +158,21 @@ def build_entered_cluster(
 def _tls_properties(values: Mapping[str, str]) -> dict[str, str]:
     """Return the `ssl.*` client properties for the form's certificate fields, with absolute paths."""
     settings = {}
-    for key, setting in (("ca", "ssl.ca.location"), ("certificate", "ssl.keystore.location")):
+    for key, setting in (
+        ("ca", "ssl.ca.location"),
+        ("certificate", "ssl.keystore.location"),
+        ("crl", "ssl.crl.location"),
+    ):
         if file := values.get(key, "").strip():
             # In a profile, a relative path would be resolved against the configuration file's directory.
             settings[setting] = str(_as_config_table({}).resolve_path(file).absolute())
-    if alias := values.get(KEY_ALIAS.key, "").strip():
-        settings["ssl.keystore.alias"] = alias
+    for key, setting in (
+        ("alias", "ssl.keystore.alias"),
+        ("protocols", "ssl.enabled.protocols"),
+        ("ciphers", "ssl.cipher.suites"),
+    ):
+        if text := values.get(key, "").strip():
+            settings[setting] = text
     return settings
 
 

@@ -51,6 +51,9 @@ _STORE_SETTINGS: Final = {
     "alias": ("ssl.keystore.alias",),
     "keystore_password": ("ssl.keystore.password",),
     "key_password": ("ssl.key.password",),
+    "protocols": ("ssl.enabled.protocols",),
+    "ciphers": ("ssl.cipher.suites",),
+    "crl": ("ssl.crl.location",),
 }
 
 

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Final
 
+from ktui.adapters.authentication._property_uses import account_for
 from ktui.adapters.authentication.client_properties import security_from_properties
 from ktui.adapters.authentication.property_aliases import (
     FILE_PROPERTIES,
@@ -31,7 +32,6 @@ SECRETS: Final = frozenset({
 _SOURCED_SETTINGS: Final = SECRETS | {"sasl.username"}
 """The settings for which a nested table names the value's source and is not part of a dotted name."""
 _MAX_DOTS: Final = 8
-_CRL_LOCATION: Final = "ssl.crl.location"
 
 
 def parse_client_security(
@@ -42,24 +42,24 @@ def parse_client_security(
     Raises ConfigError with the file, line and setting. The message never contains a secret.
     """
     entries: dict[str, PropertyEntry] = {}
+    as_written: dict[str, PropertyEntry] = {}
     table = with_dotted_names(table)
     for name in table.values:
         _reject_inline_secret(table, name, takes_inline_secrets)
-        if name == _CRL_LOCATION:
-            raise table.error(name, "ktui does not check certificate revocation. Remove this line")
         value = _resolve_value(table, name, may_ask)
         java_name = JAVA_NAMES.get(name) or FILE_PROPERTIES.get(name) or name
         written = table.values[name]
         path = (
             str(table.resolve_path(written)) if name in FILE_PROPERTIES and isinstance(written, str) else None
         )
-        entries[java_name] = PropertyEntry(
+        entries[java_name] = as_written[name] = PropertyEntry(
             value, find_setting_line(table.text, (*table.path, name)) or 0, path
         )
         if name == "ssl.ca.location":
             entries["ssl.truststore.type"] = PropertyEntry("PEM", entries[java_name].line)
     merge_sasl_credentials(entries, table.error)
-    return security_from_properties(PropertyValues(entries, table.file))
+    security = security_from_properties(PropertyValues(entries, table.file))
+    return replace(security, _properties=account_for(as_written, supplies_brokers=False))
 
 
 def secret_sources(table: ConfigTable) -> set[str]:

@@ -160,7 +160,8 @@ class ConnectionConfig:
         if not any((url or "").lower().startswith("https:") for url in urls):
             return None
         tls = security_for(self.security, self.command_config).tls
-        return tls if tls.reread is None else tls.reread()
+        # The brokers' cipher suites and revocation list say nothing about other servers.
+        return replace(tls if tls.reread is None else tls.reread(), _restrictions=None)
 
     def _with_tunnel(self, security: Security) -> Security:
         """Return the security settings with this cluster's tunnel and address overrides added."""

@@ -222,10 +222,19 @@ def _describe_tls_error(error: ssl.SSLError, security: Security) -> str:
     """Return the reason text for a TLS error, naming the likely misconfiguration."""
     if isinstance(error, ssl.SSLCertVerificationError):
         detail = _lowercase_first(error.verify_message or str(error)).rstrip(".")
+        if "crl" in detail.lower().split():
+            return f"cannot check the server's certificate with ssl.crl.location: {error.verify_message}"
         return f"the server's certificate was rejected: {detail}"
     reason = error.reason or ""
     if reason in _NOT_TLS:
         return f"the port does not use TLS, but security.protocol is {security.protocol}"
+    if reason.endswith("_ALERT_PROTOCOL_VERSION"):
+        return "the server accepts no TLS version or cipher suite that is enabled"
+    restrictions = security.tls._restrictions
+    if reason.endswith("_HANDSHAKE_FAILURE") and restrictions is not None and restrictions.ciphers:
+        return (
+            "the server accepts no TLS version or cipher suite that is enabled, or needs a client certificate"
+        )
     if _is_client_certificate_alert(error):
         if security.tls.identity is None:
             return "the server appears to require a client certificate (ssl.keystore.location)"

@@ -14,6 +14,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.authentication._tls_restrictions import TlsRestrictions, parse_restrictions
 from ktui.adapters.authentication.jaas import LoginModule, format_jaas
 from ktui.adapters.authentication.key_stores import StoreOptions, StorePurpose, read_store
 from ktui.adapters.authentication.security import TlsSettings
@@ -57,6 +58,7 @@ class ZkTls:
     read_trust_password: Callable[[], Secret | None] = field(default=lambda: None, repr=False, compare=False)
     alias: str | None = None
     """The key to use if the keystore has several."""
+    _restrictions: TlsRestrictions | None = field(default=None, kw_only=True, repr=False, compare=False)
 
     def context(self) -> ssl.SSLContext:
         """Create a client SSL context. Raises ConfigError if a file cannot be used."""
@@ -81,6 +83,7 @@ class ZkTls:
             checks_host_name=self.checks_host_name,
             key_password_name=_KEY_PASSWORD,
             source=self.identity or self.trusted or "zookeeper.ssl",
+            _restrictions=self._restrictions,
         )
         return create_ssl_context(settings)
 
@@ -140,9 +143,7 @@ def _build_config(entries: Mapping[str, PropertyEntry], label: str) -> ZkConfig:
     }
     for key in _REVOCATION_KEYS:
         if properties.get(key, "").lower() in _TRUE:
-            raise ConfigError(
-                f"{label}: {key}: ktui does not check certificate revocation; remove this property"
-            )
+            raise ConfigError(f"{label}: {key}: ktui cannot fetch revocation data; remove this property")
     sasl = parse_zk_sasl(properties, label)
     return ZkConfig(
         _parse_digest(properties, label),
@@ -188,12 +189,19 @@ def _parse_tls(properties: Mapping[str, str], label: str) -> ZkTls | None:
         checks_host_name=_checks_host_name(properties),
         read_trust_password=partial(_store_password, properties, "truststore", label),
         alias=properties.get("zookeeper.ssl.keystore.alias") or None,
+        _restrictions=parse_restrictions(partial(_ssl_property, properties)),
     )
     try:
         tls.context()
     except ConfigError as error:
         raise ConfigError(f"{label}: {error}") from None
     return tls
+
+
+def _ssl_property(properties: Mapping[str, str], key: str) -> str | None:
+    """Return a property under Kafka's name, such as `ssl.cipher.suites`, or under ZooKeeper's, `ssl.ciphersuites`."""
+    joined = key.removeprefix("ssl.").replace(".", "")
+    return properties.get(f"zookeeper.{key}") or properties.get(f"zookeeper.ssl.{joined}")
 
 
 def _checks_host_name(properties: Mapping[str, str]) -> bool:

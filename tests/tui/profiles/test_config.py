@@ -312,8 +312,6 @@ def test_field_is_masked_even_if_the_masking_rule_contains_spaces_or_commas(file
         ("sasl.username = 'ann'", "line 5: profiles.p.client.sasl.username: sasl.password must also be set"),
         ("sasl.password = { command = 'echo x' }",
          "line 5: profiles.p.client.sasl.password: sasl.username must also be set"),
-        ("ssl.crl.location = 'revoked.pem'",
-         "line 5: profiles.p.client.ssl.crl.location: ktui does not check certificate revocation"),
     ],
 )  # fmt: skip
 def test_incomplete_or_unsupported_client_property_is_rejected_with_its_line(

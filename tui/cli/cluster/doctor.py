@@ -52,7 +52,7 @@ def doctor(target: ConnectionConfig, *, bundle: Path | None, retry_zookeeper: bo
     """Diagnose installation, connection and permission problems.
 
     Tests each step of the connection, then lists the principal's permissions on the cluster. Without an address,
-    only the installation is checked.
+    only the installation is checked. Client properties are listed as applied, irrelevant or ignored.
 
     Exits 0 if all checks pass, 2 if it cannot connect to an address, and 1 if consumer groups cannot work because
     __consumer_offsets cannot be created.
@@ -62,6 +62,7 @@ def doctor(target: ConnectionConfig, *, bundle: Path | None, retry_zookeeper: bo
 
 async def _run_doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zookeeper: bool) -> int:
     """Run all checks, print the results, write the bundle if requested, and return the exit code."""
+    from ktui.tui.cli._property_report import property_lines
     from ktui.tui.cli.cluster.doctor_text import guard_lines, installation_lines
 
     printed: list[str] = []
@@ -71,7 +72,7 @@ async def _run_doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zo
         printed.append(line)
         print_lines((line,))
 
-    for line in (*installation_lines(), *guard_lines(target)):
+    for line in (*installation_lines(), *guard_lines(target), *property_lines(target)):
         emit(line)
     if target.via is not None:
         emit(f"  {'via':<10} {target.via.label}")
