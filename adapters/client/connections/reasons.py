@@ -29,6 +29,8 @@ _CLIENT_CERTIFICATE_ALERTS = (
     "_HANDSHAKE_FAILURE",
 )
 """The suffixes of the TLS alerts that report a missing or unacceptable client certificate."""
+_REVOCATION_LIST_ERRORS = (3, 8, 11, 12)
+"""OpenSSL's codes for a revocation list that is missing, wrongly signed, not yet valid or expired."""
 _TLS_RECORDS = (b"\x15\x03", b"\x16\x03")
 _EXCERPT_BYTES = 24
 SASL_AUTHENTICATION_FAILED = 58
@@ -141,8 +143,12 @@ def classify_sasl_error(error: BaseException, security: Security) -> FailureKind
 
 
 def _is_client_certificate_alert(error: ssl.SSLError) -> bool:
+    return _is_alert(error, *_CLIENT_CERTIFICATE_ALERTS)
+
+
+def _is_alert(error: ssl.SSLError, *suffixes: str) -> bool:
     name = getattr(error, "reason", None) or ""
-    return "_ALERT_" in name and name.endswith(_CLIENT_CERTIFICATE_ALERTS)
+    return "_ALERT_" in name and name.endswith(suffixes)
 
 
 def describe_sasl_error(error: BaseException, security: Security, offered: Sequence[str]) -> str | None:
@@ -222,16 +228,16 @@ def _describe_tls_error(error: ssl.SSLError, security: Security) -> str:
     """Return the reason text for a TLS error, naming the likely misconfiguration."""
     if isinstance(error, ssl.SSLCertVerificationError):
         detail = _lowercase_first(error.verify_message or str(error)).rstrip(".")
-        if "crl" in detail.lower().split():
+        if getattr(error, "verify_code", None) in _REVOCATION_LIST_ERRORS:
             return f"cannot check the server's certificate with ssl.crl.location: {error.verify_message}"
         return f"the server's certificate was rejected: {detail}"
     reason = error.reason or ""
     if reason in _NOT_TLS:
         return f"the port does not use TLS, but security.protocol is {security.protocol}"
-    if reason.endswith("_ALERT_PROTOCOL_VERSION"):
+    if _is_alert(error, "_PROTOCOL_VERSION"):
         return "the server accepts no TLS version or cipher suite that is enabled"
     restrictions = security.tls._restrictions
-    if reason.endswith("_HANDSHAKE_FAILURE") and restrictions is not None and restrictions.ciphers:
+    if _is_alert(error, "_HANDSHAKE_FAILURE") and restrictions is not None and restrictions.ciphers:
         return (
             "the server accepts no TLS version or cipher suite that is enabled, or needs a client certificate"
         )

@@ -29,7 +29,6 @@ class ConditionRewriter:
         self.key_conditions: list[c.Condition] = []
         self.fields: list[FieldTest] = []
         self.tests_keys = self.tests_values = self.seeks_number = self.seeks_binary_header = False
-        self._not_json = 0
         self._documents: tuple[c.RecordContents | None, list[object]] = (None, [])
 
     def rewrite(self, condition: c.Condition) -> c.Condition:
@@ -149,8 +148,7 @@ class ConditionRewriter:
         else:
             document = try_parse_json(as_json(reading))
         if document is ABSENT:
-            # `read` counts the value if it is undecodable.
-            self._not_json += values.read(record) is None and is_text(record.value or b"")
+            values.read(record)  # This counts the value if it is undecodable.
             return []
         if reading is None or values.envelope is None:
             return [document]

@@ -233,5 +233,3 @@ class DisplayMatcher:
         is_field_missing = not has_matches and any(not field._is_present for field in self._rewriter.fields)
         if is_field_missing and (key_filter := key_filter_for(self.filter.text)):
             yield f"To search for this key instead, use {key_filter}."
-        if count := self._rewriter._not_json:
-            yield f"{counted(count, 'value')} could not be compared, because field conditions need JSON."

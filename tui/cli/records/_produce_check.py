@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
+import json
 import shlex
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.records.writing._first_record import (
-    TopicSchemas,
-    describe_unencoded,
-    is_split_json,
-    is_unfinished_json,
-)
+from ktui.adapters.parsing.json_fields import try_parse_json
 from ktui.adapters.records.writing.lines import LineParser, TextLineParser
 from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.schemas._plain_records import (
+    TopicSchemas,
+    describe_unencoded,
+)
 from ktui.tui.cli.exits import print_note
 from ktui.tui.text.sanitise import safe
 
@@ -53,13 +53,33 @@ class ProduceCheck:
             yield self.schema_warning(parts)
         if not isinstance(self.lines, TextLineParser):
             return
-        if self.lines.separator is not None and is_split_json(record, self.lines.separator):
+        if self.lines.separator is not None and _is_split_json(record, self.lines.separator):
             yield (
                 f"--key-separator cuts the JSON in line {record.number} in two. Put a key before the JSON, "
                 "or use --key instead."
             )
-        elif not self.is_single_record and is_unfinished_json(record.value or b""):
+        elif not self.is_single_record and _is_unfinished_json(record.value or b""):
             yield (
                 "The input looks like indented JSON, but each line becomes a separate record. Use --single-record "
                 "for one document, or pipe several through `jq -c`."
             )
+
+
+def _is_unfinished_json(data: bytes) -> bool:
+    """Return whether the data is the start of a JSON object or array, and is valid as far as it goes."""
+    if data.lstrip()[:1] not in (b"{", b"["):
+        return False
+    try:
+        json.loads(data.decode("utf-8", "replace"))
+    except json.JSONDecodeError as error:
+        return error.doc[error.pos :].strip() in ("", ",") and error.msg != "Extra data"
+    except (ValueError, RecursionError):
+        pass
+    return False
+
+
+def _is_split_json(record: NewRecord, separator: bytes) -> bool:
+    """Return whether the key and the value are the two halves of one JSON object or array."""
+    line = (record.key or b"") + separator + (record.value or b"")
+    is_json = isinstance(try_parse_json(line), dict | list) or _is_unfinished_json(line)
+    return is_json and bool(record.key and record.value)

@@ -28,9 +28,9 @@ from ktui.adapters.records.encoding.topic_encoders import (
     fetch_latest_encoders,
     load_file_encoders,
 )
-from ktui.adapters.records.writing._first_record import TopicSchemas, look_up_schemas
 from ktui.adapters.records.writing.lines import MAX_LINE_BYTES, JsonLineParser, LineParser
 from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.schemas._plain_records import TopicSchemas, look_up_schemas
 from ktui.adapters.schemas.subjects import call_registry
 from ktui.frozen import frozen
 from ktui.tui.cli.changes.run_change import is_interactive, report_dry_run, report_lost

@@ -80,7 +80,7 @@ class ProduceForm(FormScreen):
 
     async def _schema_warning(self, record: NewRecord) -> str:
         """Return a warning, once, if the topic has a schema that the record lacks."""
-        from ktui.adapters.records.writing._first_record import describe_unencoded, look_up_schemas
+        from ktui.adapters.schemas._plain_records import describe_unencoded, look_up_schemas
 
         if self._accepts_plain_text or not self._state.settings.schema_registry:
             return ""

@@ -183,7 +183,7 @@ async def test_values_that_cannot_be_compared_are_counted_although_others_match(
         None,
     ]
     run = await search(text, [record(n, value=value) for n, value in enumerate(values)])
-    assert (offsets(run), uncompared(run)) == (list(range(len(matching))), len(incomparable) + 1)
+    assert (offsets(run), uncompared(run)) == (list(range(len(matching))), len(incomparable))
 
 
 @pytest.mark.parametrize("at", ["2026-03-01T09:00:00Z", "2026-03-01T10:00:00", 1772355600])

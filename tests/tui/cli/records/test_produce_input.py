@@ -10,10 +10,10 @@ import pytest
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.schema_ids import ID_HEADERS
-from ktui.adapters.records.writing._first_record import TopicSchemas
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 from ktui.adapters.records.writing.lines import TextLineParser
 from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.schemas._plain_records import TopicSchemas
 from ktui.tui.cli.records._line_editor import LineEditor
 from ktui.tui.cli.records._produce_check import ProduceCheck
 from ktui.tui.cli.records.produce_runner import InputRecords

@@ -1,9 +1,8 @@
-"""Checks whether a record is framed and encoded as intended, because it cannot be taken back once it is written."""
+"""Detects a record that is about to be written as plain text, although its topic has a schema."""
 
 from __future__ import annotations
 
 import asyncio
-import json
 from collections.abc import Iterable
 from contextlib import suppress
 from functools import partial
@@ -14,7 +13,6 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.schema_file import find_schema_file
 from ktui.adapters.common.schema_ids import ID_HEADERS, has_schema_prefix
-from ktui.adapters.parsing.json_fields import try_parse_json
 from ktui.adapters.records.decoding.registry_client import RegistryClient
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.schemas.subjects import NotInRegistryError, call_registry
@@ -68,23 +66,3 @@ def describe_unencoded(topic: str, parts: Iterable[RecordPart]) -> str:
     """Return the warning for a record that lacks the schema of these parts."""
     subjects = " and ".join(f"{topic}-{part}" for part in parts)
     return f"The registry has a schema for {subjects}, so consumers may fail on plain text."
-
-
-def is_unfinished_json(data: bytes) -> bool:
-    """Return whether the data is the start of a JSON object or array, and is valid as far as it goes."""
-    if data.lstrip()[:1] not in (b"{", b"["):
-        return False
-    try:
-        json.loads(data.decode("utf-8", "replace"))
-    except json.JSONDecodeError as error:
-        return error.doc[error.pos :].strip() in ("", ",") and error.msg != "Extra data"
-    except (ValueError, RecursionError):
-        pass
-    return False
-
-
-def is_split_json(record: NewRecord, separator: bytes) -> bool:
-    """Return whether the key and the value are the two halves of one JSON object or array."""
-    line = (record.key or b"") + separator + (record.value or b"")
-    is_json = isinstance(try_parse_json(line), dict | list) or is_unfinished_json(line)
-    return is_json and bool(record.key and record.value)
