@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import Final, TypeVar
@@ -65,6 +66,7 @@ class MetadataCheck:
         self._is_urgent = is_urgent
         self._is_thorough = is_thorough
         self._turn = turn
+        self._has_witnesses = os.environ.get("KTUI_CONFIRM_METADATA") != "0"
         self._silent: set[Address] = set()
         self._ids: dict[Address, int] = {}
 
@@ -148,7 +150,7 @@ class MetadataCheck:
     def _choose(self, brokers: Mapping[int, Address], contacted: Collection[Address | None]) -> list[Address]:
         """Return the witnesses to ask in addition. A stale broker is included only to see if it has caught up."""
         addresses, behind = dict.fromkeys(brokers[id] for id in sorted(brokers)), self._stale.behind
-        if len(addresses) == 1:
+        if len(addresses) == 1 or not self._has_witnesses:
             return []
         others = [
             address for address in addresses if address not in contacted and address not in self._silent
@@ -164,7 +166,7 @@ class MetadataCheck:
 
     def _unlisted_addresses(self, view: BrokerView) -> list[Address]:
         """Return other addresses to try if a broker lists only itself, although the topics have more replicas."""
-        if self._pool is None or len(view.brokers) != 1:
+        if self._pool is None or len(view.brokers) != 1 or not self._has_witnesses:
             return []
         absent = view.replicas(self._requested).difference(view.brokers)
         addresses = [*map(self._pool.address_of, absent), *self._pool._bootstrap] if absent else []

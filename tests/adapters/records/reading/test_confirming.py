@@ -147,3 +147,12 @@ def test_following_tail_does_not_return_to_a_stale_leader_while_the_other_broker
 
     view = read(TailSpec("t", EARLIEST), 40, lose_the_others_for_a_while)[-1]
     assert (values(view.window), view.account.gaps, len(view.notes)) == ([0, 1, 2, 3, 4], (), 1)
+
+
+def test_the_override_trusts_one_broker_and_leaves_the_result_unconfirmed(cluster, read, monkeypatch):
+    monkeypatch.setenv("KTUI_CONFIRM_METADATA", "0")
+    cluster.freeze(1)
+    cluster.freeze(2)
+    cluster.create("t")
+    view = read(WHOLE)[-1]
+    assert (view.account.gaps, view.account.is_confirmed) == ((), False)
