@@ -13,7 +13,8 @@ ELLIPSIS = "…"
 
 def text_width(text: str) -> int:
     """Return the width of a string in terminal cells."""
-    return len(text) if text.isascii() else cell_len(text)
+    # Every shortened name has an ellipsis, and is too rare for Rich's cache.
+    return len(text) if text.isascii() or text.replace(ELLIPSIS, "").isascii() else cell_len(text)
 
 
 def cell_width(cell: Cell) -> int:
