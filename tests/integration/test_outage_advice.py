@@ -118,7 +118,12 @@ class Outage:
 
     def _run(self, command: str) -> None:
         words = shlex.split(re.sub(r" (-b|--bootstrap-server) \S+", "", command))[1:]
-        self.real.done(*words, *(NO_LIMIT if "reassign" in words else ()))
+        self.run_unblocked(*words, *(NO_LIMIT if "reassign" in words else ()))
+
+    def run_unblocked(self, *words: str) -> None:
+        """Run a command that no guard may object to. A dry run exits 0 even if one does."""
+        ran = self.real.ktui(*words)
+        assert (ran.returncode, "would be blocked" in ran.stderr) == (0, False), ran.stderr
 
 
 @pytest.fixture(scope="module", params=[pytest.param(mode, id=mode.value) for mode in SandboxMode])
@@ -198,7 +203,7 @@ def test_min_isr_is_not_changed_while_an_offline_partition_needs_its_elr(outage:
         ("set", "--broker-defaults", f"{MIN_ISR}=2"),
     ):
         assert "start brokers 2 and 3" in real.refused(GUARD_EXIT, "config", *words)
-        real.done("config", *words, "--ignore-elr", "--dry-run")
+        outage.run_unblocked("config", *words, "--ignore-elr", "--dry-run")
     real.done("config", "set", *topic, f"{MIN_ISR}=2")  # The controller writes nothing for the same override.
     assert outage.eligible() == {2, 3}
     for words in (("broker", "unregister", "3"), ("config", "set", *topic, f"{UNCLEAN}=true")):
@@ -225,5 +230,5 @@ def test_reassignment_is_not_cancelled_while_that_would_elect_a_stale_replica(ou
     real.done("partition", "reassign", "--move", f"{outage.topic}:0=2", "--no-wait", "--execute")
     outage.lose_broker(3, FaultAction.STOP)
     assert f"{outage.topic}-0" in real.refused(GUARD_EXIT, "partition", "cancel", "--all")
-    real.done("partition", "cancel", "--all", "--allow-unclean", "--dry-run")
+    outage.run_unblocked("partition", "cancel", "--all", "--allow-unclean", "--dry-run")
     assert outage.recover() == ["broker-3", "broker-2"]
