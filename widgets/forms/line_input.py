@@ -59,11 +59,11 @@ class LineInput(Input):
         """A hook that sees pasted text first and returns whether it handled it. If not, the text is inserted."""
 
     def on_paste(self, event: events.Paste) -> None:
-        """Insert pasted text without its final line break, unless the `takes_pasted` hook handles it."""
+        """Insert pasted text without its final line breaks, unless the `takes_pasted` hook handles it."""
         text = take_paste(self, event)
         if not text or (self.takes_pasted is not None and self.takes_pasted(event.text)):
             return
-        text = text.removesuffix("\r\n" if text.endswith("\r\n") else "\n")
+        text = text.rstrip("\r\n")  # Some terminals paste one CRLF as two line breaks.
         if self.password and "\n" in text:  # Nobody would see the mistake.
             self.notify(
                 "Nothing was pasted: the text has several lines. Copy only the secret.", severity="error"

@@ -91,3 +91,14 @@ async def test_typing_in_a_reopened_filter_bar_replaces_the_previous_filter() ->
         app.bar.open("shop.orders")
         await pilot.press("p", "a", "y")
         assert app.bar.text == "pay"
+
+
+async def test_line_ending_is_dropped_in_each_form_that_terminals_paste() -> None:
+    app = FilterApp()
+    async with app.run_test(size=(40, 10)) as pilot:
+        app.bar.open()
+        await pilot.pause()
+        for ending in ("\n", "\r", "\r\n", "\r\r"):
+            app.post_message(Paste(f"a\t{ending}"))
+        await pilot.pause()
+        assert app.bar.text == "a\t" * 4
