@@ -64,9 +64,12 @@ _WORD_START: Final = r"(?:(?<![0-9A-Za-z])|(?<=\\[nrt]))"
 _WORD_END: Final = r"(?![0-9A-Za-z])"
 _WILDCARD: Final = r'[^\s"]*'
 _REST_OF_OPERAND: Final = re.compile(
-    r"(?i)(?:[^\S \r\n]+(?!(?:and|or|not|tombstone)\b|headers?\.)\w[\w.:/@-]*(?![^\s)])(?!\s*[!*^]?[=~<>]))+"
+    r"(?i)(?:[^\S \r\n]+(?!(?:and|or|not|tombstone)\b|headers?\.|\$?\.)"
+    r"""[^\s=~<>!*^()\[\]"'&|]+(?![^\s)])(?!\s*[!*^]?[=~<>]))+"""
 )
 """Plain words after a tab or a Unicode space. Those come from pasted data, so they continue an unquoted operand."""
+_LEADING_SPACE: Final = re.compile(r"[^\s=~]+[=~]+([^\S \r\n])")
+_TRAILING_SPACE: Final = re.compile(r"([^\S \r\n])\s*$")
 _DIGIT: Final = re.compile(r"\d")
 _RESERVED_NAME_HINTS: Final = {
     "key": "keys cannot be filtered by field; use key=K, key^=K, key*=K or key~REGEX",
@@ -196,6 +199,8 @@ def _parse_record_term(scanner: FilterScanner, field: re.Match[str], now: TimeCo
     operand = scanner.read_operand(f"{label}{operator}", is_pattern=base_operator == "~")
     if not operand.is_quoted and (rest := _REST_OF_OPERAND.match(scanner.text, scanner.position)):
         operand, scanner.position = Operand(operand.text + rest[0], is_quoted=False), rest.end()
+    if not operand.is_quoted:
+        _check_outer_spaces(scanner, field)
     if not operand.is_quoted and base_operator == "=":
         _check_exact_operand(scanner, label, operand.text)
     if name.startswith("key"):
@@ -205,6 +210,16 @@ def _parse_record_term(scanner: FilterScanner, field: re.Match[str], now: TimeCo
     else:
         condition = _header_condition(field["header"], base_operator, operand)
     return _make_term(c.Negation(condition) if is_negated else condition, TermEnd.OPERAND)
+
+
+def _check_outer_spaces(scanner: FilterScanner, field: re.Match[str]) -> None:
+    """Raise ValueError if a tab or Unicode space beside the operand just read may be part of it."""
+    text = scanner.text
+    if space := _LEADING_SPACE.match(text, field.start()) or _TRAILING_SPACE.match(text, scanner.position):
+        raise ValueError(
+            f"the {field['name']} starts or ends with the whitespace U+{ord(space[1]):04X}; "
+            "remove that character, or put the text in quotes to keep it"
+        )
 
 
 def _check_exact_operand(scanner: FilterScanner, name: str, word: str) -> None:

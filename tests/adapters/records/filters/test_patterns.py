@@ -79,3 +79,20 @@ def test_suggested_filter_replaces_the_one_that_missed_and_finds_the_record(text
 )
 def test_nothing_is_suggested_if_neither_case_nor_an_exact_key_explains_the_miss(text: str) -> None:
     assert suggest_wider(parse_filter(text, 0)) is None
+
+
+@pytest.mark.parametrize("key", ["10\xa0€", "a\t#1", "5\u202f%"])
+def test_unquoted_key_keeps_a_symbol_after_a_pasted_space(key: str) -> None:
+    assert parse_filter(f"key={key}", 0).exact_key == key.encode()
+
+
+@pytest.mark.parametrize("key", ["a\xa0", "\u3000a", "a\t", "a\xa0b\xa0"])
+def test_key_with_a_pasted_space_at_either_end_needs_quotes(key: str) -> None:
+    assert parse_filter(f'key="{key}"', 0).exact_key == key.encode()
+    with pytest.raises(ValueError, match=r"U\+"):
+        parse_filter(f"key={key}", 0)
+
+
+@pytest.mark.parametrize("text", ["key\xa0=\xa0a", "key=a\t.paid", "key=a\t&& b", "key=a \n", "key=a\n\t"])
+def test_whitespace_that_lays_out_a_filter_is_not_part_of_the_key(text: str) -> None:
+    assert parse_filter(text, 0).exact_key == b"a"
