@@ -20,6 +20,11 @@ _NUMBER: Final = re.compile(
 _IDENTIFIER: Final = re.compile(r"\+|0\d")
 """The start of digits that name something, such as a phone number or a postal code."""
 _MONTH: Final = re.compile(r"\d{4}-\d\d")
+_DATE: Final = re.compile(r"\d{4}-\d\d(?:-\d\d)?")
+_DATED_NAME: Final = re.compile(r"\d{4}-\d\d-\d\d[-_/.#]")
+"""The start of a name such as `2026-03-01_batch7`, which sorts among dates as text."""
+_TIME_PREFIX: Final = re.compile(r"(?:\d{4}-(?:[-\d]*[-T])?)?")
+"""Empty text, or the start of a time up to a separator, which sorts among times as text."""
 
 
 class Comparator:
@@ -57,6 +62,8 @@ class Comparator:
         if self._instant is not None:
             if (instant := self._read_time(value)) is not None:
                 return self._compare(instant, self._instant)
+            if _DATED_NAME.match(value) and _DATE.fullmatch(self._text):
+                return self._compare(value, self._text)
             number = self._read_number(value)
             return None if number is None else self._test_epoch(number)
         if self._is_equality and (self._is_text or self._decimal is None):
@@ -64,7 +71,9 @@ class Comparator:
         if self._decimal is not None:
             return self._test_string_with_number(value)
         # Alphabetical order would put every time before "yesterday".
-        if not self._is_text or parse_instant(value, UTC) is not None:
+        if not self._is_text or (
+            parse_instant(value, UTC) is not None and not _TIME_PREFIX.fullmatch(self._text)
+        ):
             return None
         return self._compare(value, self._text)
 
@@ -76,7 +85,7 @@ class Comparator:
             is_ambiguous = (
                 result and self._is_equality and 0 < _count_decimals(value) < _count_decimals(self._text)
             )
-            return None if is_ambiguous else result
+            return None if is_ambiguous and number != number.to_integral_value() else result
         if self._epoch is not None and (instant := self._read_time(value)) is not None:
             return self._compare(instant, self._epoch)
         if self._is_equality or (self._is_text and value[:1].isdigit()):

@@ -9,7 +9,9 @@ from typing import Final
 
 _ISO_TIME: Final = re.compile(
     r"""(\d{4}-\d\d-\d\d (?:[Tt\ ]\d\d (?::\d\d (?::\d\d)?)?)?) (?:(?<=:\d\d:\d\d)[.,](\d+))?
-        (?:\ ?([Zz]|UTC|GMT) | (?<=.{13})\ ?([+-]\d\d(?::?\d\d)?))?
+        (?:\ ?([Zz]|UTC|GMT) | (?<=.{13})\ ?([+-]\d\d(?::?\d\d)?)
+            (?:\ [A-Z]{3,5} | \ [+-]\d{2,4})? (?:\ m=[+-][\d.]+)?  # Go appends the zone and a monotonic clock.
+        )?
         (?:\[[\w/+-]+\])?  # Java's ZonedDateTime appends the region.""",
     re.VERBOSE | re.ASCII,
 )
