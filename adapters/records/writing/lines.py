@@ -88,7 +88,7 @@ class TextLineParser:
         """
         if not self.keeps_bytes:
             line = _strip_file_markers(line, number, _KEEP_BYTES_HINT)
-            if number == 1 and b"\r" in line:
+            if number == 1 and b"\r" in line and b"\n" not in line:
                 raise ConfigError(
                     "the first line contains carriage returns, which some Mac spreadsheets use as line endings. "
                     f"Convert them to newlines, for example with `tr '\\r' '\\n'`, {_KEEP_BYTES_HINT}"

@@ -72,3 +72,11 @@ async def test_likely_mistake_is_reported_once_before_the_first_record(
 def test_keyless_records_can_start_at_any_partition_with_a_leader() -> None:
     topic = Mock(partitions=range(4), leaderless=(2,))
     assert {BufferedWriter(Mock(), topic)._choose_partition(NewRecord(b"x")) for _ in range(100)} == {0, 1, 3}
+
+
+async def test_single_record_with_windows_line_endings_reaches_the_encoder() -> None:
+    document, encoders = b'{\r\n "a": 1\r\n}\r\n', Mock(encode_value=bytes.upper)
+    records = InputRecords(
+        TextLineParser(encoders=encoders), Mock(side_effect=[document, b""]), is_single_record=True
+    )
+    assert [record.value async for record in records if record] == [document.upper()]
