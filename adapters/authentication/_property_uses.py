@@ -110,6 +110,17 @@ _IGNORED: Final = (
     _Ignored(_names("(delivery|message).timeout.ms"), "use --timeout", _WRITING),
     _Ignored(_names("schema.registry.url"), "use --schema-registry", _READING + _WRITING),
     _Ignored(
+        _names("(schema.registry.)?basic.auth.user.info"),
+        "put USER:PASSWORD@ in the registry's URL",
+        _READING + _WRITING,
+    ),
+    _Ignored(
+        _names("(schema.registry.)?bearer.auth.(token|client.id)"),
+        "ktui sends no token to the registry",
+        _READING + _WRITING,
+    ),
+    _Ignored(_names("schema.registry.ssl.*.location"), "the brokers' stores apply", _READING + _WRITING),
+    _Ignored(
         _names("interceptor.classes plugin.library.paths"), "ktui loads no plugins", _READING + _WRITING
     ),
     _Ignored(_names("(request|default.api|socket).timeout.ms"), "use --timeout"),
