@@ -191,8 +191,10 @@ def _end_by_checksum(data: bytes, position: int, end: int) -> int | None:
     base, _, _, _, crc, _, delta, *_ = _HEADER.unpack_from(data, position)
     next_base = ((base + delta + 1) % _NO_END).to_bytes(8, "big")
     checked, running, after = position + _CHECKED_FROM, 0, position + HEADER_BYTES - 1
+    # Most responses end in an unfinished batch without any candidate, and Python searches backwards faster.
+    search_end = data.rfind(next_base, after + 1, end) + len(next_base)
     for _ in range(_MAX_CANDIDATES):
-        found = data.find(next_base, after + 1, end)
+        found = data.find(next_base, after + 1, search_end)
         after = end if found < 0 else found
         checked, running = after, crc32c(memoryview(data)[checked:after], running)
         if running == crc:

@@ -8,6 +8,8 @@ from functools import cache
 from itertools import chain, islice
 from typing import Any, Final, Protocol
 
+from crc32c import crc32c
+
 from ktui.adapters.client.batches.legacy_lz4 import decompress_legacy_lz4
 from ktui.adapters.client.batches.python_reader import read_plain_records
 from ktui.adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch, parse_batches
@@ -22,6 +24,7 @@ from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefi
 
 RECORDS_PER_CHUNK: Final = 2_000
 """The number of records decoded in one call, which is less than a millisecond of work."""
+_CRC_AT: Final = 17
 _ATTRIBUTES_AT: Final = 21
 _LEGACY_KEY_AT: Final = 18
 """The position of the key in a legacy message, after offset, size, checksum, magic and attributes.
@@ -126,9 +129,11 @@ def _read_legacy_lz4(compressed: memoryview) -> Iterator[RawRecord]:
 def is_intact(data: bytes, batch: RecordBatch) -> bool:
     """Return whether the batch's checksum is valid."""
     view = memoryview(data)[batch.start : batch.end]
+    if batch.magic > 1:  # aiokafka's CRC-32C takes ten times as long.
+        stored = int.from_bytes(view[_CRC_AT:_ATTRIBUTES_AT])
+        return len(view) >= HEADER_BYTES and crc32c(view[_ATTRIBUTES_AT:]) == stored
     try:
-        reader = LegacyRecordBatch(view, batch.magic) if batch.magic < 2 else DefaultRecordBatch(view)
-        return bool(reader.validate_crc())
+        return bool(LegacyRecordBatch(view, batch.magic).validate_crc())
     except _READER_ERRORS:
         return False
 
