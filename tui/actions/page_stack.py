@@ -30,6 +30,8 @@ class Location:
     """The partition to select when a topic opens."""
     tail: TailSpec | None = None
     """The records to count, or those of one row of a count."""
+    origin: Location | None = field(default=None, compare=False, repr=False)
+    """The location where the user began to cycle through a page's tabs, so that its tab stays narrowed."""
 
 
 @method_aliases(has_way_back="can_go_back")
@@ -64,6 +66,10 @@ class PageStack:
         """Push a location, unless it is already the current one."""
         if place != self.here:
             self._move_to([*self._locations, place])
+
+    def _switch_tab(self, place: Location) -> None:
+        """Replace the current location with another tab of the same page."""
+        self._locations = [*self._locations[:-1], place]
 
     def back(self) -> Location:
         """Pop the current location, unless it is the only one, and return the new current location."""

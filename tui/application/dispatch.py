@@ -31,6 +31,7 @@ from ktui.tui.application.command_line import ParsedCommand
 from ktui.tui.application.replay_handlers import replay_handlers, request_replay, seek
 from ktui.tui.console.state import PACE_STEP, ConsoleState
 from ktui.tui.lists._partition_name import named_partition
+from ktui.tui.resources._page_tabs import page_at
 from ktui.tui.screen_names import ScreenName
 from ktui.tui.text.formats import size_with_unit
 from ktui.tui.themes.palettes import OWN_THEMES
@@ -347,8 +348,12 @@ class CommandDispatcher:
         self._host.pages.view._start_over()
 
     async def go(self, place: Location) -> None:
-        """Navigate to a location and keep the current one in the history."""
-        self._host.page_stack.go(place)
+        """Navigate to a location and keep the current one in the history, unless both are tabs of one page."""
+        stack, page = self._host.page_stack, page_at(place)
+        if page is not None and page == page_at(stack.here):
+            stack._switch_tab(place)
+        else:
+            stack.go(place)
         await self._show(place)
         if SCREENS[place.screen].begins_anew:
             self._host.pages.view.run_command("begin")

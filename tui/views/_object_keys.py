@@ -1,6 +1,7 @@
 """The keys of topics, partitions, brokers and groups, which are the same on every screen.
 
-A key applies to the row's object, or else to its nearest parent that has the key.
+A key applies to the row's object, or else to its nearest parent that has the key. On the page of a broker or
+group, which is the last parent, the key of a tab switches to that tab.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.resource_types import resolve_command
 from ktui.tui.actions.selection import Resource, Selection
+from ktui.tui.resources._page_tabs import tab_commands
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.resources.groups import SelectedGroup
 
@@ -52,7 +54,7 @@ _DIAGNOSES: Final = {Kind.BROKER: "latency", Kind.GROUP: "diagnose"}
 EXCEPTIONS: Final[Mapping[str, Mapping[Kind, tuple[str, ...]]]] = {
     "overview": {Kind.CLUSTER: ("elect",)},
     "brokers": {Kind.BROKER: ("chart", "history", "describe", "edit-config", "elect", "why-here")},
-    "broker": {Kind.BROKER: ("chart", "history", "describe", "edit-config", "elect"), Kind.TOPIC: ("move",)},
+    "broker": {Kind.BROKER: ("chart", "history", "edit-config", "elect"), Kind.TOPIC: ("move",)},
     "topic": {Kind.TOPIC: ("edit-config", "move", "elect", "elect-unclean", "add-partitions", "delete")},
     "problems": {Kind.TOPIC: ("elect",), Kind.BROKER: ("elect",), Kind.CLUSTER: ("elect",)},
     "events": {Kind.TOPIC: ("chart",), Kind.CLUSTER: ("chart",)},
@@ -60,16 +62,16 @@ EXCEPTIONS: Final[Mapping[str, Mapping[Kind, tuple[str, ...]]]] = {
     "connector": {Kind.CONNECTOR: ("edit-config", "delete")},
     "group": {
         Kind.PARTITION: ("tail-here",),
-        Kind.GROUP: ("history", "describe", "edit-config", "why-here", "reset-offsets", "delete", "delete-group"),
+        Kind.GROUP: ("edit-config", "reset-offsets", "delete", "delete-group"),
     },
-    "why": {Kind.GROUP: ("history", "why-here", "reset-offsets")},
+    "why": {Kind.GROUP: ("reset-offsets",)},
 }  # fmt: skip
 """The keys that had another target before the rule existed, by screen. They keep it, and this table must not grow."""
 
 
 def key_targets(screen: str, subject: Subject) -> dict[str, Ref]:
     """Return the object that each command applies to on this row."""
-    targets: dict[str, Ref] = {}
+    targets = dict.fromkeys(tab_commands(screen), subject.parents[-1]) if subject.parents else {}
     for kind, commands in EXCEPTIONS.get(screen, {}).items():
         if ref := CLUSTER if kind is Kind.CLUSTER else subject.nearest(kind):
             targets = dict.fromkeys(commands, ref) | targets

@@ -13,13 +13,14 @@ from ktui.tui.actions.page_stack import Location
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views._tab_names import tab_names
 from ktui.tui.views.table_screen import TableScreen
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL
-from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.cells import Line
 
 TAB_STEPS: Final = {"next-tab": 1, "previous-tab": -1}
 
@@ -90,13 +91,13 @@ class TabbedView(TableScreen):
 
     def show_tabs(self, note: Line = ()) -> None:
         """Draw the tab names with `note` at the right, and display only the active tab's table."""
+        self._display_active_table()
+        names = tab_names(self.tables, self.tab)
+        self._tab_line.show([StatusSegment(names), StatusSegment(note, grow_right=True)])
+
+    def _display_active_table(self) -> None:
         for tab, table in self.tables.items():
             table.display = tab == self.tab
-        names = (
-            TextRun(f"[{tab}]", Tone.ACCENT) if tab == self.tab else TextRun(f" {tab} ", Tone.MUTED)
-            for tab in self.tables
-        )
-        self._tab_line.show([StatusSegment(tuple(names)), StatusSegment(note, grow_right=True)])
 
     def go_to_tab(self, tab: str) -> None:
         """Activate a tab and focus its table."""

@@ -39,7 +39,7 @@ ROW_TYPES = {
     "brokers": "broker", "latency": "broker", "may-stop": "broker",
     "groups": "group", "topic/groups": "group",
 }  # fmt: skip
-ALREADY_THERE = {"latency": {"why-here"}, "why": {"why-here"}}
+ALREADY_THERE = {"latency": {"why-here"}, "why": {"why-here"}, "topic/history": {"history"}}
 TEXT_ONLY = {"connector/configuration"}
 """The tables whose rows only quote a name in a config's value."""
 MAX_ROWS = 4
@@ -131,4 +131,4 @@ async def test_each_object_offers_the_keys_of_its_type_and_shows_its_full_name(n
 
 
 def test_the_exceptions_to_the_rule_do_not_grow():
-    assert sum(len(commands) for kinds in EXCEPTIONS.values() for commands in kinds.values()) <= 39
+    assert sum(len(commands) for kinds in EXCEPTIONS.values() for commands in kinds.values()) <= 33

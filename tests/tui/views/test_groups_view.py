@@ -155,8 +155,8 @@ async def test_group_page_lists_partitions_and_members() -> None:
         await publish_groups(ui, view())
         await ui.press("j", "enter")
         assert ui.lines[2].startswith("billing  classic")
-        assert ui.lines[3] == "Stable   2 members   assignor range   coordinator: broker 1"
-        assert ui.lines[4] == "time lag 40s   lag 100   trend -2.0/s   catch-up 50s   status catching up"
+        assert ui.lines[4] == "Stable   2 members   assignor range   coordinator: broker 1"
+        assert ui.lines[5] == "time lag 40s   lag 100   trend -2.0/s   catch-up 50s   status catching up"
         assert ui.line_with("900").split()[:8] == [
             "orders",
             "0",
@@ -196,7 +196,7 @@ async def test_groups_tab_lists_the_consumers_of_a_topic() -> None:
         await publish_groups(ui, view(readers=topic_consumers("billing", is_complete=False, asked=1)))
         assert "1 of 3 groups checked" in ui.text
         assert ui.line_with("billing").split() == [
-            "billing", "Stable", "2", "40s", "100", "-2.0/s", "catching", "up",
+            "billing", "catching", "up", "40s", "100", "-2.0/s", "2",
         ]  # fmt: skip
         assert ui.feed.wanted_groups.groups == {"billing"}
         await publish_groups(ui, view(readers=topic_consumers()))
@@ -211,7 +211,7 @@ async def test_groups_tab_of_a_topic_excludes_lag_on_other_topics() -> None:
     async with console(small(), first_topic="orders") as ui:
         await ui.press("tab", "tab")
         await publish_groups(ui, view(readers=topic_consumers("billing"), details={"billing": both}))
-        assert ui.line_with("billing").split()[:5] == ["billing", "Stable", "1", "?", "7"]
+        assert ui.line_with("billing").split()[:4] == ["billing", "Stable", "?", "7"]
 
 
 async def test_paused_groups_screen_polls_nothing_and_keeps_its_rows() -> None:

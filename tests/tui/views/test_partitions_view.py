@@ -31,8 +31,8 @@ async def test_page_of_a_broker_with_a_full_disk_lists_its_largest_partition_fir
     full = {2: (LogDirUsage("/data", None, 100 * GIB, 4 * GIB),)}
     async with console(replace(small(), sizes=DiskSizes(1, {}, full, replicas=replicas))) as ui:
 
-        def first() -> list[tuple[str, ...]]:
-            return [(*(words := line[3:].split())[:2], words[-2]) for line in ui.lines[4:7]]
+        def first(top: int = 4) -> list[tuple[str, ...]]:
+            return [(*(words := line[3:].split())[:2], words[-2]) for line in ui.lines[top : top + 3]]
 
         await ui.press("4")
         await ui.command("sort size")
@@ -41,7 +41,7 @@ async def test_page_of_a_broker_with_a_full_disk_lists_its_largest_partition_fir
         await ui.press("2")
         await ui.until(lambda: "payments 2 9.0Gi ━━" in " ".join(ui.text.split()))
         await ui.press("enter")
-        assert first() == [("payments", "0", "9.0Gi"), ("orders", "0", "1.0Gi"), ("payments", "1", "0")]
+        assert first(5) == [("payments", "0", "9.0Gi"), ("orders", "0", "1.0Gi"), ("payments", "1", "0")]
         assert ui.app.pages.view.current_selection() == Selection(resource=SelectedBroker(2, "payments"))
         await ui.press("space")
         chosen = ui.app.pages.view.current_selection()

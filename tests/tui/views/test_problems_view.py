@@ -43,8 +43,8 @@ async def test_dead_broker_is_one_problem_that_can_be_broken_down_by_topic_and_p
         assert ui.lines[2].startswith("30 partitions in 5 topics, worst first")
         assert "─ orders  6 of 6 partitions ─" in ui.text
         await ui.press("tab")
-        assert ui.line_with("PROBLEM").split()[:3] == ["PROBLEM", "TOPIC", "PART"]
-        worst = "under min ISR orders 0 1 2✕ 3! 1/3 41s 2 down, 3 lagging"
+        assert ui.line_with("CAUSE").split()[:3] == ["TOPIC", "PART", "REPLICAS"]
+        worst = "orders 0 1 2✕ 3! 1/3 under min ISR 41s 2 down, 3 lagging"
         assert " ".join(ui.line_with("orders  ").split()) == worst
         ui.feed.mark_response()
         await ui.pass_time(1)

@@ -1,4 +1,4 @@
-"""The screen that shows one broker's configs, their sources and its log directories."""
+"""The tab of a broker's page that shows its configs, their sources and its log directories."""
 
 from __future__ import annotations
 
@@ -20,6 +20,7 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.config_details import ConfigDetails
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views._page_tab import PageTabView
 from ktui.tui.views.brokers import settings_rows as broker_settings
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.periodic_reader import PeriodicReader
@@ -37,7 +38,7 @@ BrokerConfigs = tuple[int, Mapping[str, ConfigValue]]
 """A broker ID and that broker's configs by name."""
 
 
-class BrokerSettingsView(TableView):
+class BrokerSettingsView(PageTabView, TableView):
     """A table of one broker's configs, reloaded periodically while visible and immediately after a change."""
 
     ABOUT = HelpPage(

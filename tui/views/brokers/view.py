@@ -39,6 +39,8 @@ from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _RESPONSE_AT: Final = [column.key for column in brokers.COLUMNS].index("leaders")
 _MIN_HEIGHT_FOR_MAP: Final = 14
+_MIN_LINES_FOR_ALL_PANES: Final = 28
+"""The terminal height below which the map takes the place of the table and the details while it is active."""
 _TABLE_SHARE_ABOVE_MAP: Final = 0.4
 _MIN_MAP_HEIGHT: Final = 8
 """The height that the map keeps before the details get any, unless it needs less."""
@@ -133,10 +135,10 @@ class BrokersView(DetailedTableView):
         """Direct the keys to the map or to the table."""
         if is_map != self._map.is_active:
             self._map.set_active(is_map)
+            self._map.select_broker(self.table.cursor_key)
             if is_map:
                 self._mount_map()
-            else:
-                self._map.select_broker(self.table.cursor_key)
+            self._update_layout()
             self.focus_content()
             self.update_view()
 
@@ -155,15 +157,29 @@ class BrokersView(DetailedTableView):
         snapshot = self.state.snapshot
         return bool(snapshot.brokers and snapshot.topics) and self.size.height >= _MIN_HEIGHT_FOR_MAP
 
+    @property
+    def _keeps_details(self) -> bool:
+        return self._has_map or super()._keeps_details
+
     def _update_layout(self) -> None:
-        """Divide the height between the table, the map and the details. The cursor never changes the division."""
+        """Show the table with the details, the map, or all three if the terminal is tall enough."""
         if not self.size.height:  # The view is hidden, and will be resized when it reappears.
             return
-        self._map.display = self._has_map
-        if not self._has_map:
+        fits_all = self.app.size.height >= _MIN_LINES_FOR_ALL_PANES
+        self._map.display = self._has_map and (fits_all or self._map.is_active)
+        if not self._map.display:
             self._activate(is_map=False)
             super()._update_layout()
-            return
+        elif fits_all:
+            self._divide_height()
+        else:
+            self.table.styles.height = 0  # A table that is not displayed could not be exported.
+            self.detail_panel.display = False
+            self._map.styles.height = "1fr"
+            self._map.update_map()
+
+    def _divide_height(self) -> None:
+        """Divide the height between the table, the map and the details. The cursor never changes the division."""
         others = (self.title_line, self._balance, self._controllers, self.fault_panel)
         height = self.size.height - sum(
             max(1, each.outer_size.height) + each.styles.margin.height for each in others if each.display
@@ -202,7 +218,7 @@ class BrokersView(DetailedTableView):
 
     def _no_match_message(self, name_filter: NameFilter) -> str:
         """Point to the map, whose topics a user may have meant to filter."""
-        if not self._map.display:
+        if not self._has_map:
             return super()._no_match_message(name_filter)
         keys = f"esc, {self.state.key('next-tab')} and {self.state.key('filter')}"
         return f"{super()._no_match_message(name_filter)}\nTo filter the map's topics, press {keys}."
@@ -326,7 +342,7 @@ class BrokersView(DetailedTableView):
     def offered_commands(self) -> frozenset[str]:
         """Return the commands for the table and the whole cluster, plus the commands for the selected broker."""
         offered = super().offered_commands() | {"elect", "balance"}
-        if self._map.display:
+        if self._has_map:
             offered |= {"next-tab", "previous-tab"}
         if self._balance.has_balance:
             offered |= {"cancel-balance"}

@@ -1,4 +1,4 @@
-"""The screen that diagnoses a consumer group's lag."""
+"""The tab of a group's page that diagnoses its lag."""
 
 from __future__ import annotations
 
@@ -26,6 +26,7 @@ from ktui.tui.problems.descriptions import problem_title
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views._page_tab import PageTabView
 from ktui.tui.views.causes import rows
 from ktui.tui.views.causes.explanations import (
     lag_start_time,
@@ -59,7 +60,7 @@ class LagDiagnosis(NamedTuple):
     is_unsettled: bool
 
 
-class CausesView(DetailedTableView):
+class CausesView(PageTabView, DetailedTableView):
     """A table of the causes of one consumer group's lag, with the evidence for the selected cause below it.
 
     The group is inspected repeatedly while the view is visible.
@@ -108,14 +109,21 @@ class CausesView(DetailedTableView):
             self._reader.value = None
         super().show_location(place)
 
+    def hide(self) -> None:
+        """Hide the view, and abandon an unfinished first inspection, which reads the group's whole history."""
+        super().hide()
+        if self._diagnosis is None:
+            self._reader.cancel()
+            self._inspection = None
+
     async def _inspect_group(self, cluster: LiveCluster) -> LagDiagnosis:
         """Poll the group once and diagnose its lag in a worker thread."""
-        if self._inspection is None or self._inspection.group != self._group:
+        inspection = self._inspection  # `hide` can reset the attribute from the UI thread.
+        if inspection is None or inspection.group != self._group:
             snapshot = cluster.pictures.snapshot
-            self._inspection = GroupInspection(
-                cluster.pool, snapshot, self._group, timeout_s=RESPONSE_TIMEOUT_S
-            )
-        facts = await self._inspection.poll()
+            inspection = GroupInspection(cluster.pool, snapshot, self._group, timeout_s=RESPONSE_TIMEOUT_S)
+            self._inspection = inspection
+        facts = await inspection.poll()
         return await asyncio.to_thread(self._diagnose, facts, self.state.groups.details.get(facts.name))
 
     def _diagnose(self, facts: GroupFacts, detail: GroupDetail | None) -> LagDiagnosis:

@@ -1,4 +1,4 @@
-"""The screen that shows a consumer group's past lag and membership changes."""
+"""The tab of a group's page that shows its past lag and membership changes."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from ktui.tui.actions.page_stack import Location
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views._page_tab import PageTabView
 from ktui.tui.views.group_history import rows
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.periodic_reader import PeriodicReader
@@ -50,7 +51,7 @@ _CHART_HEIGHT_SHARE: Final = 0.35
 _MIN_CHART_HEIGHT: Final = 5
 
 
-class GroupHistoryView(TableScreen):
+class GroupHistoryView(PageTabView, TableScreen):
     """A view of one consumer group's history: a summary, a lag chart and a table of rebalances and other events."""
 
     ABOUT = HelpPage(
@@ -108,6 +109,11 @@ class GroupHistoryView(TableScreen):
             self._reader.invalidate()
         super().show_location(place)
 
+    def hide(self) -> None:
+        """Hide the view, and stop reading `__consumer_offsets`."""
+        super().hide()
+        self._reader.cancel()
+
     async def _load_history(self, cluster: LiveCluster) -> GroupHistory:
         """Read the group's history for the selected time range, or recompute it from the cached log.
 
@@ -131,7 +137,7 @@ class GroupHistoryView(TableScreen):
 
     def update_view(self) -> None:
         """Reload the history if it is due, and refresh the summary, the chart and the event table."""
-        if self.state.newest.is_loaded:
+        if self.is_shown and self.state.newest.is_loaded:
             self._reader.refresh_if_due()
         history = self._reader.value
         if history is not None and history.past.group != self._group:

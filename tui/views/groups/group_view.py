@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import ClassVar, Final
 
 from textual import on
+from textual.widget import Widget
 
 from ktui.adapters.changes.groups.offsets_file import format_offsets_csv
 from ktui.adapters.cluster.model import ReadFailure
@@ -27,6 +28,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED
 from ktui.tui.views._choices import unread_records
 from ktui.tui.views._object_keys import IRREVERSIBLE
+from ktui.tui.views._page_tab import PageTabView
 from ktui.tui.views.groups import group_rows
 from ktui.tui.views.groups._configs import GroupConfigs
 from ktui.tui.views.groups.notes import retention_lookup
@@ -39,7 +41,7 @@ from ktui.widgets.text.cells import Line
 
 
 class GroupTab(StrEnum):
-    """The tabs of the group screen."""
+    """The tabs of a group's page that `GroupView` shows."""
 
     PARTITIONS = "partitions"
     MEMBERS = "members"
@@ -49,7 +51,7 @@ class GroupTab(StrEnum):
 _ROW_KINDS: Final[Mapping[str, Kind]] = {GroupTab.PARTITIONS: Kind.PARTITION, GroupTab.MEMBERS: Kind.MEMBER}
 
 
-class GroupView(TabbedView):
+class GroupView(PageTabView, TabbedView):
     """A tabbed view of one consumer group's offsets and lag per partition, its members and its configs."""
 
     ABOUT = HelpPage(
@@ -61,7 +63,7 @@ class GroupView(TabbedView):
             ("SUBSCRIBED", "a member's topics, or its /regular expression/"),
         ),
         (
-            ("next-tab", "switch between partitions, members and configs"),
+            ("next-tab", "switch to members, configs, lag causes or history"),
             ("why-here", "find out why the group is lagging"),
             ("tail-here", "show records, starting at the committed offset"),
             ("reset-offsets", "reset the group's offsets"),
@@ -92,6 +94,14 @@ class GroupView(TabbedView):
         self.tables[GroupTab.PARTITIONS].can_mark = True
         self._configs = GroupConfigs(self, self._handle_configs)
 
+    def content(self) -> Sequence[Widget]:
+        return (self._facts, *self.tables.values())
+
+    def show_location(self, place: Location) -> None:
+        if place.aspect is None:
+            self.tab = GroupTab.PARTITIONS
+        super().show_location(place)
+
     def _handle_configs(self) -> None:
         """Refresh the view after a config request has finished, if the view is visible."""
         if self.is_shown:
@@ -116,7 +126,7 @@ class GroupView(TabbedView):
             group_rows.summary_lines(group, detail, retention, is_stale=is_stale) if group is not None else ()
         )
         self.show_facts(lines)
-        self.show_tabs()
+        self._display_active_table()
         if self.tab == GroupTab.CONFIGS:
             self._configs.draw()
         else:
@@ -176,7 +186,7 @@ class GroupView(TabbedView):
         return group_rows.title(self.subject, self._group)
 
     def offered_commands(self) -> frozenset[str]:
-        offered = super().offered_commands() | {"next-tab", "copy", "filter"}
+        offered = super().offered_commands() | {"copy", "filter"}
         if self.tab != GroupTab.MEMBERS and self.table.cursor_key is not None:
             offered |= {"open", "delete-offsets"} if self.tab == GroupTab.PARTITIONS else {"open"}
         if self._group is None:  # Its configs and its history can outlive it.
@@ -190,7 +200,7 @@ class GroupView(TabbedView):
         return super().priority_keys()
 
     def _row_subject(self, key: Hashable) -> Subject:
-        subject, seen = NO_SUBJECT, self._detail and self._detail.seen
+        subject, seen = NO_SUBJECT, None if self._detail is None else self._detail.seen
         if isinstance(key, tuple):
             subject = partition_subject(key).searched_by(key[0])
         elif self.tab == GroupTab.MEMBERS and seen is not None:

@@ -1,4 +1,4 @@
-"""The view of the Log levels screen."""
+"""The log levels tab of a broker's page."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.resources.loggers import SelectedLogger
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views._page_tab import PageTabView
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.log_levels import rows
 from ktui.tui.views.periodic_reader import PeriodicReader
@@ -39,7 +40,7 @@ class BrokerLoggers(NamedTuple):
     levels: Mapping[str, str]
 
 
-class LogLevelsView(TableView):
+class LogLevelsView(PageTabView, TableView):
     """A table of one broker's loggers, reloaded periodically while it is visible."""
 
     ABOUT = HelpPage(

@@ -8,18 +8,20 @@ from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import counted
+from ktui.tui._subject import Kind, Subject
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.selection import PartitionSelector
 from ktui.tui.text.formats import ids
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views._page_tab import PageTabView
 from ktui.tui.views.help_page import HEALTH, LEADER, REPLICAS, HelpPage
 from ktui.tui.views.partitions.view import PartitionTableView
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
-class PlacedPartitionsView(PartitionTableView):
-    """The partitions that have a replica on certain brokers.
+class PlacedPartitionsView(PageTabView, PartitionTableView):
+    """The partitions that have a replica on certain brokers. For one broker, this is the first tab of its page.
 
     The location's subject lists the broker IDs, separated by commas. Its aspect is the topic, or None for all.
     """
@@ -50,6 +52,10 @@ class PlacedPartitionsView(PartitionTableView):
 
     def filter_key(self) -> Hashable:
         return self._brokers, self._topic, self._leaders_only
+
+    def _row_subject(self, key: Hashable) -> Subject:
+        broker = min(self._brokers) if len(self._brokers) == 1 else None
+        return super()._row_subject(key).within(Kind.BROKER, broker)
 
     def offered_commands(self) -> frozenset[str]:
         return super().offered_commands() | {"leaders-only"}

@@ -31,6 +31,7 @@ from ktui.tui.lists.selection import AllPartitions, PartitionIndex, PartitionSel
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import number
 from ktui.tui.text.verdict import NO_TOPICS
+from ktui.tui.views._page_tab import PageTabView
 from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.help_page import HEALTH, LEADER, REPLICAS, HelpPage
 from ktui.tui.views.messages import Navigate
@@ -306,13 +307,14 @@ class PartitionsView(PartitionTableView):
             super().run_command(name)
 
 
-class BrokerPartitionsView(PartitionTableView):
-    """The page of one broker, which lists the partitions that have a replica on it."""
+class BrokerPartitionsView(PageTabView, PartitionTableView):
+    """The first tab of a broker's page, which lists the partitions that have a replica on it."""
 
     ABOUT = HelpPage(
         "The replicas on one broker and the disk space they use.",
         (LEADER, *REPLICAS, ("SIZE", "size of the replica on this broker"), *HEALTH),
         (
+            ("next-tab", "switch to the broker's configs or log levels"),
             ("leaders-only", "show only the partitions that this broker leads"),
             ("out-of-sync", "show only this broker's out-of-sync replicas"),
             ("move", "reassign this topic or the marked partitions elsewhere"),
@@ -323,6 +325,7 @@ class BrokerPartitionsView(PartitionTableView):
         "leaders-only": "leaders",
         "out-of-sync": "out of sync",
         "move": "reassign",
+        "next-tab": "next tab",
         "describe": "configs",
         "log-levels": "log levels",
     }

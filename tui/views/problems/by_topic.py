@@ -1,4 +1,4 @@
-"""The table of unhealthy topics: the worst partition state of each, its impact, and the topic's consumers."""
+"""The topic table for unhealthy topics, with the impact of each topic's worst partition state."""
 
 from __future__ import annotations
 
@@ -19,26 +19,32 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
+from ktui.tui.cells._derived_table import MainTable, with_cells, with_value
 from ktui.tui.cells._names import topic_names
 from ktui.tui.cells.partition_cells import BrokerStates, describe_impact
+from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.topic_order import OrderedTopics, health_sort_key, sort_topics
 from ktui.tui.text._partition_states import STATE_TEXTS
-from ktui.tui.text.formats import number, rate
-from ktui.tui.text.sanitise import safe
+from ktui.tui.text.formats import number
+from ktui.tui.views.topics import rows as topic_table
 from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun
 
+_MAIN: Final = MainTable(topic_table.columns(spark_width=0))
 COLUMNS: Final = (
-    ColumnSpec("topic", "TOPIC", 22, grow=True, min_width=18, max_width=40, holds_names=True),
-    ColumnSpec("class", "STATE", 16, holds_status=True),
-    ColumnSpec("partitions", "PARTITIONS", 13, Align.RIGHT, min_width=10),
+    _MAIN.column("name", key="topic", label="topic", width=22, grow=True, max_width=40),
+    _MAIN.column("partitions", key="total", label="total partitions", rank=1),
+    _MAIN.column("rf", rank=5),
+    _MAIN.column("min", rank=5),
+    _MAIN.column("health", key="class", label="state", width=21, min_width=19, holds_status=True),
+    ColumnSpec("partitions", "AFFECTED", 8, Align.RIGHT, rank=6, label="partitions"),
     ColumnSpec("isr", "ISR", 7, Align.RIGHT, rank=3),
     ColumnSpec("why", "IMPACT", 34, min_width=24, grow=True, max_width=48, yields_to_names=True),
-    ColumnSpec("rate", "MSG/S", 6, Align.RIGHT, rank=2),
-    ColumnSpec("groups", "GROUPS", 24, rank=4, grow=True),
+    _MAIN.column("rate", rank=2),
+    _MAIN.column("readers", key="groups", rank=4),
 )
 
 
@@ -66,7 +72,10 @@ class TopicProblemRows(NamedRows):
 
     def __init__(self, index: OrderedTopics, look: TopicProblemContext) -> None:
         self.index = index
-        self._context = look
+        self._states = look.states
+        self._context = topic_table.TopicRowContext(
+            rates=RateRenderer(look.rates), readers=look.readers, stalls=look.states.stalls
+        )
 
     @property
     def count(self) -> int:
@@ -75,9 +84,12 @@ class TopicProblemRows(NamedRows):
     def row(self, index: int) -> Row:
         topic = self.index.at(index)
         if topic is None:
-            name = self.index.name_at(index)
-            return Row(name, (TextRun(safe(name)), TextRun("deleted", Tone.MUTED)), Tone.MUTED)
-        return _topic_row(topic, self._context)
+            row = topic_table.deleted_topic_row(self.index.name_at(index))
+        else:
+            row = topic_table.topic_row(topic, self._context)
+        cells = _MAIN.cells(row)
+        cells |= {"topic": cells["name"], "total": cells["partitions"], "groups": cells["readers"]}
+        return with_cells(row, COLUMNS, cells | _problem_cells(topic, cells["health"], self._states))
 
     def column_names(self, key: str) -> NameParts:
         return topic_names(self.index.topics) if key == "topic" else ()
@@ -86,21 +98,18 @@ class TopicProblemRows(NamedRows):
         return self.index.row_of(key) if isinstance(key, str) else None
 
 
-def _topic_row(topic: Topic, context: TopicProblemContext) -> Row:
-    """Build the table row for a topic with unhealthy or reassigning partitions."""
-    worst, count = summarize_topic(topic, context.states.stalls)
-    state, (in_sync, impact) = STATE_TEXTS[worst], _describe_worst_partition(topic, worst, context.states)
-    per_s = context.rates.with_lower_bounds.per_s(topic.name)
-    cells = (
-        TextRun(safe(topic.name), Tone.TITLE if state.tone is Tone.BAD else Tone.NORMAL),
-        state,
-        TextRun(f"{number(count)} of {number(topic.partition_count)}", value=count),
-        in_sync,
-        TextRun(impact),
-        TextRun(rate(per_s), Tone.NORMAL if per_s else Tone.MUTED, value=per_s),
-        context.readers.cell(topic),
-    )
-    return Row(topic.name, cells)
+def _problem_cells(topic: Topic | None, health: Cell, states: BrokerStates) -> dict[str, Cell]:
+    """Return the cells that describe a topic's worst state. `topic` is None if it has been deleted."""
+    if topic is None:
+        return {"class": health, "isr": TextRun(""), "why": TextRun("")}
+    worst, count = summarize_topic(topic, states.stalls)
+    in_sync, impact = _describe_worst_partition(topic, worst, states)
+    return {
+        "class": with_value(health, STATE_TEXTS[worst].text),
+        "partitions": TextRun(number(count), value=count),
+        "isr": in_sync,
+        "why": TextRun(impact),
+    }
 
 
 def _describe_worst_partition(topic: Topic, worst: State, states: BrokerStates) -> tuple[TextRun, str]:

@@ -17,31 +17,30 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import Steps
 from ktui.frozen import frozen
+from ktui.tui.cells._derived_table import MainTable, with_cells
 from ktui.tui.cells.partition_cells import (
     BrokerStates,
     describe_cause,
     describe_impact,
-    isr_cell,
-    min_isr_cell,
-    replicas_cell,
 )
 from ktui.tui.lists.ordering import LIMIT
 from ktui.tui.lists.partition_health import HEALTHY_RANK, partitions_in_class, severity_ranks
 from ktui.tui.lists.selection import PartitionSelector, SelectedPartitions
-from ktui.tui.text._partition_states import partition_state_text
 from ktui.tui.text.formats import UNKNOWN, age
-from ktui.tui.text.sanitise import safe
+from ktui.tui.views.partitions import rows as partition_table
 from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
+_MAIN: Final = MainTable(partition_table.COLUMNS)
 COLUMNS: Final = (
-    ColumnSpec("class", "PROBLEM", 16, holds_status=True),
-    ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=17, holds_names=True),
-    ColumnSpec("partition", "PART", 4, Align.RIGHT),
-    ColumnSpec("replicas", "REPLICAS", 16, min_width=8, rank=1),
-    ColumnSpec("isr", "ISR", 4, Align.RIGHT),
-    ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=2, label="min isr"),
+    _MAIN.column("topic", width=24, grow=True),
+    _MAIN.column("partition", min_width=4),
+    _MAIN.column("leader", rank=3, leaves=24),
+    _MAIN.column("replicas", rank=1, min_width=8),
+    _MAIN.column("isr", min_width=4),
+    _MAIN.column("min", rank=2),
+    _MAIN.column("health", key="class", label="problem"),
     ColumnSpec("since", "FOR", 4, Align.RIGHT, label="duration", unit="s", yields_to_names=True),
     ColumnSpec("why", "CAUSE", 26, min_width=17, grow=True),
 )
@@ -168,6 +167,7 @@ class PartitionProblemRows(NamedRows):
     def __init__(self, problems: UnhealthyPartitions, look: PartitionProblemContext) -> None:
         self.problems = problems
         self._context = look
+        self._row_context = partition_table.PartitionRowContext(look.states)
 
     @property
     def count(self) -> int:
@@ -184,17 +184,16 @@ class PartitionProblemRows(NamedRows):
             cause = describe_impact(partition, health_class, states, topic.name)
         elif health_class is not None:
             cause = describe_cause(partition, health_class, states, topic.name)
-        cells = (
-            partition_state_text(topic, partition, states.stalls),
-            TextRun(safe(topic.name)),
-            TextRun(str(number)),
-            replicas_cell(partition, self._context.states),
-            isr_cell(partition),
-            min_isr_cell(topic),
-            TextRun(UNKNOWN if duration_s is None else age(duration_s), Tone.MUTED, value=duration_s),
-            TextRun(cause, Tone.MUTED if health_class is None else Tone.NORMAL),
-        )
-        return Row(key, cells)
+        row = partition_table.partition_row(topic, partition, self._row_context)
+        cells = _MAIN.cells(row)
+        cells |= {
+            "class": cells["health"],
+            "since": TextRun(
+                UNKNOWN if duration_s is None else age(duration_s), Tone.MUTED, value=duration_s
+            ),
+            "why": TextRun(cause, Tone.MUTED if health_class is None else Tone.NORMAL),
+        }
+        return with_cells(row, COLUMNS, cells)
 
     def column_names(self, key: str) -> NameParts:
         parts = (part for _, found in self.problems.groups for part in found.parts)

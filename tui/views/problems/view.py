@@ -38,6 +38,7 @@ from ktui.tui.resources.transactions import SelectedTransaction, blocking_transa
 from ktui.tui.text.formats import number
 from ktui.tui.text.read_failures import MAX_FAILURE_LINES
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views._tab_names import tab_names
 from ktui.tui.views.detailed_table import DetailedTableView, heading
 from ktui.tui.views.help_page import HEALTH, REPLICAS, HelpPage
 from ktui.tui.views.messages import Navigate, Say
@@ -48,6 +49,7 @@ from ktui.tui.views.problems._filtering import FilteredProblemRows, effect_lines
 from ktui.tui.views.problems.affected_clients import KnownClients
 from ktui.tui.views.problems.details import detail_lines, offers_unclean_election, problem_heading
 from ktui.tui.views.problems.related_events import related_event_lines
+from ktui.tui.views.tabbed_view import TAB_STEPS
 from ktui.tui.views.topics.consumers import ConsumerIndexer
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
@@ -318,13 +320,8 @@ class ProblemsView(DetailedTableView):
     def remarks(self) -> Sequence[Line]:
         """Return the notes next to the title, and the tables that `tab` cycles through."""
         count = len(self.state.problems.counted_problems)
-        tabs = []
-        for mode, label in _MODE_LABELS.items():
-            text = f"{label} {number(count)}" if count and mode is ProblemTableMode.ALL else label
-            tabs.append(
-                TextRun(f"[{text}]", Tone.ACCENT) if mode is self._mode else TextRun(f" {text} ", Tone.MUTED)
-            )
-        return (*super().remarks(), tuple(tabs))
+        labels = _MODE_LABELS | ({ProblemTableMode.ALL: f"all {number(count)}"} if count else {})
+        return (*super().remarks(), tab_names(labels.values(), labels[self._mode]))
 
     def empty_text(self, model: RowModel) -> str:
         if not self.name_filter.is_empty:
@@ -341,7 +338,7 @@ class ProblemsView(DetailedTableView):
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including the suggested next step for the selected problem."""
-        offered = super().offered_commands() | {"next-tab"}
+        offered = super().offered_commands().union(TAB_STEPS)
         if self.table.cursor_key is None:
             return offered
         problem = self._selected_problem
@@ -359,8 +356,8 @@ class ProblemsView(DetailedTableView):
         )
 
     def run_command(self, name: str) -> None:
-        if name == "next-tab":
-            self._switch_to(_MODES[(_MODES.index(self._mode) + 1) % len(_MODES)])
+        if name in TAB_STEPS:
+            self._switch_to(_MODES[(_MODES.index(self._mode) + TAB_STEPS[name]) % len(_MODES)])
         elif name == "put-off" and (problem := self._selected_problem) is not None:
             self.state.snooze(problem)
             if not problem.is_put_off and problem.kind is ProblemKind.UNCLEAN_ELECTION:

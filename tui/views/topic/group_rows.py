@@ -1,50 +1,47 @@
-"""The rows for the groups that consume one topic, with their lag on that topic only."""
+"""The group table for the groups that consume one topic, with their lag on that topic only."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.acls.model import quote_if_padded
-from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.tui.cells._derived_table import MainTable, with_cells, with_value
 from ktui.tui.cells.group_cells import group_state, state_cell
-from ktui.tui.cells.lag_cells import READING, catch_up_cell, lag_cell, status_cell, time_lag_cell, trend_cell
+from ktui.tui.cells.lag_cells import READING, status_cell
+from ktui.tui.cells.values import cell_value
 from ktui.tui.text.formats import UNKNOWN, number
-from ktui.tui.text.sanitise import safe
-from ktui.tui.views.groups.rows import STALE_SYMBOL
+from ktui.tui.views.groups import rows as group_table
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
+from ktui.widgets.text.cells import TextRun, Tone
 
+_MAIN: Final = MainTable(group_table.COLUMNS)
+_STATUS: Final = _MAIN.column("state", key="status", title="STATUS", min_width=16)
 COLUMNS: Final = (
-    ColumnSpec("name", "GROUP", 28, grow=True, min_width=16, holds_names=True),
-    ColumnSpec("state", "STATE", 19, min_width=10, holds_status=True),
-    ColumnSpec("members", "MEMBERS", 7, Align.RIGHT, yields_to_names=True),
-    ColumnSpec("behind", "TIME LAG", 8, Align.RIGHT, unit="s"),
-    ColumnSpec("lag", "LAG", 12, Align.RIGHT, min_width=9),
-    ColumnSpec("trend", "TREND", 9, Align.RIGHT, min_width=8, unit="per s", yields_to_names=True),
-    ColumnSpec("left", "CATCH-UP", 10, Align.RIGHT, rank=1, unit="s"),
-    ColumnSpec("status", "STATUS", 16, min_width=14, holds_status=True),
+    _MAIN.column("name"),
+    _STATUS,
+    *map(_MAIN.column, ("behind", "lag", "trend", "left", "members")),
+    _MAIN.column("state", rank=3, min_width=10),
 )
+"""STATE is Kafka's own group state, which STATUS shows only during a rebalance or if there is no lag status."""
+_NO_COORDINATOR: Final = -1
 
 
 def row(name: str, topic: str, view: GroupsSnapshot) -> Row:
     """Build the row for a group's state and lag on one topic, keyed by group name."""
     group, detail = view.by_name.get(name), view.details.get(name)
     topic_detail = None if detail is None else _restrict_to_topic(detail, topic)
-    lag = None if topic_detail is None else topic_detail.lag
-    is_stale = group is not None and view.is_stale(group)
-    cells = (
-        TextRun(safe(quote_if_padded(name)), value=name),
-        state_cell(None if group is None else group_state(group, detail)),
-        _member_count_cell(detail, topic),
-        time_lag_cell(topic_detail),
-        lag_cell(topic_detail),
-        trend_cell(None if topic_detail is None else topic_detail.trend, lag),
-        catch_up_cell(topic_detail),
-        TextRun(UNKNOWN, Tone.MUTED) if is_stale else status_cell(topic_detail),
-    )
-    return Row(name, cells, sign=STALE_SYMBOL if is_stale else "")
+    listing = group or GroupListing(name, _NO_COORDINATOR, None, "", None)
+    main = group_table.group_row(listing, topic_detail, view, spark_width=0)
+    cells = _MAIN.cells(main)
+    status = None if view.is_stale(listing) else cell_value(status_cell(topic_detail), _STATUS)
+    cells |= {
+        "status": with_value(cells["state"], status),
+        "state": state_cell(None if group is None else group_state(group, detail)),
+        "members": _member_count_cell(detail, topic),
+    }
+    return with_cells(main, COLUMNS, cells)
 
 
 def _restrict_to_topic(detail: GroupDetail, topic: str) -> GroupDetail:

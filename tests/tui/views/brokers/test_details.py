@@ -51,8 +51,8 @@ async def test_enter_shows_the_worst_partitions_of_a_missing_broker_first() -> N
     async with console(without_broker_2(small()), size=(120, 40), first_screen="brokers") as shown:
         await shown.press("enter")
         await shown.until(lambda: "HEALTH↓" in shown.text)
-        await shown.until(lambda: shown.lines[4].split()[:1] == ["▌"])
-        assert "orders" in shown.lines[4]
+        await shown.until(lambda: shown.lines[5].split()[:1] == ["▌"])
+        assert "orders" in shown.lines[5]
         await shown.press("escape", "up", "enter")
         await shown.until(lambda: "TOPIC↑" in shown.text)
 

@@ -21,6 +21,8 @@ from tests.tui.builders import broker, kraft, partition, small, topic, without_b
 from tests.tui.harness import Console, console
 from tests.tui.views.brokers.clusters import rack_b, racked, without
 
+TALL = (80, 30)
+
 
 def map_cells(ui: Console) -> dict[str, list[str]]:
     """Return the cells of each topic's row, in the order of the screen."""
@@ -89,14 +91,14 @@ def test_placement_map_fits_all_brokers_into_the_available_width_if_none_has_a_r
 
 async def test_pressing_enter_on_a_cell_of_the_placement_map_lists_its_partitions() -> None:
     rows = [partition(0, (1,)), partition(1, (2,)), partition(2, (2, 3))]
-    async with console(kraft([topic("a", rows), topic("ab")]), first_screen="brokers") as ui:
+    async with console(kraft([topic("a", rows), topic("ab")]), size=TALL, first_screen="brokers") as ui:
         await ui.until(lambda: "ab" in map_cells(ui))
         await ui.press("tab", "down", "right")
         assert "a on broker 2  ● 2 leaders" in ui.text
         assert ui.app.pages.view.current_selection().resource == SelectedBroker(2)
         await ui.press("enter")
         await ui.until(lambda: "a on broker 2  2 partitions" in ui.text)
-        assert [line[1:].split()[:2] for line in ui.lines[4:7]] == [["a", "1"], ["a", "2"], []]
+        assert [line[1:].split()[:2] for line in ui.lines[5:8]] == [["a", "1"], ["a", "2"], []]
         await ui.press("escape")
         await ui.until(lambda: "a on broker 2  ● 2 leaders" in ui.text)
         await ui.press("tab", "enter")
@@ -104,7 +106,7 @@ async def test_pressing_enter_on_a_cell_of_the_placement_map_lists_its_partition
 
 
 async def test_filter_matches_topics_instead_of_brokers_while_the_placement_map_has_focus() -> None:
-    async with console(small(), first_screen="brokers") as ui:
+    async with console(small(), size=TALL, first_screen="brokers") as ui:
         await ui.until(lambda: "orders" in map_cells(ui))
         await ui.press("tab", "slash", *"pay", "enter")
         await ui.until(lambda: list(map_cells(ui)) == ["payments"])
@@ -114,7 +116,7 @@ async def test_filter_matches_topics_instead_of_brokers_while_the_placement_map_
 
 
 async def test_click_selects_a_placement_map_cell() -> None:
-    async with console(small(), first_screen="brokers") as ui:
+    async with console(small(), size=TALL, first_screen="brokers") as ui:
         await ui.until(lambda: "orders" in map_cells(ui))
         y = next(y for y, line in enumerate(ui.lines) if "orders" in line)
         await ui.pilot.click(offset=(ui.lines[y].rindex("│") + 3, y))
@@ -135,7 +137,9 @@ async def test_placement_map_orders_topics_by_severity_then_by_affected_partitio
 
 
 async def test_placement_map_cell_shows_a_bar_and_a_count_if_its_partitions_do_not_fit() -> None:
-    async with console(without_broker_2(kraft([topic("wide", 300)])), first_screen="brokers") as ui:
+    async with console(
+        without_broker_2(kraft([topic("wide", 300)])), size=TALL, first_screen="brokers"
+    ) as ui:
         await ui.until(lambda: "wide" in map_cells(ui))
         assert [cell.split() for cell in map_cells(ui)["wide"]] == [
             ["━━━━───────", "300"],
@@ -145,7 +149,7 @@ async def test_placement_map_cell_shows_a_bar_and_a_count_if_its_partitions_do_n
 
 
 async def test_enter_on_a_rack_lists_the_partitions_on_any_of_its_brokers() -> None:
-    async with console(racked(100), first_screen="brokers") as ui:
+    async with console(racked(100), size=TALL, first_screen="brokers") as ui:
         await ui.until(lambda: "audit" in map_cells(ui))
         assert map_cells(ui)["audit"] == ["●", "●", "●●"]
         await ui.press("tab", "down", "right", "right", "enter")
@@ -167,10 +171,15 @@ def test_shortened_placement_map_legend_keeps_the_failure_symbols() -> None:
 
 
 @pytest.mark.parametrize("count", [3, 6, 12])
-async def test_outage_impact_and_placement_map_are_both_visible_in_a_small_terminal(count: int) -> None:
+async def test_small_terminal_shows_either_the_outage_impact_or_the_placement_map(count: int) -> None:
     async with console(without(racked(count), {2}), first_screen="brokers") as ui:
-        await ui.until(lambda: "all topics" in ui.text and "Broker 2 left" in ui.text)
+        await ui.until(lambda: "Broker 2 left" in ui.text)
         assert "of 354 partitions" in ui.line_with("under-replicated")
+        assert not map_cells(ui)
+        await ui.press("tab")
+        await ui.until(lambda: "All topics on broker 2" in ui.text and "LEADERS" not in ui.text)
+        await ui.press("tab")
+        await ui.until(lambda: "Broker 2 left" in ui.text and not map_cells(ui))
 
 
 async def test_tab_key_focuses_the_placement_map_even_before_it_is_drawn() -> None:
@@ -184,7 +193,7 @@ async def test_tab_key_focuses_the_placement_map_even_before_it_is_drawn() -> No
 
 async def test_unfocused_placement_map_shows_the_affected_topics_first_after_a_broker_fails() -> None:
     topics = [topic("audit", [partition(0, (1,))]), *(topic(f"t{index:02}") for index in range(30))]
-    async with console(kraft(topics), first_screen="brokers") as ui:
+    async with console(kraft(topics), size=TALL, first_screen="brokers") as ui:
         await ui.until(lambda: "audit" in map_cells(ui))
         await ui.press("tab", "down", "tab")
         await ui.publish(without_broker_2(kraft(topics)))
@@ -195,7 +204,7 @@ async def test_unfocused_placement_map_shows_the_affected_topics_first_after_a_b
 
 async def test_partition_list_of_a_placement_map_cell_can_be_narrowed_to_leaders() -> None:
     rows = [partition(0, (1, 2)), partition(1, (2, 1))]
-    async with console(kraft([topic("a", rows)]), first_screen="brokers") as ui:
+    async with console(kraft([topic("a", rows)]), size=TALL, first_screen="brokers") as ui:
         await ui.until(lambda: "a" in map_cells(ui))
         await ui.press("tab", "down", "right", "enter")
         await ui.until(lambda: "a on broker 2  2 partitions" in ui.text)

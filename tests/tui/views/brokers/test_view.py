@@ -27,4 +27,4 @@ async def test_broker_page_opens_with_its_largest_partition_selected() -> None:
     sizes = DiskSizes(1, replicas={1: {"orders": {0: 5, 3: 900}}})
     async with console(replace(small(), sizes=sizes), first_screen="brokers") as ui:
         await ui.press("enter")
-        await ui.until(lambda: ui.lines[4].split()[:3] == ["▌", "orders", "3"])
+        await ui.until(lambda: ui.lines[5].split()[:3] == ["▌", "orders", "3"])

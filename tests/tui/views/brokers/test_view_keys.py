@@ -15,9 +15,9 @@ async def test_pressing_y_twice_on_a_broker_row_copies_the_broker_address():
 
 async def test_y_key_copies_the_placement_map_cell_and_a_second_press_copies_the_topic_name():
     async with console(small()) as ui:
-        await ui.press("2")
+        await ui.press("2", "tab")
         await ui.until(lambda: "all topics" in ui.text)
-        await ui.press("tab", "down", "y")
+        await ui.press("down", "y")
         topic = ui.app.pages.view.current_topic()
         assert ui.app.clipboard.startswith(f"{topic} on broker ")
         await ui.press("y")
@@ -27,6 +27,6 @@ async def test_y_key_copies_the_placement_map_cell_and_a_second_press_copies_the
 async def test_brokers_screen_explains_how_to_filter_topics_if_the_filter_matches_no_broker():
     async with console(small()) as ui:
         await ui.press("2")
-        await ui.until(lambda: "all topics" in ui.text)
+        await ui.until(lambda: "tab map" in ui.keys)
         await ui.press("slash", *"pay", "enter")
         await ui.until(lambda: "map's topics, press esc, tab and /" in ui.text)

@@ -59,11 +59,11 @@ def test_unhealthy_partitions_are_listed_worst_first_and_reassignments_last() ->
 
 def test_partition_problem_row_shows_duration_and_cause() -> None:
     model = PartitionProblemRows(find(TopicMap.of(MIXED)), CONTEXT)
-    assert [plain(cell) for cell in model.row(0).cells] == [
-        "offline", "b", "1", "2✕ 1! 3!", "0/3", "2", "41s", "needs an eligible leader",
+    assert [plain(cell).strip() for cell in model.row(0).cells] == [
+        "b", "1", "none", "2✕ 1! 3!", "0/3", "2", "offline", "41s", "needs an eligible leader",
     ]  # fmt: skip
-    assert plain(model.row(1).cells[6]) == "?"
-    assert plain(model.row(3).cells[0]) == "reassigning"
+    assert plain(model.row(1).cells[7]) == "?"
+    assert plain(model.row(3).cells[6]) == "reassigning"
     assert len(model.row(0).cells) == len(COLUMNS)
     assert model.index_of(("b", 2)) == 1
 

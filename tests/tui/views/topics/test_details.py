@@ -50,7 +50,7 @@ def test_topic_details_count_all_unhealthy_partitions_even_if_only_a_few_are_lis
 def test_healthy_topic_details_list_consumer_groups_with_their_lag() -> None:
     lines = texts(topic("orders", 3), 80, 14)
     assert lines[0].startswith("─ orders  3 partitions, retention 7d, min ISR 2 ─")
-    assert lines[1].split()[:2] == ["GROUP", "STATE"]
+    assert lines[1].split()[:2] == ["GROUP", "STATUS"]
     assert lines[2].split()[:2] == ["✕", "d"]
     assert "2,593" in lines[2]
     assert lines[7] == ""
