@@ -541,8 +541,7 @@ class CommandDispatcher:
     def _with_marks(self, command: Command, selection: Selection) -> Selection:
         """Return the selection with the view's marked resources in place of the one under the cursor."""
         marked = self._host.pages.view.marked_resources()
-        target = self._host.pages.view._key_targets().get(command.name)
-        if marked and target is not None and target.kind != marked[0].kind:
+        if selection.resource is None and (selection.topics or selection.partitions):  # The key is a topic's.
             return selection
         if not marked or resolve_command(command, marked[0]).makes_new:
             return selection

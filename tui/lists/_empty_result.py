@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final
 
 from ktui.tui._subject import Kind, Ref
@@ -35,7 +36,7 @@ def explain_empty_result(matcher: Matcher, searched: str, kind: Kind | None) -> 
         better = " or ".join(
             f"/{safe(text)}" for term in terms for text in _alternatives(term, matcher, kind)
         )
-        return f"Searched {searched}. Try {better or 'less text, or topic: group: broker: is:'}"
+        return f"Searched {searched}. Try {better or 'a shorter filter, or a qualifier such as is:problem'}"
     for term in terms:
         if term.qualifier not in (PLAIN, STATE) and not term.is_negated and not _exists(term, matcher):
             return f"No known {term.qualifier} matches {safe(term.value)}."
@@ -56,7 +57,7 @@ def _alternatives(term: Term, matcher: Matcher, kind: Kind) -> Iterator[str]:
         yield f"{STATE}:{value.replace(' ', '-')}"
     own = Kind.TOPIC if kind is Kind.PARTITION else kind
     for other in (Kind.TOPIC, Kind.GROUP):
-        if other is not own and _exists(term._replace(qualifier=other), matcher):
+        if other is not own and _exists(replace(term, qualifier=other), matcher):
             yield f'{other}:"{value}"' if " " in value else f"{other}:{value}"
     broker = value.lower().removeprefix("broker").strip(" -")
     if any(str(each.id) == broker for each in matcher.relations.state.snapshot.brokers):

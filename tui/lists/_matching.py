@@ -5,8 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from functools import lru_cache
+from typing import Final
 
-from ktui.adapters.cluster._partition_states import State, summarize_topic
+from ktui.adapters.cluster._partition_states import State
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
@@ -14,9 +15,11 @@ from ktui.adapters.common.steps import Steps
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.tui._subject import NO_SUBJECT, Kind, Ref, Subject, partition_subject, subject_of
 from ktui.tui.lists._query import PLAIN, STATE, Query, Term
-from ktui.tui.lists._relations import PROBLEM, Relations, brokers_of
+from ktui.tui.lists._relations import PROBLEM, Relations, brokers_of, state_words
 
-_TOPICS = (Kind.TOPIC, Kind.PARTITION)
+_TOPICS: Final = (Kind.TOPIC, Kind.PARTITION)
+_NOT_SUMMARIZED: Final = state_words(State.OK, State.NOT_LOADED, State.ISR_UNKNOWN)
+"""The states that a partition can have although its topic does not."""
 
 
 class Matcher:
@@ -65,12 +68,22 @@ class Matcher:
 
     def _varies(self, term: Term, topic: Topic) -> bool:
         if term.qualifier == STATE:
-            return summarize_topic(topic, self.relations.stalls).state is not State.OK
+            states = self.relations.states(Ref(Kind.TOPIC, topic.name))
+            return State.OK not in states and has_state(term.value, (*states, *_NOT_SUMMARIZED))
         return self._named_index(term, topic.name) is not None
 
     def _holds(self, term: Term, subject: Subject) -> bool:
         # An unusable pattern matches nothing, and must not match everything once it is negated.
-        return self._finds(term, subject) != term.is_negated and term.pattern.error is None
+        if self._finds(term, subject) == term.is_negated or term.pattern.error is not None:
+            return False
+        return not (term.is_negated and self._is_unknown(term, subject.object))
+
+    def _is_unknown(self, term: Term, ref: Ref | None) -> bool:
+        """Return whether the term depends on a group's offsets, which are not all known."""
+        if ref is None or ref.kind is not Kind.GROUP or term.qualifier not in (Kind.TOPIC, STATE):
+            return False
+        detail = self.relations.state.groups.details.get(ref.name)
+        return detail is None or detail.parts is None or detail.is_partial
 
     def _finds(self, term: Term, subject: Subject) -> bool:
         if term.qualifier == PLAIN:
@@ -168,8 +181,8 @@ class EffectMatcher(Matcher):
     def passing(self, subject: Subject, effect: Subject) -> Subject | None:
         """Return the effect, narrowed to the partition that the filter names, or None if it does not pass."""
         ref, terms = effect.object, self.query.terms
-        if ref is not None and ref.kind is Kind.GROUP and any(term.is_negated for term in terms):
-            return None  # It is affected through a topic, which has had its turn.
+        if ref is not None and ref.kind is Kind.GROUP and terms and all(term.is_negated for term in terms):
+            return None  # Otherwise, a topic's consumers would keep a row whose only topic is excluded.
         others = tuple(each for each in subject.chain if ref is None or each.kind not in (ref.kind, *_TOPICS))
         states = (*(effect.states or ()), *(subject.states or ()))
         if not self.matches(Subject(ref, others, None, states, subject.text)):
@@ -187,6 +200,10 @@ class EffectMatcher(Matcher):
         is_id = self._is_broker_id(term)
         refs = subject.chain[:1] if subject.nearest(Kind.PARTITION) else subject.chain
         return any(self.names(term, ref) for ref in refs if ref.kind is Kind.BROKER or not is_id)
+
+    def _is_unknown(self, term: Term, ref: Ref | None) -> bool:
+        """Keep a problem that an exclusion may or may not apply to."""
+        return False
 
     def _finds_linked(self, term: Term, subject: Subject) -> bool:
         """Follow only a topic's links. A blocked group's other topics, for example, are not affected."""

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from typing import Final, NamedTuple
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Final
 
 from ktui.tui.lists.name_filter import NameFilter
 
@@ -14,7 +16,8 @@ PLAIN: Final = ""
 STATE: Final = "is"
 
 
-class Term(NamedTuple):
+@dataclass(frozen=True)
+class Term:
     """One condition of a filter. A row must meet them all."""
 
     qualifier: str
@@ -22,11 +25,11 @@ class Term(NamedTuple):
     is_negated: bool = False
     is_exact: bool = False
 
-    @property
+    @cached_property
     def value(self) -> str:
         return self.pattern.text.strip()
 
-    @property
+    @cached_property
     def partition(self) -> tuple[str, int] | None:
         """Return the end of a topic's name and an index, if the value looks like `orders-3`."""
         found = None if self.pattern._is_regex else _ENDS_IN_INDEX.fullmatch(self.value)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from functools import cached_property
+from itertools import groupby
+from operator import attrgetter
 from typing import Final
 
 from ktui.adapters.cluster._partition_states import (
@@ -84,6 +86,7 @@ class Relations:
         counts = {State(each.value): health.of_class(each) for each in _UNHEALTHY if health.troubled}
         counts[State.UNDER_REPLICATED] = health.under_replicated
         counts[State.REASSIGNING] = health.moving
+        counts[State.STALLED] = self.stalls.count_in(topic.name) if self.stalls else 0
         return state_words(summarize_topic(topic, self.stalls).state, *filter(counts.get, counts))
 
     def _partition_states(self, topic: Topic, index: int) -> tuple[str, ...]:
@@ -120,7 +123,8 @@ class Relations:
             case Kind.TOPIC | Kind.PARTITION, Kind.GROUP:
                 names = self.readers.get(ref.name, ())
             case Kind.GROUP, Kind.TOPIC if detail := groups.details.get(ref.name):
-                return (Ref(Kind.PARTITION, part.topic, (part.index,)) for part in detail.parts or ())
+                by_topic = groupby(detail.parts or (), attrgetter("topic"))
+                return (Ref(Kind.TOPIC, name, [part.index for part in parts]) for name, parts in by_topic)
             case Kind.GROUP, Kind.BROKER if group := groups.by_name.get(ref.name):
                 names = (group.coordinator,)
             case Kind.BROKER, Kind.GROUP:

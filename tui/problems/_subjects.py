@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import partial
 from typing import Final
 
 from ktui.adapters.cluster._partition_states import State, stalled_partitions
+from ktui.adapters.cluster.coordinator_partition import coordinator_partition
 from ktui.adapters.cluster.problems.replica_deficits import partition_deficits
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.problems.model import CONTROL_PLANE_KINDS, Problem, ProblemKind
 from ktui.tui._subject import Kind, Ref, Subject
@@ -44,12 +46,23 @@ def _affected(problem: Problem, relations: Relations) -> Iterator[Subject]:
         groups |= dict.fromkeys(relations.state.groups.by_name)
         for broker in relations.state.snapshot.brokers:
             yield Subject(Ref(Kind.BROKER, str(broker.id)), states=())
+    elif problem.about.broker is not None:
+        coordinated = relations.linked(Ref(Kind.BROKER, str(problem.about.broker)), Kind.GROUP)
+        groups |= {ref.name: None for ref in coordinated}
     for topic in _candidate_topics(problem, relations):
         for subject in _effects_on(topic, problem, relations):
             yield subject
             if not _BLOCKING.isdisjoint(subject.states or ()):
-                groups |= dict.fromkeys(relations.readers.get(topic.name, ()))
+                groups |= dict.fromkeys(_blocked_groups(topic, subject, relations))
     yield from (Subject(Ref(Kind.GROUP, name), states=()) for name in groups)
+
+
+def _blocked_groups(topic: Topic, effect: Subject, relations: Relations) -> Iterable[str]:
+    """Return the groups that read the topic, or that commit to the affected partitions."""
+    if topic.name != OFFSETS_TOPIC:
+        return relations.readers.get(topic.name, ())
+    blocked, names = set(effect.chain[0].indexes), relations.state.groups.by_name
+    return (name for name in names if coordinator_partition(name, topic.partition_count) in blocked)
 
 
 def _candidate_topics(problem: Problem, relations: Relations) -> Iterator[Topic]:

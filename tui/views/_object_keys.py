@@ -165,4 +165,4 @@ def selection_for(command: str, target: Ref, shown: Selection) -> Selection:
         if command in KEYS[Kind.PARTITION]:
             return replace(shown, resource=None)
         return replace(shown, topics=shown.topics or tuple(shown.partitions), resource=None)
-    return shown if own.topics and shown.topics == own.topics and shown.resource is None else own
+    return shown if own.topics and shown.topics and shown.resource is None else own

@@ -255,7 +255,7 @@ class TableScreen(View):
         if _ONLY_PROBLEMS in text.split():
             self.set_filter(text.replace(_ONLY_PROBLEMS, "").strip())
         else:
-            self.set_filter(f"{_ONLY_PROBLEMS} {text}".strip())
+            self.set_filter(f"{_ONLY_PROBLEMS} {text.replace(f'!{_ONLY_PROBLEMS}', '')}".strip())
 
     # Sorting
 

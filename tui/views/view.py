@@ -310,11 +310,15 @@ class View(Vertical):
     def location_for_command(self, command: str) -> Location | None:
         """Return the location that `command` opens from the selected row, or None to use the command's default."""
         target = self._key_targets().get(command)
+        if target is not None and target.kind is Kind.TOPIC:  # A subclass can override `current_topic`.
+            target = subject_of(Kind.TOPIC, self.current_topic()).object
         return None if target is None else _object_keys.destination(command, target)
 
     def history_location(self) -> Location | None:
         """Return the location of the selected resource's history, or None if it has no history."""
-        target = self._key_targets().get("history") or subject_of(Kind.TOPIC, self.current_topic()).object
+        target = self._key_targets().get("history")
+        if target is None or target.kind is Kind.TOPIC:
+            target = subject_of(Kind.TOPIC, self.current_topic()).object
         is_offered = target is not None and self._can_apply("history", target)
         return _object_keys.destination("history", target) if target and is_offered else None
 

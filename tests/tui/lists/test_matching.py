@@ -6,6 +6,7 @@ import random
 
 from ktui.adapters.cluster.partitions import partitions
 from ktui.tui.actions.page_stack import Location
+from ktui.tui.lists.ordering import LIMIT
 from tests.tui import group_builders as groups
 from tests.tui.builders import kraft, partition, topic, without_broker_2
 from tests.tui.harness import console
@@ -121,3 +122,25 @@ async def test_qualifiers_agree_with_the_metadata():
                 for row in partitions(each.table)
                 if all(conditions[term](each.name, row) != is_negated for term, is_negated in terms.items())
             }, text
+
+
+async def test_a_group_finds_the_outage_of_its_coordinator_or_its_offsets_partition():
+    offsets = topic("__consumer_offsets", [partition(0, [1]), partition(1, [2])], is_internal=True)
+    outage = without_broker_2(kraft([offsets]))
+    # Java's hash of a single letter is its code, so `q` commits to partition 1, and `x` and `z` to partition 0.
+    view = groups.view(groups.listed("q"), groups.listed("x", coordinator=2), groups.listed("z"), details={})
+    async with console(outage) as ui:
+        ui.feed.publish(outage, groups=view)
+        await ui.settle()
+        found = [
+            "broker-missing:2" in await listed(ui, "problems", f"group:{name} !topic:a") for name in "qxz"
+        ]
+        assert found == [True, True, False]
+        assert await listed(ui, "groups", "!topic:ledger") == set(), "their offsets are unknown"
+
+
+async def test_a_filter_finds_an_unhealthy_partition_beyond_the_limit_of_the_list():
+    async with console(without_broker_2(kraft([topic("aaa", LIMIT + 1), topic("eu-west-1", 2)]))) as ui:
+        await ui.press("5", "tab", "tab")
+        for text in ("eu-west-1", "topic:west", "west-1-0"):
+            assert ("eu-west-1", 0) in await listed(ui, "problems", text)

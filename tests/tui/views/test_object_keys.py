@@ -5,6 +5,7 @@ from ktui.tui.actions.page_stack import Location
 from ktui.tui.application._picker import Picker
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.views.topics.view import TopicsView
 from tests.tui.views.filled_console import filled_console
 
 
@@ -67,3 +68,22 @@ async def test_the_problems_of_a_topic_are_one_step_from_it_and_leave_no_filter(
         assert ui.app.page_stack.here == Location("topics")
         await ui.app.dispatch.go(Location("problems"))
         assert ui.app.pages.view.filter_text == ""
+
+
+async def test_no_change_ignores_a_marked_broker(monkeypatch, tmp_path):
+    async with filled_console(monkeypatch, tmp_path) as ui:
+        await ui.press("2", "g", "space", "tab")
+        await ui.command("filter invoices")
+        assert target(ui, "move").resource == SelectedBroker(1, "invoices")
+        await ui.press("B")
+        await ui.until(lambda: "edit-config" in ui.app.dispatch.offered())
+        await ui.press("space")
+        assert not {"edit-config", "move", "elect"} & ui.app.dispatch.offered()
+
+
+async def test_a_subclass_still_decides_the_selected_topic(monkeypatch, tmp_path):
+    monkeypatch.setattr(TopicsView, "current_topic", lambda _: "custom")
+    async with filled_console(monkeypatch, tmp_path) as ui:
+        await ui.press("3")
+        assert target(ui, "delete").topics == ("custom",)
+        assert ui.app.pages.view.location_for_command("tail-here") == Location("tail", "custom")

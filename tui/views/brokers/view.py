@@ -366,19 +366,16 @@ class BrokersView(DetailedTableView):
         return broker
 
     def resource_for(self, key: Hashable) -> SelectedBroker | None:
-        """Return the broker with this ID."""
-        return SelectedBroker(key) if isinstance(key, int) else None
+        """Return the broker with this ID, and the topic that is selected in the map."""
+        return SelectedBroker(key, self.current_topic()) if isinstance(key, int) else None
 
     def current_selection(self) -> Selection:
         """Return the broker under the cursor as the selection."""
         return Selection(resource=self.resource_for(self.table.cursor_key))
 
     def selection_for_command(self, command: str) -> Selection:
-        """Return the selection. In the map, a reassignment moves the selected topic off the selected broker."""
-        broker, topic = self.table.cursor_key, self.current_topic()
-        if command == "move" and topic is not None and isinstance(broker, int):
-            return Selection(resource=SelectedBroker(broker, topic))
-        return super().selection_for_command(command)
+        """Return the selection. In the map, a reassignment moves the selected topic off the broker."""
+        return self.current_selection() if command == "move" else super().selection_for_command(command)
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

@@ -254,7 +254,8 @@ class ConnectorView(TabbedView):
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the priority keys, which include restart only if something has failed."""
-        return connector_priority_keys(self._connector, self.KEYS)
+        keys = connector_priority_keys(self._connector, self.KEYS)
+        return keys if self._row_kind is None else {"open": "open", "delete": "delete", **keys}
 
     def _can_open_row(self, connector: Connector) -> bool:
         """Return whether the selected row has a stack trace or a topic to open."""

@@ -274,7 +274,7 @@ class DeadLettersView(DetailedTableView):
     # Commands
 
     def offered_commands(self) -> frozenset[str]:
-        """Return the table commands except history, plus open and send back if a dead letter is selected."""
+        """Return the table commands, plus open and send back if a dead letter is selected."""
         offered = super().offered_commands()
         return offered if self._selected_letter() is None else offered | {"open", "send-back"}
 

@@ -35,6 +35,7 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 
 TRACKING_INTERVAL_S: Final = 1.0
 """The interval at which the rolling restart is updated while another screen is shown."""
+_BROKER_CHANGES: Final = frozenset({"elect", "move", "edit-config"})
 
 
 class MayStopView(DetailedTableView):
@@ -275,6 +276,8 @@ class MayStopView(DetailedTableView):
     def offered_commands(self) -> frozenset[str]:
         """Return the table and node commands, plus leader election or reassignment if either would help."""
         offered = super().offered_commands() | {"tell-me"}
+        if self.marks:  # They select the nodes to check together, so a change would ignore them.
+            offered -= _BROKER_CHANGES
         if self._selected_verdict is not None:
             offered |= {"open", "put-off"}
         if self._broker_awaiting_election is not None:
@@ -282,6 +285,11 @@ class MayStopView(DetailedTableView):
         elif self._unreplicated_topics:
             offered |= {"move"}
         return offered
+
+    def why_unavailable(self, command: str) -> str | None:
+        if self.marks and command in _BROKER_CHANGES:
+            return f"Changes here apply to one broker. Press {self.state.key('unmark')} to clear the marks."
+        return super().why_unavailable(command)
 
     @property
     def _broker_awaiting_election(self) -> int | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final
@@ -10,7 +11,7 @@ from ktui.adapters.cluster._partition_states import State
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.problems.model import Problem
-from ktui.tui._subject import NO_SUBJECT, Kind, Subject
+from ktui.tui._subject import NO_SUBJECT, Subject
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.lists._matching import EffectMatcher
@@ -26,24 +27,42 @@ _MAX_PARTITION_LINES: Final = 6
 _RANKS: Final = {state.value: rank for rank, state in enumerate(State)}
 
 
-def matching_problems(problems: Sequence[Problem], matcher: EffectMatcher) -> Steps[dict[str, list[Subject]]]:
-    """Incrementally find the keys of the problems that pass, each with the effects that made it pass, worst first.
+class ProblemSearch:
+    """A search that examines a problem again only after it, the topics or their consumers have changed."""
 
-    A problem that passes by itself needs no reason, and has none.
-    """
-    found: dict[str, list[Subject]] = {}
-    for problem in problems:
-        subject = problem_subject(problem, matcher.relations)
-        if (yield from matcher.first_effect(subject)) is None:
-            continue
-        effects = found[problem.key] = []
-        if matcher.passing(subject, NO_SUBJECT) is None and subject.related is not None:
-            for effect in subject.related():
-                if (passing := matcher.passing(subject, effect)) is not None:
-                    effects.append(passing)
-                yield
-            effects.sort(key=_rank)
-    return found
+    def __init__(self) -> None:
+        self._inputs: object = None
+        self._results: dict[Problem, list[Subject] | None] = {}
+
+    def find(self, problems: Sequence[Problem], matcher: EffectMatcher) -> Steps[dict[str, list[Subject]]]:
+        """Incrementally find the keys of the problems that pass, each with the effects that make it pass."""
+        relations = matcher.relations
+        state = relations.state
+        inputs = (
+            matcher.query.terms,
+            relations.topics,
+            relations.readers,
+            state.groups.listed,
+            state.connectors,
+        )
+        known, results = self._results if inputs == self._inputs else {}, {}
+        for problem in problems:
+            results[problem] = known[problem] if problem in known else (yield from _effects(problem, matcher))
+        self._inputs, self._results = inputs, results
+        return {problem.key: effects for problem, effects in results.items() if effects is not None}
+
+
+def _effects(problem: Problem, matcher: EffectMatcher) -> Steps[list[Subject] | None]:
+    """Return the effects that pass, worst first, or None. A problem that passes by itself needs none."""
+    subject = problem_subject(problem, matcher.relations)
+    if matcher.passing(subject, NO_SUBJECT) is not None:
+        return None if (yield from matcher.first_effect(subject)) is None else []
+    ranked: dict[int, list[Subject]] = defaultdict(list)
+    for effect in subject.related() if subject.related else ():
+        if (passing := matcher.passing(subject, effect)) is not None:
+            ranked[_rank(passing)].append(passing)
+        yield
+    return [effect for rank in sorted(ranked) for effect in ranked[rank]] or None
 
 
 def _rank(effect: Subject) -> int:
@@ -73,15 +92,17 @@ class FilteredProblemRows(ProblemListRows):
 def effect_lines(effects: Sequence[Subject], matcher: EffectMatcher, width: int) -> Sequence[Line]:
     """Return a section that lists the unhealthy partitions among the effects, if there are any."""
     snapshot = matcher.relations.state.snapshot
-    found = [
+    refs = [effect.object for effect in effects if effect.object is not None and effect.object.indexes]
+    worst = [
         (topic, index)
-        for effect in effects
-        if (ref := effect.nearest(Kind.TOPIC)) and (topic := snapshot.topics.get(ref.name))
-        for index in ref.indexes
+        for ref in refs[:_MAX_PARTITION_LINES]
+        if (topic := snapshot.topics.get(ref.name))
+        for index in ref.indexes[:_MAX_PARTITION_LINES]
         if index < topic.partition_count
     ]
-    if not found:
+    if not worst:
         return ()
-    title = TextRun(f"Effect on {counted(len(found), 'matching partition')}", Tone.TITLE)
-    lines = partition_lines(found, BrokerStates.from_snapshot(snapshot), width, _MAX_PARTITION_LINES)
+    total = sum(len(ref.indexes) for ref in refs)
+    title = TextRun(f"Effect on {counted(total, 'matching partition')}", Tone.TITLE)
+    lines = partition_lines(worst, BrokerStates.from_snapshot(snapshot), width, _MAX_PARTITION_LINES, total)
     return (heading((title,), width), *lines, ())

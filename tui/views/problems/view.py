@@ -45,7 +45,7 @@ from ktui.tui.views.messages import Navigate, Say
 from ktui.tui.views.problems import by_topic as topic_problems
 from ktui.tui.views.problems import problem_rows
 from ktui.tui.views.problems import rows as problems
-from ktui.tui.views.problems._filtering import FilteredProblemRows, effect_lines, matching_problems
+from ktui.tui.views.problems._filtering import FilteredProblemRows, ProblemSearch, effect_lines
 from ktui.tui.views.problems.affected_clients import KnownClients
 from ktui.tui.views.problems.details import detail_lines, offers_unclean_election, problem_heading
 from ktui.tui.views.problems.related_events import related_event_lines
@@ -111,6 +111,7 @@ class ProblemsView(DetailedTableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._mode = ProblemTableMode.ALL
+        self._problem_search = ProblemSearch()
         self._own_filter: tuple[ProblemTableMode, str] | None = None
         """The table and the filter to return to after showing the problems of one topic."""
         self._create_searches(None)
@@ -177,7 +178,7 @@ class ProblemsView(DetailedTableView):
             return problem_rows.ProblemListRows(
                 problem_rows.listed_problems(every, self.name_filter), *display
             )
-        effects = yield from matching_problems(every.problems, self._effect_matcher())
+        effects = yield from self._problem_search.find(every.problems, self._effect_matcher())
         rows = FilteredProblemRows([every.by_key[key] for key in effects], *display)
         rows.effects = effects
         return rows
