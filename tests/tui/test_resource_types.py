@@ -26,8 +26,8 @@ CENTRE = sorted(
 )
 OF_ALL = {"resources.cluster", "resources.topics", "overview", "problems", "events", "topic", "topics"}
 """Shared by all resource types: the cluster as a whole, and the selected topic."""
-LISTS = {"actions/permissions.py", "views/keys.py"}
-"""Files that must list every type: the permissions page, and the order of the key bar."""
+LISTS = {"actions/permissions.py", "views/keys.py", "views/_object_keys.py", "views/_choices.py"}
+"""Files that must list every type: the permissions page, the order of the key bar, and the keys that types share."""
 KNOWN = {"console/state.py": {".connectors", ".ConnectorsSnapshot"}, "actions/selection.py": {"partitions"}}
 """False matches: a field of the cluster state, and a change field named like a screen."""
 

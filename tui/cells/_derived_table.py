@@ -24,6 +24,13 @@ class MainTable:
         return dict(zip(self._columns, row.cells, strict=True))
 
 
+def exported_in_order(keys: str, *columns: ColumnSpec) -> tuple[ColumnSpec, ...]:
+    """Return the columns. Those with these keys come first in a CSV file, where scripts rely on their positions."""
+    first = keys.split()
+    positions = {key: index - len(first) for index, key in enumerate(first)}
+    return tuple(replace(column, export_position=positions.get(column.key, 0)) for column in columns)
+
+
 def with_cells(row: Row, columns: Sequence[ColumnSpec], cells: dict[str, Cell]) -> Row:
     """Return the row with the cell for each column's key."""
     return Row(row.key, tuple(cells[column.key] for column in columns), row.tone, sign=row.sign)

@@ -33,7 +33,9 @@ def field_name(column: ColumnSpec) -> str:
 
 def table_lines(rows: RowModel, columns: Sequence[ColumnSpec], file_format: str) -> Iterator[str]:
     """Yield the lines of a `csv` file with a header, or of a `json` array with one object per row."""
-    names, records = [field_name(column) for column in columns], _records(rows, columns)
+    order = sorted(range(len(columns)), key=lambda index: columns[index].export_position)
+    names = [field_name(columns[index]) for index in order]
+    records = ([values[index] for index in order] for values in _records(rows, columns))
     if file_format == "csv":
         yield from csv_lines(names, records)
         return

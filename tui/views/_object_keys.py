@@ -15,9 +15,11 @@ from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.resource_types import resolve_command
 from ktui.tui.actions.selection import Resource, Selection
+from ktui.tui.console.state import ConsoleState
 from ktui.tui.resources._page_tabs import tab_commands
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.resources.partitions import offline_commands
 
 KEYS: Final[Mapping[Kind, Mapping[str, str]]] = {
     Kind.TOPIC: {
@@ -49,6 +51,8 @@ IRREVERSIBLE: Final = frozenset(
     {"delete", "delete-group", "delete-records", "add-partitions", "reset-offsets", "elect-unclean"}
 )
 """The commands that never fall through to a parent."""
+PAGE_COMMANDS: Final = ("history", "describe")
+"""The commands that open a page or tab, and are not offered on it."""
 _DIAGNOSES: Final = {Kind.BROKER: "latency", Kind.GROUP: "diagnose"}
 
 EXCEPTIONS: Final[Mapping[str, Mapping[Kind, tuple[str, ...]]]] = {
@@ -87,6 +91,15 @@ def _falls_through(command: str, row: Ref | None) -> bool:
     if command in IRREVERSIBLE:
         return False
     return row is None or resolve_command(BY_NAME[command], None, row.kind).name == command
+
+
+def is_available(command: str, target: Ref, state: ConsoleState) -> bool:
+    """Return whether a command can apply to its target in this state of the cluster."""
+    if command == "elect-unclean":
+        return bool(offline_commands(state.snapshot, target.name))
+    if (command, target.kind) == ("history", Kind.GROUP):
+        return state.player is None
+    return target.kind is not Kind.CONNECTOR  # Only the Connect screens know its worker.
 
 
 def key_labels(subject: Subject, targets: Mapping[str, Ref]) -> dict[str, str]:

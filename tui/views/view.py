@@ -26,7 +26,6 @@ from ktui.tui.actions.resource_types import KINDS
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.actions.selection import Resource, Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.formats import age
 from ktui.tui.text.read_failures import DEFAULT_FAILURE_LINES, read_failure_lines
 from ktui.tui.text.sanitise import safe
@@ -219,16 +218,11 @@ class View(Vertical):
         return commands_with_choice(subject, self._key_targets(subject))
 
     def _can_apply(self, command: str, target: Ref) -> bool:
-        match command:
-            case _ if target.kind is Kind.CONNECTOR:  # Only the Connect screens know its worker.
-                return False
-            case "elect-unclean":
-                return bool(offline_commands(self.state.snapshot, target.name))
-            case "history" if target.kind is Kind.GROUP and self.state.player is not None:
-                return False
-            case "history" | "describe":
-                return not self._is_showing(_object_keys.destination(command, target))
-        return True
+        if command in _object_keys.PAGE_COMMANDS and self._is_showing(
+            _object_keys.destination(command, target)
+        ):
+            return False
+        return _object_keys.is_available(command, target, self.state)
 
     def _is_showing(self, place: Location | None) -> bool:
         return place == self._location

@@ -101,6 +101,8 @@ class ColumnSpec:
     """The number of cells at the end that hold a sparkline, which gives way to long names."""
     yields_to_names: bool = False
     """Whether the column is dropped despite a rank of 0, if names cannot be told apart otherwise."""
+    export_position: int = 0
+    """Exports are ordered by this, and then as the columns are displayed."""
 
     @property
     def name(self) -> str:

@@ -197,7 +197,7 @@ async def check_export(table: Table) -> None:
     (csv_file,), (json_file,) = exported_files("csv"), exported_files("json")
     header, *lines = csv.reader(csv_file.read_text().splitlines(keepends=True))
     objects = json.loads(json_file.read_text())
-    assert header == [field_name(column) for column in table.widget.columns]
+    assert header == [*map(field_name, sorted(table.widget.columns, key=lambda each: each.export_position))]
     assert len(set(header)) == len(header)
     assert len(lines) == len(objects) == len(table.rows)
     await table.ui.press("escape")

@@ -92,6 +92,7 @@ class GroupView(PageTabView, TabbedView):
         }
         super().__init__(state, {tab: BigTable(shown) for tab, shown in columns.items()})
         self.tables[GroupTab.PARTITIONS].can_mark = True
+        self._members: Mapping[Hashable, Member] = {}
         self._configs = GroupConfigs(self, self._handle_configs)
 
     def content(self) -> Sequence[Widget]:
@@ -141,6 +142,7 @@ class GroupView(PageTabView, TabbedView):
             return EMPTY_MODEL
         if self.tab == GroupTab.MEMBERS:
             members = detail.seen.members if detail.seen is not None else ()
+            self._members = {member.id: member for member in members}
             return TupleModel(group_rows.member_rows(members, matches))
         parts = group_rows.sort_lagging_first(detail.parts or ())
         group = self.state.groups.by_name.get(detail.name)
@@ -200,11 +202,11 @@ class GroupView(PageTabView, TabbedView):
         return super().priority_keys()
 
     def _row_subject(self, key: Hashable) -> Subject:
-        subject, seen = NO_SUBJECT, None if self._detail is None else self._detail.seen
+        subject = NO_SUBJECT
         if isinstance(key, tuple):
             subject = partition_subject(key).searched_by(key[0])
-        elif self.tab == GroupTab.MEMBERS and seen is not None:
-            subject = next((_member_subject(each) for each in seen.members if each.id == key), subject)
+        elif self.tab == GroupTab.MEMBERS and key in self._members:
+            subject = _member_subject(self._members[key])
         return subject.within(Kind.GROUP, self.subject)
 
     def current_selection(self) -> Selection:

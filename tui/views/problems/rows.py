@@ -17,7 +17,7 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import Steps
 from ktui.frozen import frozen
-from ktui.tui.cells._derived_table import MainTable, with_cells
+from ktui.tui.cells._derived_table import MainTable, exported_in_order, with_cells
 from ktui.tui.cells.partition_cells import (
     BrokerStates,
     describe_cause,
@@ -33,7 +33,8 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 _MAIN: Final = MainTable(partition_table.COLUMNS)
-COLUMNS: Final = (
+COLUMNS: Final = exported_in_order(
+    "class topic partition replicas isr min since why",
     _MAIN.column("topic", width=24, grow=True),
     _MAIN.column("partition", min_width=4),
     _MAIN.column("leader", rank=3, leaves=24),

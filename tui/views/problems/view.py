@@ -11,6 +11,7 @@ from textual import on
 
 from ktui.adapters.cluster._partition_states import lasting_stalls, problem_partitions
 from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.parsing.durations import parse_duration_ms
@@ -111,6 +112,7 @@ class ProblemsView(DetailedTableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._mode = ProblemTableMode.ALL
+        self._row_matcher = self._matcher()
         self._problem_search = ProblemSearch()
         self._own_filter: tuple[ProblemTableMode, str] | None = None
         """The table and the filter to return to after showing the problems of one topic."""
@@ -155,10 +157,10 @@ class ProblemsView(DetailedTableView):
         if (stalls := lasting_stalls(snapshot)) != self._stalls:
             self._create_searches(stalls)
         topics = snapshot.topics
-        if not self.name_filter.is_empty:
-            if self._name_selector is None:
-                matches = self._matches_name
-                self._name_selector = TopicSelector(lambda topic: matches(topic.name))
+        if not self.name_filter.is_empty:  # The lists have a limit, which must not cut off a match.
+            before, self._row_matcher = self._row_matcher, self._matcher()
+            if self._name_selector is None or before.cache_key != self._row_matcher.cache_key:
+                self._name_selector = TopicSelector(self._may_have_match)
             topics = yield from self._name_selector.select(topics)
         if self._mode is ProblemTableMode.TOPICS:
             unhealthy = yield from self._unhealthy_selector.select(topics)
@@ -169,6 +171,12 @@ class ProblemsView(DetailedTableView):
         rows = yield from self._search.find(topics)
         return problems.PartitionProblemRows(
             rows, problems.PartitionProblemContext(self._broker_states, snapshot.problem_since, state.now())
+        )
+
+    def _may_have_match(self, topic: Topic) -> bool:
+        matcher = self._row_matcher
+        return matcher.matches_topic(topic) or (
+            not matcher.query.is_plain and bool(matcher.partitions(topic))
         )
 
     def _problem_rows(self) -> Steps[RowModel]:

@@ -7,9 +7,9 @@ from typing import Final
 
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.groups.snapshot import GroupsSnapshot
-from ktui.tui.cells._derived_table import MainTable, with_cells, with_value
+from ktui.tui.cells._derived_table import MainTable, exported_in_order, with_cells, with_value
 from ktui.tui.cells.group_cells import group_state, state_cell
-from ktui.tui.cells.lag_cells import READING, status_cell
+from ktui.tui.cells.lag_cells import READING, catch_up_cell, status_cell
 from ktui.tui.cells.values import cell_value
 from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.views.groups import rows as group_table
@@ -18,7 +18,8 @@ from ktui.widgets.text.cells import TextRun, Tone
 
 _MAIN: Final = MainTable(group_table.COLUMNS)
 _STATUS: Final = _MAIN.column("state", key="status", title="STATUS", min_width=16)
-COLUMNS: Final = (
+COLUMNS: Final = exported_in_order(
+    "name state members behind lag trend left status",
     _MAIN.column("name"),
     _STATUS,
     *map(_MAIN.column, ("behind", "lag", "trend", "left", "members")),
@@ -39,6 +40,7 @@ def row(name: str, topic: str, view: GroupsSnapshot) -> Row:
     cells |= {
         "status": with_value(cells["state"], status),
         "state": state_cell(None if group is None else group_state(group, detail)),
+        "left": catch_up_cell(topic_detail),
         "members": _member_count_cell(detail, topic),
     }
     return with_cells(main, COLUMNS, cells)

@@ -170,7 +170,8 @@ class PlacementMap(Vertical):
 
     @on(BigTable.Highlighted)
     def _describe_row(self, event: BigTable.Highlighted) -> None:
-        event.stop()
+        if not self.is_active:  # Otherwise the view must learn that another topic is selected.
+            event.stop()
         self._find_roles()
         self._show_cursor()
 

@@ -51,7 +51,7 @@ class HistoryTab(TopicTab):
         if has_changed:
             plain = (
                 self.name_filter if Query(self.name_filter).is_plain else NameFilter()
-            )  # The page does the rest.
+            )  # The arranger applies qualifiers.
             self._search = topic_history.HistorySearch(self.topic_name, plain)
             self._searched_for = search_key
         self._rebuild.request(from_start=has_changed)
