@@ -95,7 +95,7 @@ async def test_pressing_enter_on_a_cell_of_the_placement_map_lists_its_partition
         await ui.until(lambda: "ab" in map_cells(ui))
         await ui.press("tab", "down", "right")
         assert "a on broker 2  ● 2 leaders" in ui.text
-        assert ui.app.pages.view.current_selection().resource == SelectedBroker(2)
+        assert ui.app.pages.view.current_selection().resource == SelectedBroker(2, "a")
         await ui.press("enter")
         await ui.until(lambda: "a on broker 2  2 partitions" in ui.text)
         assert [line[1:].split()[:2] for line in ui.lines[5:8]] == [["a", "1"], ["a", "2"], []]
