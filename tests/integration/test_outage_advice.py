@@ -232,3 +232,18 @@ def test_reassignment_is_not_cancelled_while_that_would_elect_a_stale_replica(ou
     assert f"{outage.topic}-0" in real.refused(GUARD_EXIT, "partition", "cancel", "--all")
     outage.run_unblocked("partition", "cancel", "--all", "--allow-unclean", "--dry-run")
     assert outage.recover() == ["broker-3", "broker-2"]
+
+
+def test_only_in_sync_replica_is_not_dropped_with_its_reassignment(outage: Outage) -> None:
+    real, move = outage.real, ("partition", "reassign", "--no-wait", "--execute", *NO_LIMIT, "--move")
+    if not real.cluster.zookeeper:
+        pytest.skip("a KRaft controller refuses this by itself")
+    outage.create([2, 3], min_isr=1)
+    outage.lose_broker(2, FaultAction.STOP)
+    real.done(*move, f"{outage.topic}:0=1:2")  # This waits for broker 2.
+    wait_until(lambda: 1 in outage.partition.isr, SERVER_PATIENCE_S, "the new replica is in sync")
+    outage.lose_broker(3, FaultAction.STOP)
+    outage.write()
+    for words in (("partition", "cancel", "--all"), (*move, f"{outage.topic}:0=2:3")):
+        assert "--allow-unclean" in real.refused(GUARD_EXIT, *words)
+    outage.recover()

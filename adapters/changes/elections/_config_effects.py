@@ -16,13 +16,13 @@ from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.topics.configs import ConfigOwner
-from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.codec import ApiKey, supports
 from ktui.adapters.client.requests.config_values import ConfigResourceType
 from ktui.adapters.client.requests.topic_partitions import ElrPartition, describe_partitions_by_topic
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import MIN_ISR
 from ktui.adapters.cluster.partitions import Partition
-from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
 from ktui.adapters.common.formats import name_brokers
 from ktui.adapters.parsing.fields import Field
 
@@ -45,9 +45,12 @@ async def check_min_isr_write(
     admin: AdminClient, owner: ConfigOwner, *, is_overridden: bool
 ) -> tuple[tuple[str, ...], tuple[GuardRefusal, ...]]:
     """Return the warnings about erased eligibility, and a refusal if an offline partition depends on it."""
-    degraded = await best_effort(_read_degraded(admin, owner))
-    if degraded is UNKNOWN:
-        return (_UNCHECKED,), ()
+    try:
+        degraded = await _read_degraded(admin, owner)
+    except AdapterError as error:
+        if is_overridden or not await _may_have_elr(admin):
+            return (_UNCHECKED,), ()
+        return (), (_refusal(owner, f"{_UNCHECKED} Reading the metadata failed ({error}). Try again."),)
     candidates = await best_effort(_read_candidates(admin, degraded))
     if candidates is UNKNOWN:
         warnings: tuple[str, ...] = (_UNCHECKED,)
@@ -63,11 +66,18 @@ async def check_min_isr_write(
     )
     if is_overridden:
         return (harm, *warnings), ()
-    reason = (
-        f"{owner.subject_text} not changed. {harm} {_way_back(candidates)} To accept the risk, run the change as a "
-        f"command with {IGNORE_ELR.option}."
-    )
-    return warnings, (GuardRefusal(GuardName.CLEAN_ELECTION, reason),)
+    return warnings, (_refusal(owner, f"{harm} {_way_back(candidates)}"),)
+
+
+def _refusal(owner: ConfigOwner, reason: str) -> GuardRefusal:
+    override = f"To accept the risk, run the change as a command with {IGNORE_ELR.option}."
+    return GuardRefusal(GuardName.CLEAN_ELECTION, f"{owner.subject_text} not changed. {reason} {override}")
+
+
+async def _may_have_elr(admin: AdminClient) -> bool:
+    """Return True unless a broker lacks the request that reports the ELR."""
+    check = partial(supports, api=ApiKey.DESCRIBE_TOPIC_PARTITIONS)
+    return await best_effort(admin.client.on_any_broker(ApiKey.API_VERSIONS, check)) is not False
 
 
 async def unclean_election_warnings(admin: AdminClient, owner: ConfigOwner) -> tuple[str, ...]:

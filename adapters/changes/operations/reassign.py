@@ -27,6 +27,7 @@ from ktui.adapters.changes.evidence import ChangeEvidence, with_message
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, PlanDraft
+from ktui.adapters.changes.reassignments.batched._unclean_cancellation import check_replacement
 from ktui.adapters.changes.reassignments.batched.disks import read_disks, require_room
 from ktui.adapters.changes.reassignments.batched.drain import describe_remaining, replicas_on, require_empty
 from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND, BatchSettings, MoveJournal
@@ -230,8 +231,10 @@ class ReassignOperation(Operation[Reassign]):
         min_isr_warnings, refusals = await check_fewer_replicas(context, original, change.moves)
         brokers = _involved_brokers(change, current) & context.identity.brokers.keys()
         rates = await ExistingRates.read(context.admin, brokers)
+        change = await _with_files(context, replace(change, before=current, earlier_rates=rates), original)
+        unclean = await check_replacement(context.admin, _kept_replicas(change))
         return PlanDraft(
-            await _with_files(context, replace(change, before=current, earlier_rates=rates), original),
+            change,
             request="AlterPartitionReassignments: "
             f"{counted(len(change.moves), 'partition')}{_throttle_suffix(change)}",
             undo="While the reassignment is running, cancel it. After it completes, reassign with the rollback "
@@ -253,7 +256,7 @@ class ReassignOperation(Operation[Reassign]):
                 *_down_broker_warnings(change, down),
                 *await _check_throttles(context, change, rates, unknown_to_none(running) or {}),
             ),
-            refusals=() if change.ignores_min_isr else refusals,
+            refusals=unclean if change.ignores_min_isr else (*unclean, *refusals),
             disks=() if change.placement is None else change.placement.brokers,
             concentration=None if change.placement is None else change.placement.concentration,
         )
@@ -272,9 +275,14 @@ class ReassignOperation(Operation[Reassign]):
         return {**parameters, **run, "moves_per_broker": change.moves_per_broker}
 
     async def recheck(self, admin: AdminClient, change: Reassign) -> None:
-        """Raise RequestError if any partition's replicas have changed since planning."""
+        """Raise RequestError if any partition's replicas have changed since planning.
+
+        Raises GuardError if the change would now delete a partition's last in-sync replica.
+        """
         if change.before is not None:
             await check_replicas_unchanged(admin, change.before)
+        for refusal in await check_replacement(admin, _kept_replicas(change)):
+            raise refusal.as_error()
 
     def interruption_message(self, change: Reassign, stage: ChangeStage) -> str:
         """Return the interruption message, with the rollback file and a reminder of any throttle."""
@@ -582,6 +590,13 @@ def _plan_warnings(
         )
     elif already:
         yield f"This replaces the running reassignment of {counted(already, 'partition')}."
+
+
+def _kept_replicas(change: Reassign) -> dict[TopicPartition, set[int]]:
+    """Return the original and target replicas of each partition whose running reassignment adds any other."""
+    before, original = change.before or {}, change.original or {}
+    kept = {key: {*original[key], *new} for key, new in change.moves.items() if key in original}
+    return {key: replicas for key, replicas in kept.items() if not replicas.issuperset(before.get(key, ()))}
 
 
 def _offline_warnings(change: Reassign, topics: TopicMap) -> Iterator[str]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -21,7 +22,7 @@ from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import GuardError
+from ktui.adapters.common.errors import GuardError, NoResponseError
 from ktui.adapters.placement.model import Move
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
@@ -105,6 +106,18 @@ async def test_only_an_empty_isr_is_refused_without_a_known_elr(
     assert len((await executor.plan(LOWER)).refusals) == refusals
 
 
+@pytest.mark.parametrize("has_elr", [True, False])
+async def test_min_isr_is_not_written_if_the_metadata_is_unreadable(
+    admin: FakeAdmin, executor: ChangeExecutor, monkeypatch: pytest.MonkeyPatch, has_elr: bool
+) -> None:
+    if has_elr:
+        degrade(admin, -1, (), eligible_leader_replicas=[3])
+    monkeypatch.setattr(admin, "describe_topics", AsyncMock(side_effect=NoResponseError("no response")))
+    change = AlterConfig(ConfigOwner.all_brokers(), {MIN_ISR: "1"})
+    assert bool((await executor.plan(change)).refusals) == has_elr
+    assert not (await executor.plan(replace(change, ignores_elr=True))).refusals
+
+
 async def test_plan_names_the_replicas_that_lose_their_eligibility(
     admin: FakeAdmin, executor: ChangeExecutor
 ) -> None:
@@ -121,7 +134,8 @@ async def test_plan_names_the_replicas_that_lose_their_eligibility(
         (Mode.KRAFT, (), {}, True),
         (Mode.KRAFT, (3,), {UNCLEAN: "false"}, False),
         (Mode.KRAFT, (2,), {UNCLEAN: "true"}, False),
-        (Mode.ZOOKEEPER, (3,), {UNCLEAN: "true"}, False),
+        (Mode.ZOOKEEPER, (3,), {UNCLEAN: "false"}, True),
+        (Mode.ZOOKEEPER, (2,), {UNCLEAN: "true"}, False),
     ],
 )
 async def test_cancellation_is_refused_if_the_controller_may_elect_a_stale_replica(
@@ -144,9 +158,40 @@ async def test_cancellation_is_refused_if_the_controller_may_elect_a_stale_repli
             await executor.apply(earlier, typed="yes")
 
 
-async def test_batched_run_never_sends_a_cancellation_that_needs_an_unclean_election(
-    admin: FakeAdmin,
+@pytest.mark.parametrize(
+    ("mode", "isr", "target", "is_refused"),
+    [
+        (Mode.ZOOKEEPER, (3,), (1,), True),
+        (Mode.ZOOKEEPER, (3,), (2,), True),
+        (Mode.ZOOKEEPER, (3,), (1, 3), False),
+        (Mode.ZOOKEEPER, (2,), (1,), False),
+        (Mode.KRAFT, (3,), (1,), False),
+    ],
+)
+async def test_reassignment_is_not_replaced_if_that_deletes_every_in_sync_replica(
+    cluster: InMemoryCluster,
+    executor: ChangeExecutor,
+    mode: Mode,
+    isr: tuple[int, ...],
+    target: tuple[int, ...],
+    is_refused: bool,
 ) -> None:
+    cluster.admin.mode = mode
+    cluster.moving["orders", 0], cluster.reassignment_polls = ((3,), ()), -10  # Still running.
+    change = Reassign({("orders", 0): target}, ignores_min_isr=True)
+    earlier = await executor.plan(change)
+    degrade(cluster.admin, isr[0], isr)
+    assert (earlier.refusals, bool((await executor.plan(change)).refusals)) == ((), is_refused)
+    if is_refused:
+        with pytest.raises(GuardError, match="orders-0"):
+            await executor.apply(earlier, typed="yes")
+
+
+@pytest.mark.parametrize("mode", [Mode.KRAFT, Mode.ZOOKEEPER])
+async def test_batched_run_never_sends_a_cancellation_that_needs_an_unclean_election(
+    admin: FakeAdmin, mode: Mode
+) -> None:
+    admin.mode = mode
     degrade(admin, -1, ())
     context = ApplyContext(admin, WaitPolicy(), 1.0, lambda _: None)
     results = await cancel_moves(context, [Move(("orders", 0), (2,), (3,), None)])

@@ -1,8 +1,9 @@
-"""Keeps the cancellation of a reassignment from electing a stale replica.
+"""Keeps the cancellation of a reassignment from dropping the last in-sync replica.
 
 A KRaft controller drops the new replicas at once. If no original replica is in the ISR, it refuses, unless the topic
 allows unclean elections. It then declares the first original replica in sync, even if another one is eligible
-(`PartitionReassignmentRevert`). A ZooKeeper controller waits until the original replicas have caught up.
+(`PartitionReassignmentRevert`). A ZooKeeper controller never refuses. It deletes the new replicas even if only they are
+in sync, and also when another reassignment replaces the running one (`KafkaController.updateCurrentReassignment`).
 """
 
 from __future__ import annotations
@@ -34,13 +35,12 @@ _Originals = Mapping[TopicPartition, Collection[int]]
 async def find_unclean(admin: AdminClient, originals: _Originals) -> list[TopicPartition]:
     """Return the partitions whose reassignment can be cancelled only by an unclean election."""
     topics = await admin.describe_topics(sorted({topic for topic, _ in originals}))
-    found = [
+    return [
         key
         for name, topic in topics.items()
         for row in topic.partitions
         if (key := (name, row.index)) in originals and set(row.isr).isdisjoint(originals[key])
     ]
-    return found if found and (await admin.identity()).mode is not Mode.ZOOKEEPER else []
 
 
 async def check_cancellation(
@@ -49,19 +49,14 @@ async def check_cancellation(
     """Return a warning about such partitions, or a refusal unless the controller is known to refuse by itself."""
     if not (unclean := await find_unclean(admin, originals)):
         return (), ()
-    reading = admin.client.configs_of_topics(sorted({topic for topic, _ in unclean}), [_UNCLEAN])
-    guarded = {
-        topic
-        for topic, configs in (unknown_to_none(await best_effort(reading)) or {}).items()
-        if isinstance(configs, Mapping) and _UNCLEAN in configs and configs[_UNCLEAN].value == "false"
-    }
+    guarded = await _guarded_topics(admin, {topic for topic, _ in unclean})
     if not (exposed := [key for key in unclean if key[0] not in guarded]):
         return (
             f"Kafka will refuse to cancel {name_partitions(unclean)}: no original replica is in sync.",
         ), ()
     harm = (
-        f"No original replica of {name_partitions(exposed)} is in sync, so cancelling can make a stale replica the "
-        "leader and lose acknowledged records."
+        f"No original replica of {name_partitions(exposed)} is in sync, so cancelling can leave only stale replicas "
+        "and lose acknowledged records."
     )
     if is_overridden:
         return (harm,), ()
@@ -70,3 +65,29 @@ async def check_cancellation(
         f"accept the risk, run partition cancel with {ALLOW_UNCLEAN.option}."
     )
     return (), (GuardRefusal(GuardName.CLEAN_ELECTION, reason),)
+
+
+async def check_replacement(admin: AdminClient, kept: _Originals) -> tuple[GuardRefusal, ...]:
+    """Refuse to replace running reassignments if the controller would keep only replicas that are out of sync."""
+    if not kept or (await admin.identity()).mode is not Mode.ZOOKEEPER:
+        return ()
+    if not (exposed := await find_unclean(admin, kept)):
+        return ()
+    reason = (
+        f"Nothing was reassigned. Replacing the running reassignment of {name_partitions(exposed)} would delete "
+        "every in-sync replica and lose acknowledged records. Keep an in-sync replica in the new assignment, or "
+        f"let an original one catch up. To accept the loss, first run partition cancel with {ALLOW_UNCLEAN.option}."
+    )
+    return (GuardRefusal(GuardName.CLEAN_ELECTION, reason),)
+
+
+async def _guarded_topics(admin: AdminClient, topics: Collection[str]) -> set[str]:
+    """Return the topics for which the controller is known to refuse an unclean cancellation."""
+    if (await admin.identity()).mode is not Mode.KRAFT:
+        return set()
+    reading = admin.client.configs_of_topics(sorted(topics), [_UNCLEAN])
+    return {
+        topic
+        for topic, configs in (unknown_to_none(await best_effort(reading)) or {}).items()
+        if isinstance(configs, Mapping) and _UNCLEAN in configs and configs[_UNCLEAN].value == "false"
+    }
