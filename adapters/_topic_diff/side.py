@@ -10,7 +10,7 @@ from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.config_values import ConfigValue
-from ktui.adapters.client.requests.topic_settings import _fetch_all_configs
+from ktui.adapters.client.requests.topic_settings import fetch_config_values
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError, ProtocolError, RequestError
@@ -54,7 +54,7 @@ class Side:
         missing: AdapterError = ProtocolError("DescribeConfigs: the response does not include the topic")
         try:
             for start in range(0, len(names), _TOPICS_PER_REQUEST):
-                send = partial(_fetch_all_configs, names=names[start : start + _TOPICS_PER_REQUEST])
+                send = partial(fetch_config_values, names=names[start : start + _TOPICS_PER_REQUEST])
                 found |= await self.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, send, is_large=True)
         except AdapterError as error:
             missing = error

@@ -113,6 +113,11 @@ def decode_config_source(code: int) -> ConfigSource:
     return _SOURCES.get(code, ConfigSource.UNKNOWN)
 
 
+def decode_config_type(code: int) -> ConfigType | None:
+    """Return the data type for a code in a response, or None if it is unknown."""
+    return _TYPES.get(code)
+
+
 def config_values(told: Iterable[Any]) -> dict[str, ConfigValue]:
     """Convert one resource's DescribeConfigs entries to config values by key."""
     return {
@@ -122,7 +127,7 @@ def config_values(told: Iterable[Any]) -> dict[str, ConfigValue]:
             decode_config_source(entry.config_source),
             entry.is_sensitive,
             entry.read_only,
-            _TYPES.get(getattr(entry, "config_type", 0)),
+            decode_config_type(getattr(entry, "config_type", 0)),
             getattr(entry, "documentation", None),
             tuple(
                 ConfigSynonym(synonym.name, synonym.value, decode_config_source(synonym.source))

@@ -6,10 +6,9 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import error_for_code
-from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigValue, config_values
+from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.client.requests.topic_settings import fetch_config_values
 from ktui.adapters.common.errors import ProtocolError, RequestError
 
 TOPICS_PER_REQUEST: Final = 1000
@@ -22,7 +21,7 @@ async def describe_topic_configs(
     """Return each topic's effective values for these keys, or for all if None, or else the topic's error."""
     configs: dict[str, Mapping[str, ConfigValue] | RequestError] = {}
     for start in range(0, len(names), batch):
-        configs |= await _describe_batch(link, names[start : start + batch], keys)
+        configs |= await fetch_config_values(link, names[start : start + batch], keys)
         await asyncio.sleep(0)
     return configs
 
@@ -31,35 +30,10 @@ async def describe_topic_configs_all(
     link: Link, name: str, *, include_documentation: bool = False
 ) -> Mapping[str, ConfigValue]:
     """Return all effective configs of one topic by key. Raises RequestError if the broker returns an error."""
-    configs = (await _describe_batch(link, [name], None, include_documentation=include_documentation)).get(
-        name
-    )
+    described = await fetch_config_values(link, [name], include_documentation=include_documentation)
+    configs = described.get(name)
     if configs is None:
         raise ProtocolError(f"DescribeConfigs: the response does not include topic {name}")
     if isinstance(configs, RequestError):
         raise configs
     return configs
-
-
-async def _describe_batch(
-    link: Link, names: Sequence[str], keys: Sequence[str] | None, *, include_documentation: bool = False
-) -> dict[str, Mapping[str, ConfigValue] | RequestError]:
-    """Send one DescribeConfigs request, and return each topic's configs or error."""
-    wanted = None if keys is None else tuple(keys)
-    request = {
-        "resources": [
-            {"resource_type": ConfigResourceType.TOPIC, "resource_name": name, "configuration_keys": wanted}
-            for name in names
-        ],
-        "include_synonyms": include_documentation,
-        "include_documentation": include_documentation,
-    }
-    response = await exchange(link, ApiKey.DESCRIBE_CONFIGS, request)
-    return {
-        result.resource_name: error_for_code(
-            result.error_code, result.error_message, needs=f"DescribeConfigs on topic {result.resource_name}"
-        )
-        if result.error_code
-        else config_values(result.configs)
-        for result in response.results
-    }

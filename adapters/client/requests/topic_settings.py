@@ -1,4 +1,4 @@
-"""DescribeConfigs (32) for thousands of topics at once, limited to a few settings.
+"""DescribeConfigs (32) for topics: the wire format, made for thousands of topics at once.
 
 Most topics have identical settings, so the bytes after a topic's name are decoded once and only compared
 afterwards.
@@ -11,17 +11,24 @@ import struct
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar
 
+from ktui.adapters.client.connections.codec import ApiKey, negotiate_version
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint, uvarint_bytes
 from ktui.adapters.client.protocol.topic_settings import topic_settings
-from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue, decode_config_source
+from ktui.adapters.client.requests.config_values import (
+    ConfigSource,
+    ConfigSynonym,
+    ConfigValue,
+    decode_config_source,
+    decode_config_type,
+)
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import NotSupportedError, RequestError
+from ktui.adapters.common.errors import RequestError
 
 S = TypeVar("S")
-_Entry: TypeAlias = tuple[str, str | None, int]
-"""A config's name, value and source code."""
+_Entry: TypeAlias = tuple[str, str | None, bytes, int, str | None, tuple[ConfigSynonym, ...]]
+"""A config's name, value, flags (read-only, source, sensitive), type code, documentation and synonyms."""
 
 API_KEY: Final = 32
 LOWEST: Final = 1
@@ -68,31 +75,36 @@ async def fetch_parsed_configs(
     return {**parsed, **refusals}
 
 
-async def _fetch_all_configs(
-    link: Link, names: Sequence[str]
+async def fetch_config_values(
+    link: Link,
+    names: Sequence[str],
+    keys: Sequence[str] | None = None,
+    *,
+    include_documentation: bool = False,
 ) -> Mapping[str, Mapping[str, ConfigValue] | RequestError]:
-    """Return each topic's error, or all its effective configs. Topics with equal configs share one mapping."""
-    version, response = await _request(link, names, None)
+    """Return each topic's error, or its effective values for `keys` or for all. Equal topics share one mapping."""
+    version, response = await _request(link, names, keys, include_documentation=include_documentation)
     with decoding("DescribeConfigs"):
         configs, refusals = _SettingsDecoder(version, response, _values).run()
     return {**configs, **refusals}
 
 
-async def _request(link: Link, names: Sequence[str], keys: Sequence[str] | None) -> tuple[int, bytes]:
+async def _request(
+    link: Link, names: Sequence[str], keys: Sequence[str] | None, *, include_documentation: bool = False
+) -> tuple[int, bytes]:
     """Send DescribeConfigs, and return the negotiated version and the response."""
-    offered = (await link.versions()).get(API_KEY)
-    version = 0 if offered is None else min(HIGHEST, offered.highest)
-    if offered is None or version < max(LOWEST, offered.lowest):
-        raise NotSupportedError(f"the server does not support DescribeConfigs versions {LOWEST} to {HIGHEST}")
-    body = encode_request(version, names, keys)
+    version = await negotiate_version(link, ApiKey.DESCRIBE_CONFIGS, lowest=LOWEST, highest=HIGHEST)
+    body = encode_request(version, names, keys, include_documentation=include_documentation)
     response = await link.request(API_KEY, version, body, is_flexible=version >= _FLEXIBLE_FROM)
     # let a task that waits for the connection send its request before decoding starts
     await asyncio.sleep(0)
     return version, response
 
 
-def encode_request(version: int, names: Sequence[str], keys: Sequence[str] | None) -> bytes:
-    """Encode a DescribeConfigs request for these configs of topics, or for all, without synonyms or documentation."""
+def encode_request(
+    version: int, names: Sequence[str], keys: Sequence[str] | None, *, include_documentation: bool = False
+) -> bytes:
+    """Encode a DescribeConfigs request for these configs of topics, or for all. Synonyms come with documentation."""
     is_flexible = version >= _FLEXIBLE_FROM
     end = b"\0" if is_flexible else b""
     wanted = _encode_array_length(-1 if keys is None else len(keys), is_flexible=is_flexible)
@@ -100,7 +112,7 @@ def encode_request(version: int, names: Sequence[str], keys: Sequence[str] | Non
     parts = [_encode_array_length(len(names), is_flexible=is_flexible)]
     for name in names:
         parts += (bytes((_TOPIC,)), _encode_string(name, is_flexible=is_flexible), wanted)
-    parts += (b"\0\0" if version >= _TYPES_FROM else b"\0", end)
+    parts += (bytes((include_documentation,)) * (2 if version >= _TYPES_FROM else 1), end)
     return b"".join(parts)
 
 
@@ -120,19 +132,26 @@ def _settings(entries: Sequence[_Entry]) -> TopicSettings:
 
 
 def _texts(entries: Sequence[_Entry]) -> dict[str, str]:
-    return {name: text for name, text, _ in entries if text is not None}
+    return {name: text for name, text, _, _, _, _ in entries if text is not None}
 
 
 def _overrides(entries: Sequence[_Entry]) -> Mapping[str, ConfigValue]:
-    return _values([entry for entry in entries if decode_config_source(entry[2]) is ConfigSource.TOPIC])
+    return _values([entry for entry in entries if decode_config_source(entry[2][1]) is ConfigSource.TOPIC])
 
 
 def _values(entries: Sequence[_Entry]) -> Mapping[str, ConfigValue]:
     return {
         name: ConfigValue(
-            name, text, decode_config_source(source), is_sensitive=text is None, is_read_only=False
+            name,
+            text,
+            decode_config_source(source),
+            bool(sensitive),
+            bool(read_only),
+            decode_config_type(kind),
+            documentation,
+            synonyms,
         )
-        for name, text, source in entries
+        for name, text, (read_only, source, sensitive), kind, documentation, synonyms in entries
     }
 
 
@@ -202,18 +221,20 @@ class _SettingsDecoder(Generic[S]):
     def _read_config(self) -> _Entry:
         """Read one config entry."""
         wire = self._wire
-        name, text = wire.string(), wire.nullable_string()
-        _, source, _ = wire.take(3)  # read-only, source, sensitive
-        for _ in range(wire.array_length(item_bytes=4)):  # synonyms
-            wire.string()
-            wire.nullable_string()
-            wire.take(1)
-            wire.tags()
+        name, text, flags = wire.string(), wire.nullable_string(), wire.take(3)
+        count = wire.array_length(item_bytes=4)
+        synonyms = tuple(self._read_synonym() for _ in range(count)) if count else ()
+        kind, documentation = 0, None
         if self._version >= _TYPES_FROM:
-            wire.take(1)
-            wire.nullable_string()  # documentation
+            kind, documentation = wire.take(1)[0], wire.nullable_string()
         wire.tags()
-        return name, text, source
+        return name, text, flags, kind, documentation, synonyms
+
+    def _read_synonym(self) -> ConfigSynonym:
+        wire = self._wire
+        synonym = ConfigSynonym(wire.string(), wire.nullable_string(), decode_config_source(wire.take(1)[0]))
+        wire.tags()
+        return synonym
 
 
 def _encode_array_length(count: int, *, is_flexible: bool) -> bytes:
