@@ -17,9 +17,3 @@ def is_broker_cordoned(snapshot: ClusterSnapshot, broker_id: int) -> bool | None
     """Return whether a broker is cordoned, or None if it is not up or has not reported its log directories."""
     broker, directories = snapshot.broker(broker_id), snapshot.sizes.directories.get(broker_id)
     return is_cordoned(directories) if directories and broker and broker.state is BrokerState.UP else None
-
-
-def open_brokers(snapshot: ClusterSnapshot) -> set[int]:
-    """Return the brokers that are up and not known to be cordoned."""
-    up = (broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP)
-    return {broker for broker in up if not is_cordoned(snapshot.sizes.directories.get(broker, ()))}

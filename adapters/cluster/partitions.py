@@ -76,6 +76,11 @@ class Partition:
         return self.leader != NOT_LOADED
 
 
+def can_elect_preferred(leader: int, replicas: Sequence[int], isr: Sequence[int]) -> bool:
+    """Return whether a partition's preferred replica is in sync, but is not its leader."""
+    return bool(replicas) and leader != replicas[0] and replicas[0] in isr
+
+
 def pack_table(columns: Sequence[array[int]]) -> bytes:
     """Join six columns into a partition table. They must be equally long `array('i')` objects, in `Column` order."""
     return b"".join(column.tobytes() for column in columns)

@@ -1,14 +1,18 @@
-"""Replaces a suggested change that its own plan would refuse in the cluster's current state."""
+"""Replaces a suggested change that its own plan would refuse in the cluster's current state.
+
+The conditions are the functions that the plans call. Only what a snapshot shows is checked, not permissions or guards.
+"""
 
 from __future__ import annotations
 
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.cluster._cordons import open_brokers
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems._quorum_replicas import replicas_of
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
+from ktui.adapters.placement._preconditions import can_reach_factor, missing_racks, polled_brokers
+from ktui.adapters.placement.brokers import can_receive, is_measured
 from ktui.adapters.problems.model import Problem, SuggestedAction
 from ktui.adapters.restarts.observation import count_displaced_leaders
 
@@ -39,11 +43,10 @@ def _obstacle(snapshot: ClusterSnapshot, problem: Problem) -> tuple[SuggestedAct
     match problem.next:
         case SuggestedAction.ELECT if not count_displaced_leaders(snapshot.topics):
             return SuggestedAction.WAIT, "the preferred leaders are not in sync yet"
-        case SuggestedAction.REASSIGN if problem.replication_factor > len(open_brokers(snapshot)):
-            return (
-                SuggestedAction.LOOK,
-                f"fewer than {problem.replication_factor} brokers can take replicas now",
-            )
+        case SuggestedAction.REASSIGN:
+            factor, topic = problem.replication_factor, snapshot.topics.get(about.topic or "")
+            if not can_reach_factor(polled_brokers(snapshot), factor, topic):
+                return SuggestedAction.LOOK, f"fewer than {factor} brokers can take replicas now"
         case SuggestedAction.FREE_SPACE if reason := _why_not_balance(snapshot, about.broker):
             return SuggestedAction.LOOK, f"{reason}, so enlarge the disk or lower the retention"
         case SuggestedAction.ADD_VOTER if snapshot.quorum is not None and about.controller is not None:
@@ -54,11 +57,11 @@ def _obstacle(snapshot: ClusterSnapshot, problem: Problem) -> tuple[SuggestedAct
 
 def _why_not_balance(snapshot: ClusterSnapshot, full: int | None) -> str | None:
     """Return why a balance cannot relieve a broker's disk, or None if it may."""
-    racks = {broker.id: broker.rack for broker in snapshot.brokers if broker.state is BrokerState.UP}
-    if full not in racks:
+    measured = list(filter(is_measured, polled_brokers(snapshot)))
+    if all(broker.id != full for broker in measured):
         return "a balance skips a broker that is down"
-    if not open_brokers(snapshot) - {full}:
-        return "no other broker can take replicas"
-    if None in racks.values() and any(racks.values()):
+    if not any(can_receive(broker) for broker in measured if broker.id != full):
+        return "no other broker is known to accept replicas"
+    if missing_racks(measured):
         return "a balance needs broker.rack on all brokers or on none"
     return None

@@ -8,6 +8,7 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement._preconditions import missing_racks
 from ktui.adapters.placement.brokers import disk_rooms, is_closed, is_measured, other_bytes
 from ktui.adapters.placement.disk_room import volumes
 from ktui.adapters.placement.filling import fill_new_brokers
@@ -87,8 +88,7 @@ def _check(layout: ClusterLayout, goal: BalanceGoal) -> None:
             raise ConfigError(
                 f"Broker {target} cannot receive replicas, because its log directories are cordoned or offline."
             )
-    rackless = [broker.id for broker in measured if broker.rack is None]
-    if 0 < len(rackless) < len(measured):
+    if rackless := missing_racks(layout.brokers):
         raise ConfigError(
             f"Cannot balance disks: rack spread cannot be checked, because broker.rack is not set on "
             f"{name_brokers(rackless)}. Set it on all brokers or on none."

@@ -43,6 +43,11 @@ def is_closed(broker: BrokerLayout) -> bool:
     return bool(broker.directories) and not open_directories(broker.directories)
 
 
+def can_receive(broker: BrokerLayout) -> bool:
+    """Return whether a broker is up and may be given new replicas."""
+    return broker.is_up and not is_closed(broker)
+
+
 def is_measured(broker: BrokerLayout) -> bool:
     """Return whether a broker is up and has reported the sizes of its replicas."""
     return broker.is_up and broker.stored_bytes is not None
@@ -95,5 +100,5 @@ def disk_rooms(brokers: Iterable[BrokerLayout], limit: float) -> dict[int, DiskR
     return {
         broker.id: DiskRoom(broker.directories, limit, broker.arriving_bytes, broker.separate_paths)
         for broker in brokers
-        if broker.is_up and not is_closed(broker)
+        if can_receive(broker)
     }

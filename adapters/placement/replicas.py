@@ -15,6 +15,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement._preconditions import factor_objection, no_receiver_message
 from ktui.adapters.placement.brokers import disk_rooms
 from ktui.adapters.placement.concentration import removal_notes
 from ktui.adapters.placement.jbod import identify_disks
@@ -105,12 +106,11 @@ def plan_replication_factor(
 
     Raises ConfigError if there are too few brokers, or if a replica has nowhere to go.
     """
-    up = sum(broker.is_up for broker in layout.brokers)
-    if not 1 <= factor <= up:
-        raise ConfigError(
-            f"Replication factor {factor} must be between 1 and the number of brokers that are up ({up})."
-        )
     layout, chosen = identify_disks(layout), _indexes(layout, selected)
+    entries = (layout.partitions[index] for index in chosen)
+    assignments = ((entry.partition, entry.replicas) for entry in entries)
+    if objection := factor_objection(layout.brokers, factor, assignments):
+        raise ConfigError(objection)
     spread = TopicSpread(layout, factors=dict.fromkeys(chosen, factor))
     placer = _Placer(Placement(layout, disk_rooms(layout.brokers, limit), spread), limit)
     vacancies: list[_Vacancy] = []
@@ -266,10 +266,7 @@ class _Placer:
     def _no_broker_message(self, partition: int, full: Sequence[int], is_rack_bound: bool) -> str:
         topic, index = self.placement.layout.partitions[partition].partition
         if not full:
-            return (
-                f"No broker is available for another replica of {topic}-{index}: the log directories of the "
-                "remaining brokers are cordoned or offline. Uncordon a broker, or add one."
-            )
+            return no_receiver_message((topic, index))
         racks = ", and any other broker would reduce its rack spread" if is_rack_bound else ""
         return (
             f"The disk limit of {percent(self._limit)} leaves no room for {topic}-{index} on "

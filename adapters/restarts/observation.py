@@ -9,7 +9,7 @@ from typing import Final
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.health import select_partitions_to_classify
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, QuorumReplica
-from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.partitions import can_elect_preferred, partition_at
 from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log
 from ktui.adapters.cluster.replica_sets import lookup_replicas
@@ -41,9 +41,9 @@ def count_displaced_leaders(topics: TopicMap) -> Mapping[int, int]:
         tables = [topic.table for topic in chunk.topics if topic.health.not_preferred_leader]
         _, kinds = select_partitions_to_classify(tables, is_strict=False)
         for (leader, replicas, isr), count in Counter(kinds).items():
-            preferred = next(iter(lookup_replicas(replicas)), leader)
-            if leader != preferred and preferred in lookup_replicas(isr):
-                counts[preferred] += count
+            assigned = lookup_replicas(replicas)
+            if can_elect_preferred(leader, assigned, lookup_replicas(isr)):
+                counts[assigned[0]] += count
     return counts
 
 

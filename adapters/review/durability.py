@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.placement._preconditions import can_reach_factor
 from ktui.adapters.review.facts import ClusterFacts, TopicFacts
 from ktui.adapters.review.model import Finding, FindingKind, Replication
 
@@ -21,7 +22,10 @@ def find_no_spare_replica(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[
     ):
         eligible = _out_of_sync(facts) if cluster.may_have_elr else ()
         footprint = facts.footprint(cluster.sizes)
-        evidence = Replication(factor, config.min_isr, eligible, cluster.open_brokers)
+        lacks_brokers = cluster.brokers is not None and not can_reach_factor(
+            cluster.brokers, config.min_isr + 1, facts.topic
+        )
+        evidence = Replication(factor, config.min_isr, eligible, lacks_brokers)
         yield Finding(
             facts.name, FindingKind.NO_SPARE_REPLICA, footprint, evidence, config, is_reclaimable=False
         )

@@ -12,6 +12,7 @@ from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.placement.model import BrokerLayout
 from ktui.adapters.review.log_config import LogConfig
 from ktui.adapters.review.model import HOUR_MS, FindingKind, Footprint
 from ktui.adapters.transactions.model import PartitionTransaction
@@ -50,8 +51,7 @@ class ClusterFacts:
     sizes: DiskSizes
     groups_gap: str | None = None
     """The reason why some groups may be missing from the topics' facts."""
-    open_brokers: int | None = None
-    """The number of brokers that can take a new replica, or None if it is unknown."""
+    brokers: tuple[BrokerLayout, ...] | None = None
     may_have_elr: bool = False
     """Whether the controller may keep eligible leader replicas, which a change of min ISR erases."""
 

@@ -162,8 +162,8 @@ class Replication:
     min_isr: int
     eligible: tuple[int, ...] = ()
     """The brokers that are out of sync, and may hold eligible leader replicas."""
-    open_brokers: int | None = None
-    """The number of brokers that can take a new replica, or None if it is unknown."""
+    lacks_brokers: bool = False
+    """Whether too few brokers can take replicas for a replication factor above the min ISR."""
 
 
 @frozen

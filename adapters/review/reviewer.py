@@ -13,7 +13,6 @@ from ktui.adapters._topic_users.search import UserSearch
 from ktui.adapters._topic_users.sources import UserSources
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster._cordons import open_brokers
 from ktui.adapters.cluster.model import (
     NO_TOPICS_RETURNED,
     BrokerState,
@@ -25,6 +24,7 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
 from ktui.adapters.common.topic_patterns import matches
+from ktui.adapters.placement._preconditions import polled_brokers
 from ktui.adapters.review.blocking import BlockingTransactions
 from ktui.adapters.review.compaction import find_compaction_problems
 from ktui.adapters.review.consumers import GroupSurvey, read_recent_commits, read_traffic
@@ -153,7 +153,7 @@ class TopicReviewer:
         snapshot = replace(self._snapshot, sizes=sizes)
         may_have_elr = snapshot.mode is Mode.KRAFT and not (snapshot.metadata_version or "").startswith("3.")
         return ClusterFacts(
-            round(time.time() * 1000), self._idle_ms, sizes, gap, len(open_brokers(snapshot)), may_have_elr
+            round(time.time() * 1000), self._idle_ms, sizes, gap, polled_brokers(snapshot), may_have_elr
         )
 
     async def _read_other_users(self) -> None:

@@ -378,7 +378,7 @@ def _no_spare_replica(finding: Finding, replication: Replication) -> Explanation
         )
     elif factor > 2:
         fix, command = f"Lower {key} to {factor - 1}, or add replicas.", _set_config(finding, key, factor - 1)
-    elif replication.open_brokers is not None and replication.open_brokers <= min_isr:
+    elif replication.lacks_brokers:
         fix = (
             f"Start or add brokers until {min_isr + 1} can take replicas, then raise the replication factor to "
             f"{min_isr + 1}. A min ISR of 1 could lose acknowledged records."

@@ -23,7 +23,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.elect_leaders import elect_preferred
-from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.partitions import Partition, can_elect_preferred
 from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import counted
@@ -99,7 +99,11 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
     async def plan(self, context: PlanContext, change: ElectLeaders) -> PlanDraft:
         rows = await describe_partitions(context.admin, change.partitions)
         candidates = {key: row for key, row in rows.items() if row.leader != row.replicas[0]}
-        electable = {key: row for key, row in candidates.items() if row.replicas[0] in row.isr}
+        electable = {
+            key: row
+            for key, row in candidates.items()
+            if can_elect_preferred(row.leader, row.replicas, row.isr)
+        }
         if not candidates:
             raise NothingToDoError(
                 "Nothing to do: all of these partitions are already led by their preferred leader."

@@ -8,7 +8,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.partitions import Partition, partitions
+from ktui.adapters.cluster.partitions import Partition, can_elect_preferred, partitions
 from ktui.adapters.common._request_errors import kafka_error
 
 RunningReassignments = Mapping[TopicPartition, Reassignment]
@@ -47,6 +47,6 @@ def electable_partitions(
     for (topic, index), row in selected_partitions(snapshot, topics):
         if not row.replicas or broker not in (None, row.replicas[0]):
             continue
-        if row.leader != row.replicas[0] and row.replicas[0] in row.isr:
+        if can_elect_preferred(row.leader, row.replicas, row.isr):
             found.setdefault(topic, []).append(index)
     return {topic: tuple(indexes) for topic, indexes in found.items()}

@@ -3,16 +3,28 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import nullcontext
 from dataclasses import replace
+from random import Random
 
 import pytest
 
 from ktui.adapters.cluster.elections import LeaderCandidates
-from ktui.adapters.cluster.model import THROTTLE, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import (
+    THROTTLE,
+    BrokerState,
+    ClusterSnapshot,
+    DiskSizes,
+    LogDirUsage,
+    ReadFailure,
+)
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.live._feasible_steps import with_feasible_step
 from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.placement.model import BrokerLayout, ClusterLayout, PartitionLayout
+from ktui.adapters.placement.replicas import plan_replication_factor
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
@@ -149,7 +161,23 @@ def test_balance_is_suggested_only_if_the_full_broker_and_another_one_are_up(dow
     full = Problem(
         ProblemKind.DISK_FULL, ProblemSubject(broker=1), Severity.RED, next=SuggestedAction.FREE_SPACE
     )
-    assert (with_feasible_step(kraft([], brokers=brokers), full) is full) == (down is None)
+    sizes = DiskSizes(directories=dict.fromkeys((1, 2), (LogDirUsage("/data", None, 100, 1),)))
+    assert (with_feasible_step(kraft([], brokers=brokers, sizes=sizes), full) is full) == (down is None)
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_replicas_are_suggested_exactly_if_the_planner_can_place_them(seed: int) -> None:
+    random, usable = Random(seed), LogDirUsage("/data", None, None, None)
+    kinds = (usable, usable, replace(usable, is_cordoned=True), replace(usable, error="offline"))
+    directories, min_isr = {each: (random.choice(kinds),) for each in (1, 2, 3)}, random.randint(1, 2)
+    is_possible = [*directories[2], *directories[3]].count(usable) >= min_isr
+    audit = topic("audit", [partition(0, (1,))], settings=TopicSettings(min_isr=min_isr))
+    note = problems(kraft([audit], sizes=DiskSizes(directories=directories)))["one-copy:audit"]
+    assert (note.next is SuggestedAction.REASSIGN) == is_possible
+    brokers = tuple(BrokerLayout(each, directories=found) for each, found in directories.items())
+    layout = ClusterLayout(brokers, [PartitionLayout(("audit", 0), (1,), 0, (1,))])
+    with nullcontext() if is_possible else pytest.raises(ConfigError):
+        plan_replication_factor(layout, note.replication_factor)
 
 
 @pytest.mark.parametrize(
