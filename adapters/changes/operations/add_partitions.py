@@ -21,9 +21,8 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
-from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.reassignments._moving_topic import is_known_to_move
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
 from ktui.adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
@@ -201,10 +200,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
 
 async def _replica_warnings(context: PlanContext, topic: TopicDescription) -> tuple[str, ...]:
     """Warn about what the topic's missing or moving replicas mean for its new partitions."""
-    if all(len(row.isr) == len(row.replicas) for row in topic.partitions):
-        return ()
-    running = unknown_to_none(await best_effort(fetch_reassignments(context.admin, context.target.timeout_s)))
-    is_moving = any(name == topic.name for name, _ in running or ())
+    is_moving = await is_known_to_move(context, topic)
     if context.identity.mode is Mode.ZOOKEEPER:
         return ("Kafka refuses to add partitions until the topic's reassignment ends.",) if is_moving else ()
     if is_moving:

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 from ktui.adapters.acls.hosts import supports_cidr
 from ktui.adapters.acls.model import ANY_HOST, AclEntry
 from ktui.adapters.acls.requests.acls import create_acls
+from ktui.adapters.changes.acls._broker_access import broker_access_warnings
 from ktui.adapters.changes.acls.acl_fields import acl_command_args
 from ktui.adapters.changes.acls.acl_operation import AclChange, AclChangeOperation
 from ktui.adapters.changes.acls.entries import (
@@ -114,3 +115,4 @@ def _plan_warnings(
             "lose access, except super users."
         )
     yield from denial_warnings(new)
+    yield from broker_access_warnings(existing, (*existing, *new))

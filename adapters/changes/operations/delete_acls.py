@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 from ktui.adapters.acls.model import AclEntry, Permission
 from ktui.adapters.acls.requests.acls import delete_acls
+from ktui.adapters.changes.acls._broker_access import broker_access_warnings
 from ktui.adapters.changes.acls.acl_fields import acl_command_args
 from ktui.adapters.changes.acls.acl_operation import AclChange, AclChangeOperation
 from ktui.adapters.changes.acls.entries import (
@@ -119,3 +120,4 @@ def _plan_warnings(entries: Sequence[AclEntry], existing: Sequence[AclEntry]) ->
         )
     if any(entry.permission == Permission.DENY for entry in entries):
         yield "Deleting a Deny ACL restores any access that another ACL allows."
+    yield from broker_access_warnings(existing, remaining)

@@ -23,6 +23,7 @@ from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
+from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
 from ktui.adapters.changes.topics._settings import read_settings
@@ -187,6 +188,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
                 *remote_metadata_warnings(topic.name),
                 *_plan_warnings(change, bounds),
                 *unread,
+                *_replica_warnings(topic, before),
             ),
             impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
@@ -408,6 +410,16 @@ def _normalize_result(
         # The leader has deleted the records, and is waiting for the other replicas.
         return _NoResponse(f"The request timed out on broker {leader}.", was_sent=True)
     return result
+
+
+def _replica_warnings(topic: TopicDescription, indexes: Collection[int]) -> Iterator[str]:
+    """Warn about replicas that are out of sync. They learn the new log start offset only by fetching."""
+    rows = (row for row in topic.partitions if row.index in indexes)
+    if degraded := [(topic.name, row.index) for row in rows if len(row.isr) < len(row.replicas)]:
+        yield (
+            f"A replica of {name_partitions(degraded)} is out of sync, and keeps the records until it fetches again. "
+            "They reappear if it becomes the leader first."
+        )
 
 
 def _plan_lines(bounds: _Bounds) -> Iterator[str]:

@@ -25,6 +25,7 @@ from ktui.adapters.changes.groups.readers import (
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
+from ktui.adapters.changes.reassignments._moving_topic import is_known_to_move
 from ktui.adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
 from ktui.adapters.changes.shell import format_create_command, format_restore_command
 from ktui.adapters.changes.topic_checks import format_topic_id, require_topic, topic_recreated_error
@@ -45,6 +46,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import RequestError
@@ -98,10 +100,9 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
 
     async def plan(self, context: PlanContext, change: DeleteTopic) -> PlanDraft:
         topic = await require_topic(context.admin, change.name, change.topic_id)
+        reading_overrides = best_effort(context.admin.overrides(topic.name))
         (overrides, settings), defaults, size, last_write_ms, ranges, consumers = await asyncio.gather(
-            gather_pair(
-                best_effort(context.admin.overrides(topic.name)), read_settings(context.admin, topic.name)
-            ),
+            gather_pair(reading_overrides, read_settings(context.admin, topic.name)),
             best_effort(context.admin.defaults()),
             best_effort(context.admin.bytes_on_disk(topic)),
             best_effort(fetch_last_write(context.admin, topic)),
@@ -122,6 +123,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
                 *remote_metadata_warnings(topic.name),
                 *consumers,
                 *doubt_warnings(topic),
+                *await _reassignment_warnings(context, topic),
                 *delete_warnings(
                     topic,
                     context.identity,
@@ -284,3 +286,13 @@ def _error_message(change: DeleteTopic, result: ChangeResult) -> str | None:
                 f"{broker_message_suffix(result) if result.code == ErrorCode.INVALID_REQUEST else '.'}"
             )
     return None
+
+
+async def _reassignment_warnings(context: PlanContext, topic: TopicDescription) -> tuple[str, ...]:
+    """Warn that a ZooKeeper controller postpones the deletion, and then rejects requests to cancel."""
+    if context.identity.mode is not Mode.ZOOKEEPER or not await is_known_to_move(context, topic):
+        return ()
+    return (
+        "The deletion will be queued until the topic's reassignment ends, and Kafka then no longer lets you cancel "
+        "that reassignment. Cancel it first, or wait for it.",
+    )

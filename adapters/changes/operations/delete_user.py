@@ -116,7 +116,10 @@ def _plan_warnings(change: DeleteUser, before: Iterations, principal: str | None
     """Yield warnings about clients that will fail to authenticate, and about the ACLs and quotas that remain."""
     remaining = [name for name in before if name not in change.mechanisms]
     suffix = f" with {' and '.join(change.mechanisms)}" if remaining else ""
-    yield f"Clients will no longer be able to authenticate as {change.user}{suffix}. Existing connections stay open."
+    yield (
+        f"Clients will no longer be able to authenticate as {change.user}{suffix}. Existing connections stay open. "
+        "If brokers authenticate as this user, replication fails when they reconnect."
+    )
     if principal == f"User:{change.user}":
         yield "ktui itself is authenticated as this user."
     if not remaining:

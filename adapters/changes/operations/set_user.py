@@ -169,7 +169,7 @@ def _plan_warnings(change: SetUser, before: Iterations, principal: str | None) -
     if any(name in before for name in change.mechanisms):
         yield (
             "Clients will no longer be able to authenticate with the old password. Existing connections stay "
-            "open."
+            "open. If brokers authenticate as this user, replication fails when they reconnect."
         )
         if principal == f"{_PRINCIPAL_PREFIX}{change.user}":
             yield "ktui itself is authenticated as this user. Update the password in its configuration too."

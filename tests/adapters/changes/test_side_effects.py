@@ -8,6 +8,8 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from ktui.adapters.acls.model import CLUSTER_NAME, AclEntry, AclPatternType, Permission, ResourceKind
+from ktui.adapters.changes.acls._broker_access import broker_access_warnings
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import ApplyContext
@@ -15,6 +17,7 @@ from ktui.adapters.changes.operations.add_partitions import AddPartitions
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import build_config_change
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.reassignments.batched.requests import cancel_moves
 from ktui.adapters.changes.topic_spec import DeleteTopic
@@ -33,6 +36,15 @@ UNCLEAN = "unclean.leader.election.enable"
 ORDERS = ConfigOwner.topic("orders")
 LOWER = AlterConfig(ORDERS, {MIN_ISR: "1"})
 CANCEL = CancelReassignment({"orders": (0,)})
+BROKER = AclEntry(
+    "User:broker",
+    ResourceKind.CLUSTER,
+    CLUSTER_NAME,
+    AclPatternType.LITERAL,
+    "ClusterAction",
+    Permission.ALLOW,
+)
+MONITOR = replace(BROKER, principal="User:monitor", operation="Describe")
 
 
 @pytest.fixture(autouse=True)
@@ -222,3 +234,39 @@ async def test_deletion_plan_warns_about_tiered_storage_that_is_not_an_override(
     local = await executor.plan(DeleteTopic("orders"))
     cluster.topics["orders"][key] = "true"
     assert len((await executor.plan(DeleteTopic("orders"))).warnings) == len(local.warnings) + 1
+
+
+@pytest.mark.parametrize("mode", [Mode.KRAFT, Mode.ZOOKEEPER])
+async def test_deletion_plan_mentions_a_reassignment_only_if_the_controller_waits_for_it(
+    cluster: InMemoryCluster, executor: ChangeExecutor, mode: Mode
+) -> None:
+    degrade(cluster.admin, 2, (2,))
+    cluster.admin.mode, cluster.moving["orders", 0] = mode, ((3,), (2,))
+    plan = await executor.plan(DeleteTopic("orders"))
+    assert any("reassignment" in warning for warning in plan.warnings) == (mode is Mode.ZOOKEEPER)
+
+
+@pytest.mark.parametrize("isr", [(2,), (2, 3)])
+async def test_plan_to_delete_records_names_partitions_with_a_replica_that_keeps_them(
+    cluster: InMemoryCluster, executor: ChangeExecutor, isr: tuple[int, ...]
+) -> None:
+    degrade(cluster.admin, 2, isr)
+    plan = await executor.plan(DeleteRecords("orders", offset=5))
+    assert any("orders-0" in warning for warning in plan.warnings) == (len(isr) == 1)
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "warnings"),
+    [
+        ([], [MONITOR], 1),
+        ([BROKER, MONITOR], [MONITOR], 1),
+        ([BROKER], [BROKER, replace(BROKER, principal="User:*", permission=Permission.DENY)], 1),
+        ([BROKER, MONITOR], [BROKER], 0),
+        ([BROKER], [replace(BROKER, operation="All")], 0),
+        ([], [replace(MONITOR, kind=ResourceKind.TOPIC)], 0),
+    ],
+)
+def test_acl_change_warns_if_brokers_can_lose_access(
+    before: list[AclEntry], after: list[AclEntry], warnings: int
+) -> None:
+    assert len([*broker_access_warnings(before, after)]) == warnings

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.acls.model import AclEntry
+from ktui.adapters.acls.model import AclEntry, ResourceKind
 from ktui.adapters.changes.acls.acl_fields import acl_command_args
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.create_acls import CreateAcls
@@ -184,7 +184,9 @@ async def test_consumer_and_producer_options_create_the_same_acls_as_the_kafka_a
     entries = acls_from_options(words)
     assert sorted(entry.text for entry in entries) == sorted(f"Allow User:app {rule}" for rule in rules)
     plan = await stage.plan(CreateAcls(entries))
-    assert len(plan.warnings) <= 1
+    about_brokers = sum("ClusterAction" in warning for warning in plan.warnings)
+    assert about_brokers == any(entry.kind == ResourceKind.CLUSTER for entry in plan.change.entries)
+    assert len(plan.warnings) - about_brokers <= 1
     (undone,) = plan.undo.split("; ")
     assert {
         *acls_from_options(undone.removeprefix("ktui acl delete ").removesuffix(" --confirm User:app"))

@@ -67,7 +67,7 @@ async def test_scram_password_change_keeps_the_users_mechanism_and_iteration_cou
     assert plan.facts == ("SCRAM-SHA-256   password replaced, 8,192 iterations (unchanged)",)
     assert plan.warnings == (
         "Clients will no longer be able to authenticate with the old password. Existing connections stay "
-        "open.",
+        "open. If brokers authenticate as this user, replication fails when they reconnect.",
     )
     assert "cannot be read" in plan.undo
     outcome = await operator.apply(plan, typed="yes")
