@@ -57,11 +57,11 @@ def _obstacle(snapshot: ClusterSnapshot, problem: Problem) -> tuple[SuggestedAct
 
 def _why_not_balance(snapshot: ClusterSnapshot, full: int | None) -> str | None:
     """Return why a balance cannot relieve a broker's disk, or None if it may."""
-    measured = list(filter(is_measured, polled_brokers(snapshot)))
-    if all(broker.id != full for broker in measured):
+    brokers = polled_brokers(snapshot)
+    if not any(is_measured(broker) for broker in brokers if broker.id == full):
         return "a balance skips a broker that is down"
-    if not any(can_receive(broker) for broker in measured if broker.id != full):
-        return "no other broker is known to accept replicas"
-    if missing_racks(measured):
+    if not any(can_receive(broker) for broker in brokers if broker.id != full):
+        return "no other broker can take replicas"
+    if missing_racks(brokers):
         return "a balance needs broker.rack on all brokers or on none"
     return None
