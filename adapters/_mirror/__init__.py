@@ -1,4 +1,4 @@
-"""Reads the state that MirrorMaker 2 keeps in its internal topics. Only the default topic names are recognized.
+"""Reads the state that MirrorMaker 2 keeps in its internal topics.
 
 `cluster/_mirror_topics.py` recognizes those topics, and `records/decoding/_mirror_records.py` decodes their records.
 `logs.py` samples a topic, and `followers.py` reads all of it.
@@ -6,5 +6,6 @@
 `poller.py` watches a live target: `incoming.py` judges its heartbeats, and `standby.py` finds its standby groups.
 
 `check.py` checks the flows between two clusters: `evidence.py` reads their internal topics, `pairing.py` decides which
-flows connect them, `topics.py` and `progress.py` find the lag and losses, and `readiness.py` forecasts a failover.
+flows connect them, `naming.py` names their copies, and `topics.py` and `progress.py` find the lag and losses.
+`samples.py` and `reach.py` check MirrorMaker's offsets against the records, and `readiness.py` forecasts a failover.
 """

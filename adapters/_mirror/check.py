@@ -14,6 +14,7 @@ from ktui.adapters._mirror.heartbeats import follow_heartbeats
 from ktui.adapters._mirror.incoming import CLOCK_TOLERANCE_S, STOPPED_AFTER_S, FlowHeartbeat
 from ktui.adapters._mirror.model import Flow, MirrorReport
 from ktui.adapters._mirror.pairing import PairedFlow, flows_between, flows_into
+from ktui.adapters._mirror.reach import read_shortfalls
 from ktui.adapters._mirror.readiness import FailoverForecast
 from ktui.adapters._mirror.topics import read_progress
 from ktui.adapters._topic_diff.side import Side
@@ -49,12 +50,20 @@ class MirrorCheck:
         on_source = None if source is None else await read_cluster_groups(source, unchecked)
         flows = []
         for flow in paired:
+            checkpointed = {checkpoint.topic for checkpoint in flow.incoming.checkpoints or ()}
+            if any(map(target.topics.get, checkpointed)) and not any(
+                map(target.topics.get, flow.copies.values())
+            ):
+                unchecked.add(
+                    "the copies", target.name, f"the replication policy of {flow.alias} is not recognized"
+                )
             progress = await read_progress(source, target, flow, unchecked)
             is_running, heartbeat = await check_running(target.client, flow, on_target)
             if is_running is None:
                 clock = "" if heartbeat is None else " just now, and MirrorMaker's clock or this one is wrong"
                 unchecked.add("heartbeats", target.name, f"none has arrived from {flow.alias}{clock}")
-            forecast = FailoverForecast(flow, progress, on_target, is_running=bool(is_running))
+            shortfalls = await read_shortfalls(flow.copies, progress, on_source, on_target)
+            forecast = FailoverForecast(flow, progress, on_target, shortfalls, is_running=bool(is_running))
             flows.append(
                 Flow(
                     flow.alias,
@@ -64,6 +73,7 @@ class MirrorCheck:
                     progress.topics,
                     tuple(forecast.groups(on_source)),
                     has_source=source is not None,
+                    failures=flow.incoming.failures,
                 )
             )
         return MirrorReport(tuple(flows), unchecked.lines())

@@ -7,18 +7,36 @@ from collections.abc import Awaitable, Mapping
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui.adapters._mirror.followers import LatestRecords, LogFollower, SyncedPartition, SyncHistory
-from ktui.adapters._mirror.heartbeats import follow_heartbeats, read_heartbeats
+from ktui.adapters._mirror.followers import (
+    LatestRecords,
+    LogFollower,
+    SyncedPartition,
+    SyncHistory,
+    read_failures,
+)
+from ktui.adapters._mirror.heartbeats import follow_heartbeats, newest_heartbeat, read_heartbeats
 from ktui.adapters._mirror.incoming import FlowHeartbeat
 from ktui.adapters._mirror.logs import read_compacted
 from ktui.adapters._topic_diff.side import Side
 from ktui.adapters._topic_diff.unchecked import Unchecked
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster._mirror_topics import HEARTBEATS_TOPIC, MirrorLog, parse_mirror_topic
+from ktui.adapters.cluster._mirror_topics import (
+    HEARTBEATS_TOPIC,
+    MirrorLog,
+    MirrorTopic,
+    flow_topics,
+    parse_mirror_topic,
+)
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.records.decoding._mirror_records import Checkpoint, decode_checkpoint, decode_position
+from ktui.adapters.records.decoding._mirror_records import (
+    SOURCE_CONNECTOR,
+    Checkpoint,
+    FailedTask,
+    decode_checkpoint,
+    decode_position,
+)
 
 Syncs: TypeAlias = Mapping[TopicPartition, SyncedPartition]
 _SAMPLED_RECORDS: Final = 4
@@ -39,6 +57,16 @@ class IncomingFlow:
     checkpoints: list[Checkpoint] | None = field(default_factory=list)
     """None if they could not be read."""
     heartbeat: FlowHeartbeat | None = None
+    connectors: set[str] = field(default_factory=set)
+    """The connectors that stored the positions."""
+    failures: tuple[FailedTask, ...] = ()
+    are_tasks_unreadable: bool = False
+
+    @property
+    def may_have_failed_copying(self) -> bool:
+        """Whether a task that copies records has failed, or the task states could not be read."""
+        copying = {SOURCE_CONNECTOR, *self.connectors}
+        return self.are_tasks_unreadable or any(failure.connector in copying for failure in self.failures)
 
 
 @dataclass
@@ -51,6 +79,10 @@ class ClusterEvidence:
     """The offset syncs, by the other cluster's alias."""
     aliases: set[str] = field(default_factory=set)
     """The cluster's own aliases, from the heartbeats that were written to it."""
+    peers: set[str] = field(default_factory=set)
+    """The aliases in the names of its internal topics."""
+    on_connect: set[str] = field(default_factory=set)
+    """The aliases of the flows that run on a Connect cluster, and not in dedicated mode."""
 
 
 class EvidenceReader:
@@ -62,7 +94,8 @@ class EvidenceReader:
 
     async def read(self, side: Side, unchecked: Unchecked, *, is_target: bool) -> ClusterEvidence:
         """Read the syncs and the cluster's aliases, and on a target also the positions, checkpoints and heartbeats."""
-        found = ClusterEvidence()
+        internal = {topic.name: topic for topic in flow_topics(side.topics)}
+        found = ClusterEvidence(peers={topic.alias for topic in internal.values()})
 
         async def attempt(topic: Topic, read: Awaitable[None]) -> None:
             try:
@@ -70,15 +103,31 @@ class EvidenceReader:
             except AdapterError as error:
                 unchecked.add("records", side.name, error, topic.name)
 
-        reads = ((topic, self._start(side, topic, found, is_target=is_target)) for topic in side.topics)
+        reads = (
+            (topic, self._start(side, topic, internal.get(topic.name), found, is_target=is_target))
+            for topic in side.topics
+        )
         await gather_all(attempt(topic, read) for topic, read in reads if read is not None)
+        if found.on_connect:
+            named = (
+                topic
+                for topic in side.topics
+                if "status" in topic.name.lower() and topic.name not in internal
+            )
+            await gather_all(attempt(topic, self._read_worker_status(side, topic, found)) for topic in named)
         return found
 
     def _start(
-        self, side: Side, topic: Topic, found: ClusterEvidence, *, is_target: bool
+        self,
+        side: Side,
+        topic: Topic,
+        internal: MirrorTopic | None,
+        found: ClusterEvidence,
+        *,
+        is_target: bool,
     ) -> Awaitable[None] | None:
         """Return the read that adds a topic's contents to `found`, or None if the topic is of no interest."""
-        log, alias = parse_mirror_topic(topic.name) or (None, "")
+        log, alias, separator = internal or parse_mirror_topic(topic.name) or (None, "", "")
         if topic.name == HEARTBEATS_TOPIC:
             return _read_aliases(side, found)
         if log is MirrorLog.SYNCS:
@@ -90,7 +139,9 @@ class EvidenceReader:
         if log is MirrorLog.CHECKPOINTS:
             return self._read_checkpoints(side, topic, found.incoming[alias])
         if log is MirrorLog.HEARTBEATS and "." not in alias:  # `b.a.heartbeats` took two hops.
-            return _read_heartbeat(side, alias, found.incoming[alias])
+            return _read_heartbeat(side, FlowHeartbeat(alias, separator=separator), found.incoming[alias])
+        if log is MirrorLog.STATUS:
+            return self._read_status(side, topic, found.incoming[alias])
         if log is None and "offset" in topic.name.lower() and not topic.belongs_to_kafka:
             return self._read_worker_offsets(side, topic, found)
         return None
@@ -105,7 +156,11 @@ class EvidenceReader:
 
     async def _read_positions(self, side: Side, topic: Topic, found: ClusterEvidence) -> None:
         latest = await self._latest[topic.name].catch_up(side.client, topic)
+        is_dedicated = parse_mirror_topic(topic.name) is not None
         for position, timestamp_ms in latest.decoded(decode_position):
+            found.incoming[position.cluster].connectors.add(position.connector)
+            if not is_dedicated:
+                found.on_connect.add(position.cluster)
             known, key = found.incoming[position.cluster].positions, (position.topic, position.partition)
             if (
                 key not in known or known[key].timestamp_ms < timestamp_ms
@@ -114,17 +169,34 @@ class EvidenceReader:
 
     async def _read_worker_offsets(self, side: Side, topic: Topic, found: ClusterEvidence) -> None:
         """Read a topic whose name suggests a Connect worker's offsets, if a sample of its keys agrees."""
-        try:
-            sample = await read_compacted(side.client, topic.name, lambda key, _: key, _SAMPLED_RECORDS)
-        except AdapterError:
-            return  # It may be any application's topic, and the offset syncs show the progress too.
-        if any(entry.value.startswith(b'["') for entry in sample.entries):
+        if await _has_keys(side, topic, b'["'):
             await self._read_positions(side, topic, found)
+
+    async def _read_status(self, side: Side, topic: Topic, flow: IncomingFlow) -> None:
+        flow.are_tasks_unreadable = True
+        flow.failures = await read_failures(self._latest[topic.name], side.client, topic)
+        flow.are_tasks_unreadable = False
+
+    async def _read_worker_status(self, side: Side, topic: Topic, found: ClusterEvidence) -> None:
+        """Read a topic whose name suggests a Connect worker's task states, if a sample of its keys agrees."""
+        if await _has_keys(side, topic, b"status-"):
+            failures = await read_failures(self._latest[topic.name], side.client, topic)
+            for alias in found.on_connect:
+                flow = found.incoming[alias]
+                flow.failures += tuple(one for one in failures if one.connector in flow.connectors)
+
+
+async def _has_keys(side: Side, topic: Topic, prefix: bytes) -> bool:
+    try:
+        sample = await read_compacted(side.client, topic.name, lambda key, _: key, _SAMPLED_RECORDS)
+    except AdapterError:
+        return False  # It may be any application's topic.
+    return any(entry.value.startswith(prefix) for entry in sample.entries)
 
 
 async def _read_aliases(side: Side, found: ClusterEvidence) -> None:
     found.aliases |= {beat.target for beat in await read_heartbeats(side.client, HEARTBEATS_TOPIC)}
 
 
-async def _read_heartbeat(side: Side, alias: str, flow: IncomingFlow) -> None:
-    flow.heartbeat = await follow_heartbeats(side.client, FlowHeartbeat(alias))
+async def _read_heartbeat(side: Side, unread: FlowHeartbeat, flow: IncomingFlow) -> None:
+    flow.heartbeat = newest_heartbeat((await follow_heartbeats(side.client, unread), flow.heartbeat))

@@ -14,7 +14,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.records.decoding._mirror_records import OffsetSync, decode_sync
+from ktui.adapters.records.decoding._mirror_records import FailedTask, OffsetSync, decode_failure, decode_sync
 from ktui.adapters.records.reading.record_stream import RecordStream
 
 _FETCH_BYTES: Final = 1 << 20
@@ -68,21 +68,25 @@ class SyncHistory(LatestRecords):
                 upstream, downstream = unpack(record.value or b"")
             except struct.error:
                 continue
-            latest[key := record.key] = record
-            if shifts.get(key) != upstream - downstream:
+            if shifts.get(key := record.key) != upstream - downstream:
                 shifts[key] = upstream - downstream
                 if key in self._maps:
+                    self._maps[key].extend(unpack(latest[key].value or b"")[1])
                     self._maps[key].add(upstream, downstream)
                 else:
                     self._maps[key] = OffsetMap(upstream, downstream)
+            latest[key] = record
 
     def partitions(self) -> dict[TopicPartition, SyncedPartition]:
         """Return the syncs by source partition."""
-        return {
-            (sync.topic, sync.partition): SyncedPartition(sync, record.timestamp or 0, self._maps[key])
-            for key, record in self._records.items()
-            if (sync := decode_sync(key or b"", record.value or b"")) is not None
-        }
+        found = {}
+        for key, record in self._records.items():
+            if (sync := decode_sync(key or b"", record.value or b"")) is not None:
+                self._maps[key].extend(sync.downstream)
+                found[sync.topic, sync.partition] = SyncedPartition(
+                    sync, record.timestamp or 0, self._maps[key]
+                )
+        return found
 
 
 class LogFollower(Generic[S]):
@@ -115,3 +119,11 @@ class LogFollower(Generic[S]):
             await stream._drain(self._summary.add)
             stream._require_intact()
             self._offsets[index] = stream.position
+
+
+async def read_failures(
+    follower: LogFollower[LatestRecords], client: KafkaClient, topic: Topic
+) -> tuple[FailedTask, ...]:
+    """Return the failed connectors and tasks in a worker's status topic. Raises AdapterError."""
+    failures = (failure for failure, _ in (await follower.catch_up(client, topic)).decoded(decode_failure))
+    return tuple(sorted(failures, key=lambda failure: (failure.connector, failure.task or 0)))

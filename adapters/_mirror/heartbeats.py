@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Iterable
 from typing import Final
 
 from ktui.adapters._mirror.incoming import FlowHeartbeat
@@ -26,7 +27,14 @@ async def read_heartbeats(client: KafkaClient, topic: str) -> list[Heartbeat]:
 
 async def follow_heartbeats(client: KafkaClient, before: FlowHeartbeat) -> FlowHeartbeat | None:
     """Return a flow's state after another read, or None if it never had a heartbeat. Raises AdapterError."""
-    heartbeats = await read_heartbeats(client, MirrorTopic(MirrorLog.HEARTBEATS, before.source).name)
+    heartbeats = await read_heartbeats(
+        client, MirrorTopic(MirrorLog.HEARTBEATS, before.source, before.separator).name
+    )
     # If retention has removed them, the flow has not recovered.
     written_at = max((beat.timestamp_ms / 1000 for beat in heartbeats), default=before.written_at)
     return None if written_at is None else before.followed_by(written_at, time.time())
+
+
+def newest_heartbeat(found: Iterable[FlowHeartbeat | None]) -> FlowHeartbeat | None:
+    """Return the newest of one flow's heartbeats. A change of the separator leaves the old topic behind."""
+    return max(filter(None, found), key=lambda one: one.written_at or 0.0, default=None)

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import field
+from collections.abc import Iterator, Mapping
+from dataclasses import field, replace
 from typing import Final
 
 from ktui.adapters._mirror.standby import CheckpointedGroups
+from ktui.adapters.cluster._mirror_topics import DEFAULT_SEPARATOR, MirrorLog
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
+from ktui.adapters.records.decoding._mirror_records import FailedTask
 from ktui.frozen import frozen
 
 MIRROR_FLOWS: Final = "mirror flows"
@@ -31,13 +33,14 @@ class FlowHeartbeat:
     arrived_at: float | None = None
     """When ktui last saw a newer heartbeat arrive, or None if it never has."""
     first_read_at: float = 0.0
+    separator: str = DEFAULT_SEPARATOR
 
     def followed_by(self, written_at: float, now: float) -> FlowHeartbeat:
         """Return the state after another read, whose newest heartbeat has this timestamp."""
         if self.written_at is None:
-            return FlowHeartbeat(self.source, written_at, now, first_read_at=now)
+            return replace(self, written_at=written_at, read_at=now, first_read_at=now)
         arrived_at = self.arrived_at if written_at == self.written_at else now
-        return FlowHeartbeat(self.source, written_at, now, arrived_at, self.first_read_at)
+        return replace(self, written_at=written_at, read_at=now, arrived_at=arrived_at)
 
     @property
     def age_s(self) -> float | None:
@@ -68,6 +71,8 @@ class IncomingFlows:
 
     flows: tuple[FlowHeartbeat, ...] = ()
     checkpointed: CheckpointedGroups = field(default_factory=dict)
+    failures: Mapping[str, tuple[FailedTask, ...] | None] = field(default_factory=dict)
+    """The failed tasks by the source's alias, or None if the task states could not be read."""
 
     def is_known(self, limits: ProblemLimits) -> bool:
         """Return whether every flow could be judged, except for those whose problem the user ignores."""
@@ -75,18 +80,35 @@ class IncomingFlows:
             flow.is_running is not None or limits.ignores(_stopped_flow(flow.source)) for flow in self.flows
         )
 
-    def is_judged(self, source: str | None) -> bool:
-        """Return whether the flow from a source is known to run, to have stopped, or to be gone."""
+    def is_judged(self, source: str | None, log: MirrorLog) -> bool:
+        """Return whether the heartbeats or task states of the flow from a source are known, or the flow is gone."""
+        if log is MirrorLog.STATUS:
+            return self.failures.get(source or "", ()) is not None
         return all(flow.is_running is not None for flow in self.flows if flow.source == source)
 
     def problems(self) -> Iterator[Problem]:
-        """Yield a warning for each flow that has stopped, or only a note if it did so long ago."""
+        """Yield a warning for each flow that has stopped or has a failed task, or a note if it stopped long ago."""
+        abandoned = {flow.source for flow in self.flows if (flow.age_s or 0.0) >= ABANDONED_AFTER_S}
+        for source, failures in self.failures.items():
+            if failures and source not in abandoned:
+                yield _failed_tasks(source, failures)
         for flow in self.flows:
             if flow.is_running is False:
-                is_abandoned = (flow.age_s or 0.0) >= ABANDONED_AFTER_S
-                severity = Severity.NOTE if is_abandoned else Severity.AMBER
+                severity = Severity.NOTE if flow.source in abandoned else Severity.AMBER
                 since = flow.arrived_at or min(flow.written_at or 0.0, flow.first_read_at)
                 yield _stopped_flow(flow.source, severity, since)
+
+
+def _failed_tasks(source: str, failures: tuple[FailedTask, ...]) -> Problem:
+    more = f" ({len(failures) - 1} more failed)" if failures[1:] else ""
+    return Problem(
+        ProblemKind.MIRROR_TASK_FAILED,
+        ProblemSubject(place=source),
+        Severity.AMBER,
+        None,
+        next=SuggestedAction.CHECK_MIRROR,
+        reason=failures[0].describe().rstrip(".") + more,
+    )
 
 
 def _stopped_flow(source: str, severity: Severity = Severity.AMBER, since: float | None = None) -> Problem:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from enum import StrEnum
 
 from ktui.adapters._topic_diff.compare import Difference
+from ktui.adapters.records.decoding._mirror_records import FailedTask
 from ktui.frozen import frozen
 
 
@@ -28,10 +29,14 @@ class MirroredTopic:
     last_copy_age_s: float | None = None
     """The time since MirrorMaker last recorded progress, which the target knows even if the source is down."""
     weaknesses: tuple[Difference, ...] = ()
+    is_incomplete: bool = False
+    """Whether the copy was recreated or truncated, and lacks records that the source still has."""
+    is_contradicted: bool = False
+    """Whether the copy does not match MirrorMaker's offsets."""
 
     @property
     def has_loss(self) -> bool:
-        return self.is_recreated or bool(self.lost)
+        return self.is_recreated or self.is_incomplete or bool(self.lost)
 
 
 class Readiness(StrEnum):
@@ -50,6 +55,10 @@ class Readiness(StrEnum):
     """The group would skip records that it has not consumed, usually after a rewind on the source."""
     OUT_OF_RANGE = "offset-out-of-range"
     """The copy does not have the group's offset, so `auto.offset.reset` would decide where it continues."""
+    INCOMPLETE = "copy-incomplete"
+    """The copy lacks unconsumed records that MirrorMaker will not copy again."""
+    UNCONFIRMED = "copy-unconfirmed"
+    """The records do not confirm MirrorMaker's offsets, so the readiness is unknown."""
     UNCOPIED = "records-not-copied"
     UNMIRRORED = "topic-not-mirrored"
     UNKNOWN = "unknown"
@@ -68,7 +77,7 @@ class StandbyGroup:
 
     @property
     def is_ready(self) -> bool | None:
-        is_undecided = self.readiness in (Readiness.UNKNOWN, Readiness.SYNCED)
+        is_undecided = self.readiness in (Readiness.UNKNOWN, Readiness.UNCONFIRMED, Readiness.SYNCED)
         return None if is_undecided else self.readiness is Readiness.READY
 
 
@@ -84,11 +93,12 @@ class Flow:
     groups: tuple[StandbyGroup, ...]
     has_source: bool = True
     """False if only the target was read. The groups are then judged by their last checkpoints."""
+    failures: tuple[FailedTask, ...] = ()
 
     @property
     def has_failed(self) -> bool:
-        """Whether the flow has stopped or lost records."""
-        return self.is_running is False or any(topic.has_loss for topic in self.topics)
+        """Whether the flow has stopped, has a failed task or has lost records."""
+        return self.is_running is False or bool(self.failures) or any(topic.has_loss for topic in self.topics)
 
 
 @frozen

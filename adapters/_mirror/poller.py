@@ -4,21 +4,24 @@ from __future__ import annotations
 
 import asyncio
 import time
+from collections import defaultdict
 from collections.abc import Callable, Collection
 from math import inf
 from typing import Final
 
 from ktui.adapters._mirror.checkpoints import read_checkpointed
-from ktui.adapters._mirror.heartbeats import follow_heartbeats
+from ktui.adapters._mirror.followers import LatestRecords, LogFollower, read_failures
+from ktui.adapters._mirror.heartbeats import follow_heartbeats, newest_heartbeat
 from ktui.adapters._mirror.incoming import NO_FLOWS, FlowHeartbeat, IncomingFlows
 from ktui.adapters._mirror.standby import CheckpointedGroups, as_standby, lacks_consumers
 from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.cluster._mirror_topics import MirrorLog, aliases_of, heartbeat_sources
+from ktui.adapters.cluster._mirror_topics import MirrorLog, MirrorTopic, flow_topics
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.records.decoding._mirror_records import FailedTask
 
 PERIOD_S: Final = 10.0
 _START_DELAY_S: Final = 2.0
@@ -29,7 +32,7 @@ _MAX_FAILING_S: Final = 30.0
 
 
 class FlowPoller:
-    """Reads the copied heartbeats every few seconds, and the checkpoints while a group seems to lack consumers."""
+    """Reads the heartbeats and task states every few seconds, and the checkpoints while a group lacks consumers."""
 
     def __init__(
         self,
@@ -40,9 +43,11 @@ class FlowPoller:
         self._client, self._snapshot, self._groups = client, snapshot, groups
         self._view = NO_FLOWS
         self._topics: TopicMap | None = None
-        self._sources: Collection[str] = ()
-        self._checkpoint_sources: Collection[str] = ()
-        self._denied_at: dict[str, float] = {}
+        self._internal: Collection[MirrorTopic] = ()
+        self._heartbeats: dict[MirrorTopic, FlowHeartbeat | None] = {}
+        self._task_states = defaultdict[str, LogFollower[LatestRecords]](lambda: LogFollower(LatestRecords))
+        self._tasks_read_at: dict[str, float] = {}
+        self._denied_at: dict[MirrorTopic, float] = {}
         self._examined_groups: set[str] = set()
         self._examined_at = -inf
 
@@ -59,27 +64,53 @@ class FlowPoller:
 
     async def _poll(self, topics: TopicMap) -> IncomingFlows:
         if topics is not self._topics:
-            self._topics, self._sources = topics, heartbeat_sources(topics)
-            self._checkpoint_sources = aliases_of(topics, MirrorLog.CHECKPOINTS)
-        if not self._sources and not self._checkpoint_sources:
+            self._topics, self._internal = topics, flow_topics(topics)
+        if not self._internal:
             return NO_FLOWS
-        known = {flow.source: flow for flow in self._view.flows}
-        flows = await gather_all(
-            self._read(known.get(source, FlowHeartbeat(source))) for source in self._sources
+        beating, statuses = self._topics_of(MirrorLog.HEARTBEATS), self._topics_of(MirrorLog.STATUS)
+        self._heartbeats = dict(zip(beating, await gather_all(map(self._read, beating)), strict=True))
+        flows = (
+            newest_heartbeat(self._heartbeats[one] for one in beating if one.alias == alias)
+            for alias in dict.fromkeys(one.alias for one in beating)
         )
-        return IncomingFlows(tuple(filter(None, flows)), await self._read_checkpoints())
+        failures = {one.alias: await self._read_failures(one, topics) for one in statuses}
+        return IncomingFlows(tuple(filter(None, flows)), await self._read_checkpoints(), failures)
 
-    async def _read(self, before: FlowHeartbeat) -> FlowHeartbeat | None:
+    def _topics_of(self, log: MirrorLog) -> list[MirrorTopic]:
+        return [topic for topic in self._internal if topic.log is log]
+
+    def _is_denied(self, internal: MirrorTopic) -> bool:
+        return time.monotonic() - self._denied_at.get(internal, -inf) < _SLOW_PERIOD_S
+
+    def _note_error(self, internal: MirrorTopic, error: AdapterError) -> None:
+        if error.kind is FailureKind.DENIED:
+            self._denied_at[internal] = time.monotonic()
+
+    async def _read(self, internal: MirrorTopic) -> FlowHeartbeat | None:
         """Return the flow's next state, or None if its topic has no heartbeats."""
-        source = before.source
-        if time.monotonic() - self._denied_at.get(source, -inf) < _SLOW_PERIOD_S:
-            return FlowHeartbeat(source)
+        unread = FlowHeartbeat(internal.alias, separator=internal.separator)
+        if self._is_denied(internal):
+            return unread
+        before = self._heartbeats.get(internal) or unread
         try:
             return await follow_heartbeats(self._client, before)
         except AdapterError as error:
-            if error.kind is FailureKind.DENIED:
-                self._denied_at[source] = time.monotonic()
-            return before if time.time() - before.read_at < _MAX_FAILING_S else FlowHeartbeat(source)
+            self._note_error(internal, error)
+            return before if time.time() - before.read_at < _MAX_FAILING_S else unread
+
+    async def _read_failures(self, internal: MirrorTopic, topics: TopicMap) -> tuple[FailedTask, ...] | None:
+        """Return the flow's failed tasks, or None if they are unknown."""
+        alias, topic = internal.alias, topics.get(internal.name)
+        if topic is None or self._is_denied(internal):
+            return None
+        try:
+            failures = await read_failures(self._task_states[alias], self._client, topic)
+        except AdapterError as error:
+            self._note_error(internal, error)
+            is_recent = time.monotonic() - self._tasks_read_at.get(alias, -inf) < _MAX_FAILING_S
+            return self._view.failures.get(alias) if is_recent else None
+        self._tasks_read_at[alias] = time.monotonic()
+        return failures
 
     async def _read_checkpoints(self) -> CheckpointedGroups:
         known, details = self._view.checkpointed, self._groups().details
@@ -93,4 +124,5 @@ class FlowPoller:
             return known
         self._examined_groups, self._examined_at = unexplained, time.monotonic()
         existing = {name: found for name, found in known.items() if name in details}
-        return await read_checkpointed(self._client, self._checkpoint_sources, existing)
+        aliases = [topic.alias for topic in self._topics_of(MirrorLog.CHECKPOINTS)]
+        return await read_checkpointed(self._client, aliases, existing)

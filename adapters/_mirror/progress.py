@@ -20,6 +20,10 @@ class PartitionState(NamedTuple):
     synced: SyncedPartition | None
     source: OffsetRange | None
     copy: OffsetRange | None
+    has_other_record: bool = False
+    """Whether the two ends of the last sync have different records."""
+    is_unsampled: bool = False
+    """Whether the fetch of those records failed."""
 
     @property
     def next_offset(self) -> int | None:
@@ -43,10 +47,62 @@ class PartitionState(NamedTuple):
         return self.source is not None and (self.next_offset or 0) > self.source.end
 
     @property
+    def is_truncated(self) -> bool:
+        """Whether the copy ends before the last sync and the position, so that it was recreated or truncated."""
+        if self.synced is None or self.copy is None or self.synced.last.downstream < self.copy.end:
+            return False
+        last = self.synced.last
+        return (
+            self.position is None or self.position.offset - last.upstream + last.downstream >= self.copy.end
+        )
+
+    @property
+    def is_contradicted(self) -> bool:
+        """Whether the copy does not have what MirrorMaker claims to have copied from the source's current records."""
+        if self.copy is None:
+            return False
+        is_outside = self.copy.end <= (self.synced.last.downstream if self.synced else 0)
+        return (self.has_other_record or is_outside) and bool(self.copied_from(0))
+
+    @property
+    def is_contiguous(self) -> bool:
+        """Whether the syncs show no gap, and the copy has no offsets of its own, such as transaction markers."""
+        if self.synced is None or self.source is None or self.copy is None:
+            return False
+        return self.synced.offsets.has_one_run and self.origin_of(self.copy.end) <= self.source.end
+
+    def copied_from(self, offset: int) -> range:
+        """Return the offsets from this one on that the source still has, and that MirrorMaker will not copy again."""
+        if self.source is None or (stop := self.next_offset or 0) > self.source.end:
+            return range(0)
+        return range(max(offset, self.source.first), stop)
+
+    def origin_of(self, downstream: int) -> int:
+        """Estimate the source offset of a record of the copy."""
+        if self.synced is not None:
+            return max(0, self.synced.offsets.origin_of(downstream))
+        return max(0, downstream + (self.next_offset or 0) - (self.copy.end if self.copy else 0))
+
+    def count_dropped(self, offset: int) -> int:
+        """Return how many source offsets from this one on the copy lost when it was recreated or truncated."""
+        if self.synced is None or self.copy is None or not (self.synced.offsets.dropped or self.is_truncated):
+            return 0
+        copied = self.copied_from(offset)
+        end = copied.stop
+        if self.is_truncated:
+            end = min(end, self.origin_of(self.copy.end)) if self.copy.end else 0
+        holes = (
+            range(max(one.start, copied.start), min(one.stop, end)) for one in self.synced.offsets.dropped
+        )
+        return sum(map(len, holes)) + len(range(max(end, copied.start), copied.stop))
+
+    @property
     def uncopied(self) -> range | None:
         """The source offsets that remain to be copied, including any transaction markers."""
         source, next_offset = self.source, self.next_offset
         if source is None or (next_offset is None and source.first < source.end):
+            return None
+        if self.is_unsampled or self.is_contradicted:
             return None
         start = source.first if next_offset is None or self.is_recreated else max(next_offset, source.first)
         return range(start, source.end)
@@ -57,10 +113,8 @@ class PartitionState(NamedTuple):
         next_offset = self.next_offset
         if self.source is None or next_offset is None:
             return 0
-        if self.synced and self.copy and next_offset > (self.position.offset + 1 if self.position else 0):
-            next_offset += max(
-                0, self.copy.end - 1 - self.synced.last.downstream
-            )  # copied after the last sync
+        if self.synced and self.copy:  # The copy also has the records that followed the last sync.
+            next_offset = max(next_offset, self.origin_of(self.copy.end))
         return max(0, self.source.first - next_offset)
 
     def gaps(self) -> Iterable[range]:
@@ -68,8 +122,8 @@ class PartitionState(NamedTuple):
         return self.synced.offsets.gaps() if self.synced else ()
 
 
-def count_lost(partitions: Collection[PartitionState], *, may_be_compacted: bool) -> int:
-    """Return the records of a topic that were deleted before they were copied.
+def count_lost(partitions: Collection[PartitionState], *, may_be_compacted: bool) -> int | None:
+    """Return the records of a topic that were deleted before they were copied, or None if that is unknown.
 
     Compaction and transactions also leave gaps in the syncs. Past gaps therefore count only in a topic that shows no
     sign of either: no gap of a single offset, which is a marker, and none among the records that the source still has.
@@ -85,6 +139,7 @@ def count_lost(partitions: Collection[PartitionState], *, may_be_compacted: bool
             ):
                 break
             skipped += len(gap)
-    if not has_holes:
-        return skipped + sum(state.expired for state in partitions)
-    return sum(state.expired for state in partitions if state.expired > 1)  # A single offset may be a marker.
+    expired = [state for state in partitions if state.expired > has_holes]  # A single offset may be a marker.
+    # A position trails the copy, so only a sync and the copy's end prove that the records did not arrive.
+    proven = sum(state.expired for state in expired if state.synced and state.copy)
+    return (proven if has_holes else proven + skipped) or (None if expired else 0)

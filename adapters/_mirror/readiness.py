@@ -13,17 +13,19 @@ from ktui.adapters._mirror.groups import ClusterGroups, GroupOffsets
 from ktui.adapters._mirror.model import Readiness, StandbyGroup
 from ktui.adapters._mirror.pairing import PairedFlow
 from ktui.adapters._mirror.progress import PartitionState
+from ktui.adapters._mirror.reach import Shortfalls
 from ktui.adapters._mirror.topics import FlowProgress
 from ktui.adapters._topic_diff.compare import DifferenceKind
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster._mirror_topics import is_mirror_topic, remote_topic
+from ktui.adapters.cluster._mirror_topics import remote_topic
 from ktui.adapters.records.decoding._mirror_records import Checkpoint
 
 _IN_FLIGHT_S: Final = 90.0
 """The age up to which a running flow's lag is normal. By default, MirrorMaker stores its positions once a minute."""
 _WORST_FIRST: Final = (
-    Readiness.ACTIVE, Readiness.NO_CHECKPOINT, Readiness.NOT_SYNCED, Readiness.OUT_OF_RANGE, Readiness.AHEAD,
-    Readiness.UNCOPIED, Readiness.UNMIRRORED, Readiness.UNKNOWN, Readiness.READY,
+    Readiness.ACTIVE, Readiness.INCOMPLETE, Readiness.NO_CHECKPOINT, Readiness.NOT_SYNCED, Readiness.OUT_OF_RANGE,
+    Readiness.AHEAD, Readiness.UNCOPIED, Readiness.UNMIRRORED, Readiness.UNCONFIRMED, Readiness.UNKNOWN,
+    Readiness.READY,
 )  # fmt: skip
 
 
@@ -39,12 +41,19 @@ class FailoverForecast:
     """The forecast for the groups of one flow."""
 
     def __init__(
-        self, flow: PairedFlow, progress: FlowProgress, on_target: ClusterGroups, *, is_running: bool
+        self,
+        flow: PairedFlow,
+        progress: FlowProgress,
+        on_target: ClusterGroups,
+        shortfalls: Shortfalls,
+        *,
+        is_running: bool,
     ) -> None:
         self._flow = flow
         self._progress = progress
         self._on_target = on_target
-        self._is_running = is_running
+        self._shortfalls = shortfalls
+        self._is_copying = is_running and not flow.incoming.may_have_failed_copying
         self._deleted = {topic.name for topic in progress.topics if topic.is_deleted}
         weaknesses = (weakness for topic in progress.topics for weakness in topic.weaknesses)
         self._without_copy = {one.topic for one in weaknesses if one.kind is DifferenceKind.MISSING}
@@ -81,7 +90,7 @@ class FailoverForecast:
         outcomes = [
             (key[0], self._judge_partition(name, key, offset, standby))
             for key, offset in committed.items()
-            if not is_mirror_topic(key[0])
+            if not self._flow.naming.is_internal(key[0])
         ]
         states = {outcome.readiness for _, outcome in outcomes}
         worst = (
@@ -101,7 +110,11 @@ class FailoverForecast:
     def _judge_unmirrored(self, key: TopicPartition, standby: GroupOffsets) -> _Outcome:
         """Judge a topic that the flow does not copy. If it came from the target, the group moves to the original."""
         topic, alias = key[0], self._flow.target_alias
-        original = topic if alias is None else topic.removeprefix(remote_topic(alias, ""))
+        original = (
+            topic
+            if alias is None
+            else topic.removeprefix(remote_topic(alias, "", self._flow.naming.separator))
+        )
         if original == topic:
             return _Outcome(Readiness.UNMIRRORED, duplicates=0)
         has_offset = (original, key[1]) in standby.offsets
@@ -117,6 +130,11 @@ class FailoverForecast:
         if committed is None or may_have_hidden_copy:
             return _Outcome(Readiness.UNKNOWN)
         resumes_at = standby.offsets.get((self._flow.copies[key[0]], key[1]))
+        if state is not None and state.count_dropped(committed):
+            uncopied = self._count_uncopied(key, committed) or 0
+            return _Outcome(
+                Readiness.INCOMPLETE, missed=_count_missing(state, committed, resumes_at) + uncopied
+            )
         if state is not None and _needs_no_offset(state, committed):
             counts: tuple[int, int] | None = (0, 0)
         elif resumes_at is None:
@@ -129,11 +147,24 @@ class FailoverForecast:
             counts = state and count_overlap(state, committed, resumes_at, checkpoint)
         if counts is None:
             return _Outcome(Readiness.UNKNOWN)
-        duplicates, skipped = counts
-        if (uncopied := self._count_uncopied(key, committed)) is None:
-            return _Outcome(Readiness.AHEAD if skipped else Readiness.UNKNOWN, duplicates)
-        readiness = Readiness.AHEAD if skipped else Readiness.UNCOPIED if uncopied else Readiness.READY
-        return _Outcome(readiness, duplicates, skipped + uncopied)
+        if state is not None and state.is_contradicted:
+            return _Outcome(Readiness.UNCONFIRMED)
+        return self._judge_counts(group, key, committed, *counts)
+
+    def _judge_counts(
+        self, group: str, key: TopicPartition, committed: int, duplicates: int, skipped: int
+    ) -> _Outcome:
+        uncopied, shortfall = self._count_uncopied(key, committed), self._shortfalls.get((group, key), 0)
+        if missing := max(skipped, shortfall or 0):
+            readiness = Readiness.AHEAD if skipped else Readiness.INCOMPLETE
+            return _Outcome(readiness, duplicates, None if uncopied is None else missing + uncopied)
+        if uncopied is None:
+            return _Outcome(Readiness.UNKNOWN, duplicates)
+        if uncopied:
+            return _Outcome(Readiness.UNCOPIED, duplicates, uncopied)
+        return (
+            _Outcome(Readiness.UNCONFIRMED) if shortfall is None else _Outcome(Readiness.READY, duplicates, 0)
+        )
 
     def _count_uncopied(self, key: TopicPartition, committed: int) -> int | None:
         """Return the records that the group has not consumed and that are not about to reach the target."""
@@ -142,11 +173,20 @@ class FailoverForecast:
         if (backlog := self._progress.backlogs.get(key)) is None:
             return None
         unconsumed = len(range(max(committed, backlog.offsets.start), backlog.offsets.stop))
-        if not unconsumed or not self._is_running:
+        if not unconsumed or not self._is_copying:
             return unconsumed
         if backlog.age_s is None:
             return None
         return 0 if backlog.age_s <= _IN_FLIGHT_S else unconsumed
+
+
+def _count_missing(state: PartitionState, committed: int, resumes_at: int | None) -> int:
+    """Return the unconsumed offsets that an incomplete copy lacks, or that lie before the group's offset in it."""
+    if resumes_at is None or state.copy is None or resumes_at > state.copy.end:
+        return state.count_dropped(committed)
+    start = state.copied_from(committed).start
+    origin = max(start, state.origin_of(resumes_at))
+    return origin - start + state.count_dropped(origin)
 
 
 def _needs_no_offset(state: PartitionState, committed: int) -> bool:

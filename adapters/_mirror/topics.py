@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from ktui.adapters._mirror.model import MirroredTopic
 from ktui.adapters._mirror.pairing import PairedFlow
 from ktui.adapters._mirror.progress import PartitionState, count_lost
+from ktui.adapters._mirror.samples import Sampler, restamped_topics
 from ktui.adapters._topic_diff.compare import Comparison, Difference, compare_topics
 from ktui.adapters._topic_diff.safety import is_weaker
 from ktui.adapters._topic_diff.side import Side
@@ -41,6 +42,7 @@ class FlowProgress(NamedTuple):
     backlogs: Mapping[TopicPartition, Backlog]
     """Only the partitions whose lag is known."""
     has_source: bool
+    sampler: Sampler | None = None
 
 
 async def read_progress(
@@ -60,20 +62,27 @@ async def read_progress(
         differences[difference.topic].append(difference)
     states = {name: _partition_states(source, target, flow, name, originals, copies) for name in flow.copies}
     partitions = {(name, index): state for name in states for index, state in enumerate(states[name])}
-    backlogs = {} if source is None else await _read_backlogs(source, partitions, unchecked)
+    sampler, backlogs = None, {}
+    if source is not None:
+        sampler = Sampler(source, target, restamped_topics(comparison.target_configs), unchecked)
+        partitions |= await _find_unconfirmed(sampler, flow, partitions)
+        states = {name: [partitions[name, index] for index in range(len(states[name]))] for name in states}
+        backlogs = await _read_backlogs(source, partitions, unchecked)
     topics = []
     for name, copy in flow.copies.items():
         topic = MirroredTopic(
             name,
             copy,
             is_deleted=name in comparison.absent_on_source,
+            is_incomplete=any(state.count_dropped(0) for state in states[name]),
+            is_contradicted=any(state.is_contradicted for state in states[name]),
             last_copy_age_s=_last_copy_age_s(states[name]),
             weaknesses=tuple(filter(is_weaker, differences[name])),
         )
         settings = settings_from_configs(comparison.source_configs.get(name, {}).values())
         may_be_compacted = settings.is_compacted is not False
         topics.append(_with_lag(topic, states[name], backlogs, may_be_compacted=may_be_compacted))
-    return FlowProgress(tuple(topics), partitions, backlogs, has_source=source is not None)
+    return FlowProgress(tuple(topics), partitions, backlogs, has_source=source is not None, sampler=sampler)
 
 
 async def _read_ranges(
@@ -111,6 +120,26 @@ def _partition_states(
     return states
 
 
+async def _find_unconfirmed(
+    sampler: Sampler, flow: PairedFlow, partitions: Mapping[TopicPartition, PartitionState]
+) -> dict[TopicPartition, PartitionState]:
+    """Compare the records at the last sync of each partition. Return those that differ or could not be fetched."""
+    originals, copies = [], []
+    for (topic, index), state in partitions.items():
+        if state.synced and (source := state.source) and (copy := state.copy):
+            last = state.synced.last
+            if source.first <= last.upstream < source.end and copy.first <= last.downstream < copy.end:
+                originals.append(PartitionOffset(topic, index, last.upstream))
+                copies.append(PartitionOffset(flow.copies[topic], index, last.downstream))
+    samples, found = await sampler.read(originals, copies), {}
+    for left, right in zip(originals, copies, strict=True):
+        if left not in samples.originals or right not in samples.copies:
+            found[left[:2]] = partitions[left[:2]]._replace(is_unsampled=True)
+        elif samples.is_same(left, right) is False:
+            found[left[:2]] = partitions[left[:2]]._replace(has_other_record=True)
+    return found
+
+
 async def _read_backlogs(
     source: Side, partitions: Mapping[TopicPartition, PartitionState], unchecked: Unchecked
 ) -> dict[TopicPartition, Backlog]:
@@ -131,10 +160,18 @@ async def _read_backlogs(
         backlogs[key] = Backlog(remaining, age_s if remaining else 0.0)
         if first is not None and first.is_denied:
             unchecked.add("uncopied records", source.name, "needs Read on the topic", key[0])
-    for (topic, _), state in partitions.items():
-        if state.source is not None and state.uncopied is None:
-            unchecked.add("the lag", source.name, "MirrorMaker has stored no position or offset sync", topic)
+    for key, state in partitions.items():
+        if state.source is not None and key not in uncopied:
+            unchecked.add("the lag", source.name, _why_lag_is_unknown(state), key[0])
     return backlogs
+
+
+def _why_lag_is_unknown(state: PartitionState) -> str:
+    if state.is_contradicted:
+        return "the copy does not match MirrorMaker's offsets. Check whether either topic was recreated"
+    if state.is_unsampled:
+        return "the last copied record could not be fetched"
+    return "MirrorMaker has stored no position or offset sync"
 
 
 def _last_copy_age_s(states: Iterable[PartitionState]) -> float | None:
@@ -150,7 +187,7 @@ def _with_lag(
     may_be_compacted: bool,
 ) -> MirroredTopic:
     known = [backlogs[key] for index in range(len(states)) if (key := (topic.name, index)) in backlogs]
-    if not known:
+    if not known or (all(state.copy is None for state in states) and not any(one.offsets for one in known)):
         return topic
     ages = [backlog.age_s for backlog in known if backlog.age_s is not None]
     is_recreated = any(state.is_recreated for state in states)
@@ -158,7 +195,9 @@ def _with_lag(
         topic,
         lag=sum(len(backlog.offsets) for backlog in known),
         lag_s=max(ages) if len(ages) == len(known) else None,
-        lost=None if is_recreated else count_lost(states, may_be_compacted=may_be_compacted),
+        lost=None
+        if is_recreated or topic.is_incomplete
+        else count_lost(states, may_be_compacted=may_be_compacted),
         is_partial=len(known) < len(states),
         is_recreated=is_recreated,
     )

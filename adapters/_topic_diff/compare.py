@@ -46,6 +46,7 @@ class Comparison(NamedTuple):
     source_configs: Mapping[str, Configs]
     absent_on_source: Container[str] = ()
     """The topics that the source confirms it does not have, whether or not the target has them."""
+    target_configs: Mapping[str, Configs] = {}
 
 
 def select_topics(source: Side, target: Side, patterns: Sequence[str]) -> list[str]:
@@ -90,7 +91,7 @@ async def compare_topics(
             if name in left_configs and other in right_configs:
                 configs = left_configs[name], right_configs[other]
                 differences += _compare_configs(name, *configs, (source.name, target.name), unchecked)
-    return Comparison(tuple(differences), left_configs, absent)
+    return Comparison(tuple(differences), left_configs, absent, right_configs)
 
 
 async def _known_configs(side: Side, names: Sequence[str], unchecked: Unchecked) -> dict[str, Configs]:

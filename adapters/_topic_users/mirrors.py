@@ -16,7 +16,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster._mirror_topics import (
     MirrorLog,
     MirrorTopic,
-    is_mirror_topic,
+    is_flow_topic,
     parse_mirror_topic,
     remote_topic,
 )
@@ -58,6 +58,7 @@ class MirrorScan:
         self._kinds = _DECODERS.keys() & kinds
         self._sources = sources
         self._names: Collection[str] = ()
+        self._aliases: Collection[str] = ()
         self._logs: dict[MirrorTopic, CompactedLog[Any]] = {}
         self._users: defaultdict[str, list[TopicUser]] = defaultdict(list)
         self.gaps: list[Gap] = []
@@ -68,13 +69,16 @@ class MirrorScan:
         found = sorted(
             topic for topic in map(parse_mirror_topic, topic_names) if topic and topic.log in self._kinds
         )
+        self._aliases = {topic.alias for topic in found}
         await asyncio.gather(*map(self._read, found))
 
     def users_of(self, topic: str) -> Iterator[TopicUser]:
         """Yield the flows that use the topic. A flow may be yielded more than once."""
         yield from self._users.get(topic, ())
-        for log, alias in self._logs:
-            is_named_like_copy = log is not MirrorLog.SYNCS and topic.startswith(remote_topic(alias, ""))
+        for log, alias, separator in self._logs:
+            is_named_like_copy = log is not MirrorLog.SYNCS and topic.startswith(
+                remote_topic(alias, "", separator)
+            )
             if is_named_like_copy and parse_mirror_topic(topic) is None:
                 yield _copy(alias, BY_NAME, is_guess=True)
 
@@ -109,7 +113,7 @@ class MirrorScan:
             owner = TopicUser(UserKind.MIRROR_MAKER, Role.OWNER, internal.alias, "the topic's records")
             self._users[name].append(replace(owner, holds=internal.log.value))
         for topic, user in self._find_users(internal, log):
-            if not is_mirror_topic(topic):
+            if not is_flow_topic(topic, self._aliases):
                 self._users[topic].append(user)
 
     def _find_users(self, internal: MirrorTopic, log: CompactedLog[Any]) -> Iterator[tuple[str, TopicUser]]:

@@ -54,6 +54,7 @@ PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
     ProblemKind.LATE_TRANSACTION: 60,
     ProblemKind.SLOW_BROKER: 60,
     ProblemKind.MIRROR_STOPPED: 60,
+    ProblemKind.MIRROR_TASK_FAILED: 60,
     ProblemKind.BROKER_NOT_RESPONDING: 300,
     ProblemKind.BROKER_CATCHING_UP: 300,
     ProblemKind.BROKER_ISOLATED: 300,
@@ -136,6 +137,7 @@ _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
     ProblemKind.THROTTLE_LEFT: _MARGIN_S,
     ProblemKind.SLOW_BROKER: _MARGIN_S,
     ProblemKind.MIRROR_STOPPED: _MARGIN_S,
+    ProblemKind.MIRROR_TASK_FAILED: _MARGIN_S,
     ProblemKind.INTERNAL_TOPIC_MISSING: _MARGIN_S,
     ProblemKind.CERTIFICATE_ENDS: _MARGIN_S,
     ProblemKind.DUPLICATE_ADDRESS: _MARGIN_S,
@@ -187,7 +189,7 @@ def problem_sightings(picture: ClusterState, annotate: Annotate) -> Iterator[Sig
 def _alert_subject(problem: Problem) -> str | None:
     """Return the broker, group, topic or flow whose recovery resolves the problem's alert."""
     about = problem.about
-    if problem.kind is ProblemKind.MIRROR_STOPPED:
+    if problem.kind in (ProblemKind.MIRROR_STOPPED, ProblemKind.MIRROR_TASK_FAILED):
         return about.place
     return about.group or about.topic if about.broker is None else str(about.broker)
 
@@ -285,9 +287,10 @@ def is_confirmed_recovered(
         return all(
             picture.latency.has_recovered(each.id) for each in snapshot.brokers if str(each.id) == subject
         )
-    if kind == ProblemKind.MIRROR_STOPPED:
-        is_hidden = MirrorTopic(MirrorLog.HEARTBEATS, subject or "").name in hidden
-        return "topics" not in not_known and not is_hidden and picture.flows.is_judged(subject)
+    if kind in (ProblemKind.MIRROR_STOPPED, ProblemKind.MIRROR_TASK_FAILED):
+        log = MirrorLog.HEARTBEATS if kind == ProblemKind.MIRROR_STOPPED else MirrorLog.STATUS
+        is_hidden = MirrorTopic(log, subject or "").name in hidden
+        return "topics" not in not_known and not is_hidden and picture.flows.is_judged(subject, log)
     if kind == ProblemKind.NO_CONTROLLER:
         return snapshot.controller is not None
     if kind == ProblemKind.CONTROLLER_MISSING:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Iterator
 from enum import StrEnum
+from itertools import accumulate
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.topics import TopicMap
@@ -31,6 +32,13 @@ _AFFIXES: Final = {
     MirrorLog.CHECKPOINTS: ("", ".checkpoints.internal"),
     MirrorLog.HEARTBEATS: ("", ".heartbeats"),
 }
+DEFAULT_SEPARATOR: Final = "."
+_SEPARATOR: Final = re.compile(r"[._-]+")
+_CUSTOM_NAMES: Final = {
+    MirrorLog.SYNCS: re.compile(r"mm2-offset-syncs(?P<separator>[._-]+)(?P<alias>.+)(?P=separator)internal"),
+    MirrorLog.CHECKPOINTS: re.compile(r"(?P<alias>.+)(?P<separator>[._-]+)checkpoints(?P=separator)internal"),
+}
+"""The names that follow `replication.policy.separator`. The worker's own topics always have dots."""
 HEARTBEATS_TOPIC: Final = "heartbeats"
 OFFSET_TOPICS_PREFIX: Final = "mm2-offset"
 """The start of the names of the topics with offset syncs or positions."""
@@ -42,10 +50,11 @@ class MirrorTopic(NamedTuple):
 
     log: MirrorLog
     alias: str
+    separator: str = DEFAULT_SEPARATOR
 
     @property
     def name(self) -> str:
-        prefix, suffix = _AFFIXES[self.log]
+        prefix, suffix = (affix.replace(DEFAULT_SEPARATOR, self.separator) for affix in _AFFIXES[self.log])
         return f"{prefix}{self.alias}{suffix}"
 
 
@@ -63,39 +72,61 @@ def parse_mirror_topic(name: str) -> MirrorTopic | None:
                 and (alias := name[len(prefix) : -len(suffix)])
             ):
                 return MirrorTopic(log, alias)
+    if name.endswith("internal"):
+        for log, pattern in _CUSTOM_NAMES.items():
+            if found := pattern.fullmatch(name):
+                return MirrorTopic(log, found["alias"], found["separator"])
     return None
 
 
 def is_mirror_topic(name: str) -> bool:
-    """Return whether MirrorMaker writes this topic for its own use."""
+    """Return whether a topic is named like one of MirrorMaker's. `is_flow_topic` is stricter."""
     return name == HEARTBEATS_TOPIC or parse_mirror_topic(name) is not None
+
+
+def is_flow_topic(name: str, aliases: Iterable[str]) -> bool:
+    """Return whether MirrorMaker writes this topic for its own use, given the aliases that are known.
+
+    >>> is_flow_topic("eu_heartbeats", ["eu"]), is_flow_topic("devices.heartbeats", ["eu"])
+    (True, False)
+    """
+    if not name.endswith(HEARTBEATS_TOPIC):
+        return parse_mirror_topic(name) is not None
+    hops = "|".join(re.escape(alias) + _SEPARATOR.pattern for alias in aliases)
+    return re.fullmatch(f"(?:{hops})*{HEARTBEATS_TOPIC}", name) is not None
+
+
+def separators_after(alias: str, name: str) -> list[str]:
+    """Return each separator with which a name could be that of a copy from an alias."""
+    found = _SEPARATOR.match(name, len(alias)) if name.startswith(alias) else None
+    return [] if found is None else list(accumulate(found[0]))
+
+
+def flow_topics(topics: TopicMap) -> list[MirrorTopic]:
+    """Return the internal topics that contain an alias, including the heartbeats that were copied here in one hop.
+
+    An application may name a topic `app.heartbeats` too, so another of MirrorMaker's topics must have the same alias.
+    """
+    suffixes = "internal", HEARTBEATS_TOPIC
+    names = [name for chunk in topics.chunks for name in chunk.names if name.endswith(suffixes)]
+    found = [one for one in map(parse_mirror_topic, names) if one and one.log is not MirrorLog.HEARTBEATS]
+    return found + [
+        MirrorTopic(MirrorLog.HEARTBEATS, alias, separator)
+        for alias in sorted({one.alias for one in found})
+        for name in names
+        for separator in separators_after(alias, name)
+        if name == remote_topic(alias, HEARTBEATS_TOPIC, separator)
+    ]
 
 
 def aliases_of(topics: TopicMap, log: MirrorLog) -> list[str]:
     """Return the aliases that have an internal topic of this kind."""
-    suffix = _AFFIXES[log][1]
-    names = (name for chunk in topics.chunks for name in chunk.names if name.endswith(suffix))
-    return [topic.alias for topic in map(parse_mirror_topic, names) if topic and topic.log is log]
-
-
-def heartbeat_sources(topics: TopicMap) -> list[str]:
-    """Return the aliases whose heartbeats are copied here in one hop.
-
-    An application may name a topic `app.heartbeats` too, so another of MirrorMaker's topics must have the same alias.
-    """
-    return [
-        alias
-        for alias in aliases_of(topics, MirrorLog.HEARTBEATS)
-        if "." not in alias
-        and sum(topics.get(MirrorTopic(log, alias).name) is not None for log in MirrorLog) > 1
-    ]
+    return [topic.alias for topic in flow_topics(topics) if topic.log is log]
 
 
 def internal_topics(topics: TopicMap) -> Iterator[str]:
-    """Yield the names of the internal topics that contain an alias."""
-    for log in MirrorLog:
-        aliases = heartbeat_sources(topics) if log is MirrorLog.HEARTBEATS else aliases_of(topics, log)
-        yield from (MirrorTopic(log, alias).name for alias in aliases)
+    """Iterate over the names of the internal topics that contain an alias."""
+    return (topic.name for topic in flow_topics(topics))
 
 
 def worker_group_alias(group: str) -> str | None:
@@ -104,9 +135,9 @@ def worker_group_alias(group: str) -> str | None:
     return None if found is None else found[1]
 
 
-def remote_topic(alias: str, topic: str) -> str:
+def remote_topic(alias: str, topic: str, separator: str = DEFAULT_SEPARATOR) -> str:
     """Return the name that the default replication policy gives to the copy of a topic."""
-    return f"{alias}.{topic}"
+    return f"{alias}{separator}{topic}"
 
 
 def candidate_names(aliases: Collection[str], topics: Iterable[str]) -> Iterator[str]:

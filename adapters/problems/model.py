@@ -54,6 +54,7 @@ class ProblemKind(StrEnum):
     UNDER_REPLICATED = "under-replicated"
     SLOW_BROKER = "slow-broker"
     MIRROR_STOPPED = "mirror-stopped"
+    MIRROR_TASK_FAILED = "mirror-task-failed"
     GROUP_BEHIND = "group-behind"
     LATE_TRANSACTION = "late-transaction"
     OPEN_TRANSACTION = "open-transaction"

@@ -25,6 +25,8 @@ def heartbeat_record(source: str, target: str, timestamp_ms: int) -> tuple[bytes
     return _string(source) + _string(target), struct.pack(">hq", 0, timestamp_ms)
 
 
-def position_record(cluster: str, topic: str, partition: int, offset: int) -> tuple[bytes, bytes]:
-    key = ["MirrorSourceConnector", {"cluster": cluster, "partition": partition, "topic": topic}]
+def position_record(
+    cluster: str, topic: str, partition: int, offset: int, connector: str = "MirrorSourceConnector"
+) -> tuple[bytes, bytes]:
+    key = [connector, {"cluster": cluster, "partition": partition, "topic": topic}]
     return json.dumps(key, separators=(",", ":")).encode(), b'{"offset":%d}' % offset

@@ -185,6 +185,9 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ),
     ProblemKind.BROKER_NOT_RESPONDING: _broker_title("is not responding"),
     ProblemKind.SLOW_BROKER: _broker_title("is slow"),
+    ProblemKind.MIRROR_TASK_FAILED: lambda problem: (
+        f"mirroring from {safe(problem.about.place or '')} has a failed task"
+    ),
     ProblemKind.MIRROR_STOPPED: lambda problem: (
         f"mirroring from {safe(problem.about.place or '')} has stopped"
     ),

@@ -30,7 +30,7 @@ def problem_location(problem: Problem) -> Location:
     about = problem.about
     if problem.kind in _BY_KIND:
         return Location(_BY_KIND[problem.kind])
-    if problem.kind is ProblemKind.MIRROR_STOPPED:
+    if problem.kind in (ProblemKind.MIRROR_STOPPED, ProblemKind.MIRROR_TASK_FAILED):
         return Location("mirror")
     if problem.kind is ProblemKind.SLOW_BROKER:
         return Location(ScreenName.LATENCY, about.broker)

@@ -7,7 +7,7 @@ from typing import Final
 from ktui.adapters._mirror.model import Flow, MirroredTopic, Readiness, StandbyGroup
 from ktui.adapters._topic_diff.compare import Difference, DifferenceKind
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.formats import counted
+from ktui.adapters.common.formats import counted, first_few
 from ktui.tui.text.formats import UNKNOWN, age, number
 from ktui.widgets.text.cells import Tone
 
@@ -44,6 +44,16 @@ _GROUP_TEXTS: Final = {
         "offset out of range",
         "The copy lacks the group's offset, so auto.offset.reset would apply. Check the copy's retention.",
     ),
+    Readiness.INCOMPLETE: (
+        "copy incomplete",
+        "The copy was recreated or truncated, and lacks records that the group has not consumed. "
+        "Let the group consume them on the source, or reset MirrorMaker's offsets to copy them again.",
+    ),
+    Readiness.UNCONFIRMED: (
+        "copy unconfirmed",
+        "The records on the two clusters do not confirm MirrorMaker's offsets. "
+        "Check whether the topic or its copy was recreated.",
+    ),
     Readiness.UNCOPIED: (
         "records not copied",
         "The target lacks records that the group has not consumed. Let MirrorMaker catch up.",
@@ -73,6 +83,8 @@ def describe_flow(flow: Flow) -> str:
         _FLOW_STATES[flow.is_running],
         "no heartbeat" if heartbeat_age_s is None else f"last heartbeat {age(heartbeat_age_s)} ago",
     ]
+    if flow.failures:
+        parts.append(counted(len(flow.failures), "failed task"))
     if not flow.topics:
         parts.append("no topic mirrored")
     if lossy := sum(topic.has_loss for topic in flow.topics):
@@ -81,9 +93,16 @@ def describe_flow(flow: Flow) -> str:
         best, label = (Readiness.READY, "ready") if flow.has_source else (Readiness.SYNCED, "synced")
         count = sum(group.readiness is best for group in flow.groups)
         parts.append(f"{number(count)} of {counted(len(flow.groups), 'group')} {label}")
-        if unknown := sum(group.readiness is Readiness.UNKNOWN for group in flow.groups):
+        if unknown := sum(
+            group.readiness in (Readiness.UNKNOWN, Readiness.UNCONFIRMED) for group in flow.groups
+        ):
             parts.append(f"{number(unknown)} unknown")
     return f"{flow.source} → {flow.target}: {', '.join(parts)}"
+
+
+def describe_failures(flow: Flow) -> list[str]:
+    """Return a line for each failed task."""
+    return [f"{failure.describe().rstrip('.')}. Fix the cause, then restart it." for failure in flow.failures]
 
 
 def flow_tone(flow: Flow) -> Tone:
@@ -106,6 +125,8 @@ def topic_state(topic: MirroredTopic) -> str:
     if topic.is_deleted:
         return "deleted on source"
     problems = ["recreated on source"] if topic.is_recreated else ["lost records"] if topic.lost else []
+    if topic.is_incomplete or topic.is_contradicted:
+        problems.append("copy lacks records" if topic.is_incomplete else "copy does not match")
     if problems := problems + list(map(describe_weakness, topic.weaknesses)):
         return ", ".join(problems)
     if topic.lag is None and topic.last_copy_age_s is not None:
@@ -124,7 +145,13 @@ def describe_weakness(difference: Difference) -> str:
 def topic_tone(topic: MirroredTopic) -> Tone:
     if topic.has_loss:
         return Tone.BAD
-    return Tone.WARN if topic.weaknesses else Tone.MUTED if topic.lag is None else Tone.NORMAL
+    return (
+        Tone.WARN
+        if topic.weaknesses or topic.is_contradicted
+        else Tone.MUTED
+        if topic.lag is None
+        else Tone.NORMAL
+    )
 
 
 def group_figures(flow: Flow, group: StandbyGroup) -> tuple[str, str]:
@@ -135,6 +162,13 @@ def group_figures(flow: Flow, group: StandbyGroup) -> tuple[str, str]:
 
 def group_state(group: StandbyGroup) -> str:
     return _GROUP_TEXTS[group.readiness][0]
+
+
+def group_state_with_topics(group: StandbyGroup) -> str:
+    """Return the group's state, and the topics that keep it from being ready."""
+    if not group.topics or group.readiness in (Readiness.READY, Readiness.SYNCED):
+        return group_state(group)
+    return f"{group_state(group)}: {first_few(group.topics, 2)}"
 
 
 def group_advice(group: StandbyGroup) -> str:

@@ -6,10 +6,16 @@ Source: OffsetSync.java, Checkpoint.java, Heartbeat.java and MirrorUtils.java of
 from __future__ import annotations
 
 import json
-from typing import NamedTuple
+import re
+from typing import Final, NamedTuple
 
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
 from ktui.adapters.common.errors import ProtocolError
+
+_STATUS_KEY: Final = re.compile(r"status-task-(.+)-(\d{1,9})|status-connector-(.+)")
+_CAUSE: Final = "\nCaused by: "
+SOURCE_CONNECTOR: Final = "MirrorSourceConnector"
+"""The name of the connector that copies records, in dedicated mode."""
 
 
 class OffsetSync(NamedTuple):
@@ -50,6 +56,20 @@ class Position(NamedTuple):
     topic: str
     partition: int
     offset: int
+    connector: str = SOURCE_CONNECTOR
+
+
+class FailedTask(NamedTuple):
+    """A task in the state FAILED, or without a `task`, the connector itself. `error` is the root cause."""
+
+    connector: str
+    task: int | None
+    error: str
+
+    def describe(self) -> str:
+        name = self.connector if self.task is None else f"task {self.task} of {self.connector}"
+        exception, colon, message = self.error.partition(":")
+        return f"{name} failed: {exception.rpartition('.')[2]}{colon}{message}"
 
 
 def decode_sync(key: bytes, value: bytes) -> OffsetSync | None:
@@ -97,10 +117,22 @@ def decode_heartbeat(key: bytes, value: bytes) -> Heartbeat | None:
 def decode_position(key: bytes, value: bytes) -> Position | None:
     """Decode a record of `mm2-offsets.ALIAS.internal`. Only the source connector's entries have a `cluster`."""
     try:
-        source = json.loads(key)[1]
+        connector, source = json.loads(key)
         position = Position(
-            source["cluster"], source["topic"], source["partition"], json.loads(value)["offset"]
+            source["cluster"], source["topic"], source["partition"], json.loads(value)["offset"], connector
         )
     except (ValueError, LookupError, TypeError, RecursionError):
         return None
-    return position if tuple(map(type, position)) == (str, str, int, int) else None
+    return position if tuple(map(type, position)) == (str, str, int, int, str) else None
+
+
+def decode_failure(key: bytes, value: bytes) -> FailedTask | None:
+    """Decode a record of `mm2-status.ALIAS.internal`, if its state is FAILED."""
+    try:
+        found = _STATUS_KEY.fullmatch(key.decode())
+        if found is None or (status := json.loads(value))["state"] != "FAILED":
+            return None
+    except (ValueError, LookupError, TypeError, RecursionError):
+        return None
+    error = str(status.get("trace") or "no stack trace").rpartition(_CAUSE)[2].partition("\n")[0].strip()
+    return FailedTask(found[1] or found[3], int(found[2]) if found[2] else None, error)

@@ -11,6 +11,7 @@ from ktui.adapters._mirror.evidence import CopiedOffset, IncomingFlow
 from ktui.adapters._mirror.followers import SyncHistory
 from ktui.adapters._mirror.groups import ClusterGroups, GroupOffsets
 from ktui.adapters._mirror.model import MirroredTopic, Readiness
+from ktui.adapters._mirror.naming import Naming
 from ktui.adapters._mirror.pairing import PairedFlow
 from ktui.adapters._mirror.progress import PartitionState, count_lost
 from ktui.adapters._mirror.readiness import FailoverForecast, count_overlap
@@ -118,7 +119,7 @@ def forecast(standby: GroupOffsets | None, *, backlog_age_s: float = 0.0, is_com
     progress = FlowProgress((), partitions, {KEY: Backlog(range(100, 110), backlog_age_s)}, has_source=True)
     on_target = ClusterGroups({"g": standby} if standby else {}, is_complete)
     judge = FailoverForecast(
-        PairedFlow("a", "b", incoming, {}, {"t": "a.t"}), progress, on_target, is_running=True
+        PairedFlow("a", "b", incoming, {}, Naming({"t": "a.t"})), progress, on_target, {}, is_running=True
     )
     (group,) = judge.groups(ClusterGroups({"g": GroupOffsets({KEY: 50, ("heartbeats", 0): 7}, True)}, True))
     return group.readiness, group.duplicates, group.missed
@@ -146,9 +147,9 @@ def test_failover_status_is_active_if_the_group_has_members_on_the_target_cluste
 @pytest.mark.parametrize(("committed", "expected"), [(0, Readiness.READY), (50, Readiness.NO_CHECKPOINT)])
 def test_group_at_offset_zero_is_ready_for_failover_without_a_checkpoint(committed, expected):
     partitions, backlogs = {KEY: state(None, [], (0, 100), 0)}, {KEY: Backlog(range(100), 1.0)}
-    flow = PairedFlow("a", "b", IncomingFlow(), {}, {"t": "a.t"})
+    flow = PairedFlow("a", "b", IncomingFlow(), {}, Naming({"t": "a.t"}))
     progress = FlowProgress((), partitions, backlogs, has_source=True)
-    judge = FailoverForecast(flow, progress, ClusterGroups({}, True), is_running=True)
+    judge = FailoverForecast(flow, progress, ClusterGroups({}, True), {}, is_running=True)
     (group,) = judge.groups(ClusterGroups({"g": GroupOffsets({KEY: committed}, True)}, True))
     assert group.readiness is expected
 
@@ -168,7 +169,7 @@ def judge(
     progress = FlowProgress(topics, partitions, backlogs, has_source=on_source is not None)
     standby = ClusterGroups({"g": GroupOffsets(on_target, False)}, True)
     forecast = FailoverForecast(
-        PairedFlow("a", "b", incoming, {}, copies), progress, standby, is_running=True
+        PairedFlow("a", "b", incoming, {}, Naming(copies)), progress, standby, {}, is_running=True
     )
     source = None if on_source is None else ClusterGroups({"g": GroupOffsets(on_source, True)}, True)
     (group,) = forecast.groups(source)

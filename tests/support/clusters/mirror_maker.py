@@ -21,6 +21,7 @@ from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
+from tests.support.network.slow_link import SlowLink
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.kafka_java import java
 from tests.support.programs.watch_process import free_port
@@ -129,12 +130,15 @@ class TwoProfiles:
 
     source: Real
     target: Real
+    link: SlowLink | None = None
 
     def __post_init__(self) -> None:
         servers = {
             "prod": self.source.cluster.bootstrap_servers,
             "standby": self.target.cluster.bootstrap_servers,
         }
+        if self.link is not None:
+            servers = {name: self.link.route(at) for name, at in servers.items()}
         (config := self.target.state / "ktui" / "config.toml").parent.mkdir(exist_ok=True)
         config.write_text(
             "".join(f'[profiles.{name}]\nbootstrap_servers = "{at}"\n' for name, at in servers.items())

@@ -29,7 +29,8 @@ def status(
     Finds the MirrorMaker 2 flows from the source to the target. If the source is down or omitted, shows what the
     target alone knows. The connection options can replace either --source or --target.
 
-    Exits 1 if a flow has stopped or lost records, 2 if a check could not run or there is no flow, and otherwise 0.
+    Exits 1 if a flow has stopped, has a failed task or has lost records, 2 if a check could not run or there is no
+    flow, and otherwise 0.
     """
     from ktui.tui.cli._mirror.status import show_status
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from ktui.adapters._mirror.check import MirrorCheck
-from ktui.adapters._mirror.model import Flow, MirroredTopic, MirrorReport, StandbyGroup
+from ktui.adapters._mirror.model import Flow, MirroredTopic, MirrorReport, Readiness, StandbyGroup
 from ktui.adapters._topic_diff.side import Side
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AdapterError, WrongClusterError
@@ -63,6 +63,7 @@ def status_document(report: MirrorReport) -> dict[str, Any]:
             "running": flow.is_running,
             "heartbeat_age_s": _rounded(flow.heartbeat_age_s),
             "source_checked": flow.has_source,
+            "failed_tasks": [failure._asdict() for failure in flow.failures],
             "topics": list(map(_topic_document, flow.topics)),
             "groups": list(map(_group_document, flow.groups)),
         }
@@ -79,6 +80,7 @@ def _topic_document(topic: MirroredTopic) -> dict[str, Any]:
         "lag_s": None if topic.is_partial else _rounded(topic.lag_s),
         "lost": None if topic.is_partial and not topic.lost else topic.lost,
         "recreated": topic.is_recreated,
+        "copy_incomplete": topic.is_incomplete,
         "deleted": topic.is_deleted,
         "last_copy_age_s": _rounded(topic.last_copy_age_s),
         "differences": [difference._asdict() for difference in topic.weaknesses],
@@ -110,6 +112,7 @@ def _text_lines(report: MirrorReport) -> Iterator[str]:
 def _flow_lines(flow: Flow, *, is_coloured: bool) -> Iterator[str]:
     """Yield a flow's verdict, its topics and groups, and the advice for each state of a group that is not ready."""
     yield colourise(safe(words.describe_flow(flow)), words.flow_tone(flow), is_coloured=is_coloured)
+    yield from map(safe, words.describe_failures(flow))
     if not flow.has_source:
         yield words.TARGET_ONLY
     if flow.topics:
@@ -130,11 +133,12 @@ def _flow_lines(flow: Flow, *, is_coloured: bool) -> Iterator[str]:
         yield ""
         columns = ("GROUP", "DUPLICATES", "MISSED", "FAILOVER")
         groups = [
-            (safe(group.name), *words.group_figures(flow, group), words.group_state(group))
+            (safe(group.name), *words.group_figures(flow, group), safe(words.group_state_with_topics(group)))
             for group in flow.groups
         ]
         tones = list(map(words.group_tone, flow.groups))
         yield from table_lines(columns, groups, right=columns[1:3], tones=tones, is_coloured=is_coloured)
-    if advice := dict.fromkeys(words.group_advice(group) for group in flow.groups if group.is_ready is False):
+    unready = (group for group in flow.groups if group.readiness not in (Readiness.READY, Readiness.SYNCED))
+    if advice := dict.fromkeys(map(words.group_advice, unready)):
         yield ""
         yield from advice

@@ -111,6 +111,8 @@ class MirrorView(DetailedTableView):
         flows, not_checked, width = result.report.flows, result.report.not_checked, self.size.width
         for flow in flows:
             yield from rows.wrapped(words.describe_flow(flow), words.flow_tone(flow), width)
+            for failure in words.describe_failures(flow)[:1]:  # The line above has their number.
+                yield from rows.wrapped(failure, Tone.BAD, width)
         if not all(flow.has_source for flow in flows):
             can_choose = result.peer is None and self.state.settings.can_switch
             advice = " :mirror PROFILE names the source." if can_choose else ""
