@@ -2,15 +2,23 @@
 
 from __future__ import annotations
 
+import time
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping
-from contextlib import suppress
 from math import inf
-from typing import Final, TypeAlias
+from typing import Final
 
-from ktui.adapters._mirror.logs import LogEntry, read_compacted
-from ktui.adapters._mirror.standby import Checkpointed, CheckpointedGroups, as_standby
+from ktui.adapters._mirror.logs import CompactedLog, read_compacted
+from ktui.adapters._mirror.standby import Checkpointed, CheckpointedGroups, GroupActivity, as_standby
 from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.cluster._mirror_topics import MirrorLog, MirrorTopic, aliases_of, worker_group_alias
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster._mirror_topics import (
+    MirrorLog,
+    MirrorTopic,
+    aliases_of,
+    flow_topics,
+    worker_group_alias,
+)
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.health import has_members
@@ -18,52 +26,56 @@ from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.records.decoding._mirror_records import Checkpoint, decode_checkpoint
 
 _SAMPLED_RECORDS: Final = 5_000
-_Samples: TypeAlias = list[tuple[str, LogEntry[Checkpoint]]]
-"""Checkpoints, each with the alias of its flow's source."""
 
 
 async def read_checkpointed(
-    client: KafkaClient, aliases: Iterable[str], known: CheckpointedGroups
+    client: KafkaClient, aliases: Iterable[str], known: CheckpointedGroups, topics: TopicMap | None = None
 ) -> CheckpointedGroups:
-    """Add a sample of each flow's checkpoints to `known`. A topic that cannot be read adds nothing."""
-    return _by_group(await _sample(client, aliases), known)
+    """Add a sample of each flow's checkpoints to `known`. Without `topics`, the default topic names are assumed."""
+    read_at, logs, is_complete = time.time(), {}, True
+    listed = [one for one in (flow_topics(topics) if topics else ()) if one.log is MirrorLog.CHECKPOINTS]
+    for alias in sorted(set(aliases)):
+        for topic in [one for one in listed if one.alias == alias] or [
+            MirrorTopic(MirrorLog.CHECKPOINTS, alias)
+        ]:
+            try:
+                logs[topic] = await read_compacted(client, topic.name, decode_checkpoint, _SAMPLED_RECORDS)
+                is_complete &= logs[topic].is_complete
+            except AdapterError:
+                is_complete = False
+    return {**known, **_by_group(logs, known, read_at, is_complete=is_complete)}
 
 
-async def _sample(client: KafkaClient, aliases: Iterable[str]) -> _Samples:
-    samples: _Samples = []
-    for alias in aliases:
-        name = MirrorTopic(MirrorLog.CHECKPOINTS, alias).name
-        with suppress(AdapterError):
-            log = await read_compacted(client, name, decode_checkpoint, _SAMPLED_RECORDS)
-            samples += ((alias, entry) for entry in log.entries)
-    return samples
-
-
-def _by_group(samples: _Samples, known: CheckpointedGroups) -> CheckpointedGroups:
-    found = dict(known)
-    for alias, entry in samples:
-        before = found.get(entry.value.group, Checkpointed(alias, frozenset(), 0.0))
-        at = max(before.at, entry.timestamp_ms / 1000)
-        found[entry.value.group] = Checkpointed(alias, before.topics | {entry.value.topic}, at)
+def _by_group(
+    logs: Mapping[MirrorTopic, CompactedLog[Checkpoint]],
+    known: CheckpointedGroups,
+    read_at: float,
+    *,
+    is_complete: bool,
+) -> CheckpointedGroups:
+    entries = [(topic, entry) for topic, log in logs.items() for entry in log.entries]
+    offsets = defaultdict[str, dict[TopicPartition, float]](dict)
+    if not is_complete:  # An earlier sample may have had other partitions.
+        offsets.update({name: dict.fromkeys(before.offsets, inf) for name, before in known.items()})
+    found = {}
+    for topic, entry in sorted(entries, key=lambda pair: pair[1].timestamp_ms):
+        checkpoint, name = entry.value, entry.value.group
+        offsets[name][checkpoint.topic, checkpoint.partition] = (
+            checkpoint.downstream if entry.is_latest else inf
+        )
+        at = max(entry.timestamp_ms / 1000, known[name].at if name in known else 0.0)
+        found[name] = Checkpointed(
+            topic.alias, offsets[name], at, read_at, is_complete, separator=topic.separator
+        )
     return found
 
 
-def _groups_past_checkpoints(samples: _Samples, details: Mapping[str, GroupDetail]) -> set[str]:
-    """Return the groups with an offset that MirrorMaker would not commit, such as those that ran after a failover.
-
-    The checkpoints must have been read after the offsets.
-    """
-    translated = {
-        (entry.value.group, entry.value.topic, entry.value.partition): entry.value.downstream
-        for _, entry in samples
-        if entry.is_latest
-    }
-    return {
-        name
-        for name, detail in details.items()
-        for part in detail.parts or ()
-        if (part.committed or 0) > translated.get((name, part.topic, part.index), inf)
-    }
+async def read_standby_source(
+    client: KafkaClient, topics: TopicMap, name: str, group: GroupActivity
+) -> str | None:
+    """Return the alias of the cluster whose standby a group is, or None."""
+    found = (await read_checkpointed(client, aliases_of(topics, MirrorLog.CHECKPOINTS), {}, topics)).get(name)
+    return found.source if found is not None and found.is_standby(group) else None
 
 
 async def mark_standby_groups(
@@ -73,6 +85,5 @@ async def mark_standby_groups(
     if not any(detail.parts and not has_members(detail) for detail in details.values()):
         return details
     aliases = {*aliases_of(topics, MirrorLog.CHECKPOINTS), *filter(None, map(worker_group_alias, groups))}
-    samples = await _sample(client, sorted(aliases))
-    checkpointed, moved = _by_group(samples, {}), _groups_past_checkpoints(samples, details)
-    return {name: one if name in moved else as_standby(one, checkpointed) for name, one in details.items()}
+    checkpointed = await read_checkpointed(client, aliases, {}, topics)
+    return {name: as_standby(detail, checkpointed) for name, detail in details.items()}

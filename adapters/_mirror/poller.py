@@ -13,7 +13,7 @@ from ktui.adapters._mirror.checkpoints import read_checkpointed
 from ktui.adapters._mirror.followers import LatestRecords, LogFollower, read_failures
 from ktui.adapters._mirror.heartbeats import follow_heartbeats, newest_heartbeat
 from ktui.adapters._mirror.incoming import NO_FLOWS, FlowHeartbeat, IncomingFlows
-from ktui.adapters._mirror.standby import CheckpointedGroups, as_standby, lacks_consumers
+from ktui.adapters._mirror.standby import CheckpointedGroups, GroupActivity, as_standby, lacks_consumers
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.cluster._mirror_topics import MirrorLog, MirrorTopic, flow_topics
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -27,6 +27,8 @@ PERIOD_S: Final = 10.0
 _START_DELAY_S: Final = 2.0
 _SLOW_PERIOD_S: Final = 300.0
 """The interval for a denied read, which brokers log, and for checkpoints that nothing new calls for."""
+_RECHECK_PERIOD_S: Final = 60.0
+"""The interval for checkpoints that a standby group has passed, normally because MirrorMaker wrote newer ones."""
 _MAX_FAILING_S: Final = 30.0
 """How long a flow keeps its state while its heartbeats cannot be read, as during a leader election."""
 
@@ -114,15 +116,24 @@ class FlowPoller:
 
     async def _read_checkpoints(self) -> CheckpointedGroups:
         known, details = self._view.checkpointed, self._groups().details
-        unexplained = {
-            name
-            for name, detail in details.items()
-            if lacks_consumers(detail) and as_standby(detail, known) is detail
-        }
-        is_due = time.monotonic() - self._examined_at >= _SLOW_PERIOD_S
-        if not (unexplained if is_due else unexplained - self._examined_groups):
+        idle = {name: detail for name, detail in details.items() if lacks_consumers(detail)}
+        unexplained = {name for name, detail in idle.items() if as_standby(detail, known) is detail}
+        age_s = time.monotonic() - self._examined_at
+        has_moved = age_s >= _RECHECK_PERIOD_S and any(
+            known[name].is_passed_by(GroupActivity.of(idle[name])) for name in idle.keys() - unexplained
+        )
+        if not has_moved and not (
+            unexplained if age_s >= _SLOW_PERIOD_S else unexplained - self._examined_groups
+        ):
             return known
         self._examined_groups, self._examined_at = unexplained, time.monotonic()
         existing = {name: found for name, found in known.items() if name in details}
         aliases = [topic.alias for topic in self._topics_of(MirrorLog.CHECKPOINTS)]
-        return await read_checkpointed(self._client, aliases, existing)
+        return {
+            name: found._replace(was_passed=found.is_passed_by(GroupActivity.of(details[name])))
+            if name in details and found is not existing.get(name)
+            else found
+            for name, found in (
+                await read_checkpointed(self._client, aliases, existing, self._topics)
+            ).items()
+        }

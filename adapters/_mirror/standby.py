@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from math import inf
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui.adapters.cluster._mirror_topics import remote_topic
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster._mirror_topics import DEFAULT_SEPARATOR, remote_topic
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
@@ -15,12 +17,55 @@ _SYNC_DELAY_S: Final = 600.0
 """How long after a checkpoint MirrorMaker may commit it to the group. The default interval is one minute."""
 
 
+class GroupActivity(NamedTuple):
+    """The offsets of a group without members, and what is known about its last consumers."""
+
+    committed: Mapping[TopicPartition, int | None]
+    read_at: float = 0.0
+    active_at: float = 0.0
+    """The last time at which it is known to have had consumers."""
+
+    @classmethod
+    def of(cls, detail: GroupDetail) -> GroupActivity:
+        committed = {(part.topic, part.index): part.committed for part in detail.parts or ()}
+        active_at = max(detail.manned_at or 0.0, (detail.stopped_at or 0.0) - _SYNC_DELAY_S)
+        return cls(committed, detail.read_at or 0.0, active_at)
+
+
 class Checkpointed(NamedTuple):
-    """The flow that translates a group's offsets, the copies that it has done so for, and when it last did."""
+    """The checkpoints of one group."""
 
     source: str
-    topics: frozenset[str]
-    at: float
+    offsets: Mapping[TopicPartition, float]
+    """The translated offsets. One that may have been superseded is infinite."""
+    at: float = inf
+    """When the newest one was written."""
+    read_at: float = inf
+    is_complete: bool = True
+    """False if the part of the topic that was skipped may have checkpoints for other partitions."""
+    was_passed: bool = False
+    """Whether the group was already beyond them when they were read."""
+    separator: str = DEFAULT_SEPARATOR
+
+    def is_passed_by(self, group: GroupActivity) -> bool:
+        """Return whether the group has an offset beyond these checkpoints, which MirrorMaker never commits."""
+        default = -1 if self.is_complete else inf
+        return any(
+            offset is not None and offset > self.offsets.get(key, default)
+            for key, offset in group.committed.items()
+        )
+
+    def is_standby(self, group: GroupActivity) -> bool:
+        """Return whether only MirrorMaker moves the group's offsets."""
+        # After a failover, its consumers ran here later than the source's did, and their absence is an outage.
+        if self.at < group.active_at or self.was_passed:
+            return False
+        # Offsets that were read later may come from a newer checkpoint.
+        if group.read_at <= self.read_at and self.is_passed_by(group):
+            return False
+        # In an active-active setup, the group also consumes local topics, and must have members.
+        others = {topic for topic, _ in group.committed} - {topic for topic, _ in self.offsets}
+        return all(topic.startswith(remote_topic(self.source, "", self.separator)) for topic in others)
 
 
 CheckpointedGroups: TypeAlias = Mapping[str, Checkpointed]
@@ -36,12 +81,7 @@ def as_standby(detail: GroupDetail, checkpointed: CheckpointedGroups) -> GroupDe
     found = checkpointed.get(detail.name)
     if found is None or not detail.parts or has_members(detail):
         return detail
-    # After a failover, its consumers ran here later than the source's did, and their absence is an outage.
-    if found.at < max(detail.manned_at or 0.0, (detail.stopped_at or 0.0) - _SYNC_DELAY_S):
-        return detail
-    # In an active-active setup, the group also consumes local topics, and must have members.
-    prefix = remote_topic(found.source, "")
-    if not all(part.topic in found.topics or part.topic.startswith(prefix) for part in detail.parts):
+    if not found.is_standby(GroupActivity.of(detail)):
         return detail
     parts = (
         replace(part, status=LagStatus.OK) if part.status in (LagStatus.STOPPED, None) else part

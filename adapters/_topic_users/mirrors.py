@@ -9,6 +9,7 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from ktui.adapters._mirror.standby import Checkpointed, GroupActivity
 from ktui.adapters._topic_users.model import Check, Gap, MirrorProgress, Role, TopicUser, UserKind
 from ktui.adapters._topic_users.names import BY_NAME
 from ktui.adapters._topic_users.sources import UserSources
@@ -47,8 +48,8 @@ class GroupCheckpoints(NamedTuple):
     offsets: Mapping[TopicPartition, int]
 
     def explain(self, committed: Mapping[TopicPartition, int]) -> bool:
-        """Return whether MirrorMaker can have made all these commits. It never commits beyond a checkpoint."""
-        return all(offset <= self.offsets.get(key, -1) for key, offset in committed.items())
+        """Return whether MirrorMaker can have made all these commits. A checkpoint that was not read explains none."""
+        return Checkpointed(self.aliases[0], self.offsets).is_standby(GroupActivity(committed))
 
 
 class MirrorScan:

@@ -122,7 +122,7 @@ def read_with_kcat(pair: TwoProfiles, output: Path) -> float:
     return total_s
 
 
-def test_mirror_status_takes_at_most_three_times_as_long_as_kcat(
+def test_mirror_status_takes_at_most_twice_as_long_as_kcat(
     tmp_path_factory: pytest.TempPathFactory, tmp_path: Path, report: Report
 ) -> None:
     command = [
@@ -155,4 +155,4 @@ def test_mirror_status_takes_at_most_three_times_as_long_as_kcat(
     report("kcat, mirror status", f"{kcat_s:.1f} s, {status_s:.1f} s")
     report("mirror status, peak memory", f"{peak_mb:.0f} MB", "< 200 MB")
     assert peak_mb < 200
-    judge(report, "mirror status at 5,000 partitions", status_s / kcat_s, target=3.0, limit=3.0)
+    judge(report, "mirror status at 5,000 partitions", status_s / kcat_s, target=2.0, limit=2.0)

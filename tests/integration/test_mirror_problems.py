@@ -68,5 +68,10 @@ def test_killed_mirror_maker_is_reported_as_stopped_on_the_target_cluster(
     for command in (("group", "describe", "billing"), ("group", "list", "--lag")):
         groups = json.loads(standby.ktui(*command, "--json").stdout)["groups"]
         assert [group["standby_of"] for group in groups if group["name"] == "billing"] == ["a"]
+    why = json.loads(standby.ktui("group", "why", "billing", "--json").stdout)
+    assert (why["standby_of"], why["causes"]) == ("a", [])
+    assert try_commit(standby, "billing", "a.orders", 900)
+    why = json.loads(standby.ktui("group", "why", "billing", "--json").stdout)
+    assert why["standby_of"] is None
     tail = standby.ktui("tail", "a.checkpoints.internal", "--from", "earliest")
     assert '"upstreamOffset":550' in tail.stdout

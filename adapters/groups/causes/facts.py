@@ -261,6 +261,8 @@ class GroupFacts:
     """The source topics of a streams group that do not exist."""
     unclaimed: tuple[TopicPartition, ...] = ()
     """The partitions of its topics that have neither an offset nor a member, and may hold records."""
+    standby_of: str | None = None
+    """The alias of the cluster from which MirrorMaker syncs the offsets, if no consumers are expected here."""
 
     @property
     def is_empty(self) -> bool:

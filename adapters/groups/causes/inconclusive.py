@@ -63,6 +63,8 @@ def is_inconclusive(facts: GroupFacts) -> bool:
         return False
     if facts.is_awaited:
         return True
+    if facts.standby_of is not None:
+        return False
     if may_be_flapping(facts.rosters, facts.now) and not flapping_members(facts.rosters, facts.now):
         return True
     if not facts.members:

@@ -47,7 +47,8 @@ _MIN_LOSS_LAG_S: Final = 10.0
 
 def diagnose_lag(facts: GroupFacts) -> tuple[Finding, ...]:
     """Apply all rules to the facts and return the findings, most urgent first."""
-    findings = (finding for rule in RULES for finding in rule(facts))
+    rules = RULES if facts.standby_of is None else _STANDBY_RULES
+    findings = (finding for rule in rules for finding in rule(facts))
     return tuple(replace(finding, is_share_group=facts.is_share_group) for finding in findings)
 
 
@@ -243,3 +244,4 @@ RULES: Final[tuple[Callable[[GroupFacts], Iterator[Finding]], ...]] = (
     find_unassigned_topics,
     find_throughput_causes,
 )
+_STANDBY_RULES: Final = (find_broker_issues, find_offsets_beyond_end, find_lost_records)

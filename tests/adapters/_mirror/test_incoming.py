@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from functools import partial
 
 import pytest
@@ -13,6 +14,7 @@ from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import ProblemKind, Severity
+from ktui.adapters.records.decoding._mirror_records import decode_failure
 from tests.tui.builders import NOW, small
 
 DAY_S = 86_400
@@ -84,4 +86,19 @@ def test_alert_for_a_stopped_mirror_flow_resolves_only_if_heartbeats_resume_or_a
         is_recovered = partial(is_confirmed_recovered, picture=state, watched_s=3_600, hidden=hidden)
         alerts = tracker.update(problem_sightings(state, lambda _: {}), is_recovered, NOW + second)
         changes += [bool(alert.ends_at) for alert in alerts if alert.key == "mirror-stopped:eu"]
+    assert changes == ([False, True] if is_resolved else [False])
+
+
+@pytest.mark.parametrize(("later", "is_resolved"), [({"eu": ()}, True), ({}, True), ({"eu": None}, False)])
+def test_alert_for_a_failed_mirror_task_resolves_only_if_the_task_states_show_it(later, is_resolved):
+    status = {"state": "FAILED", "trace": "a.Wrapper: x\n\tat b\nCaused by: c.TooLarge: 2 MB\n\tat d"}
+    failure = decode_failure(b"status-task-eu-source-3", json.dumps(status).encode())
+    assert failure == ("eu-source", 3, "c.TooLarge: 2 MB")
+    detector, tracker, snapshot, changes = ProblemDetector(), AlertTracker("standby"), small(), []
+    for second in range(0, 400, 10):
+        flows = detector._flows = IncomingFlows(failures={"eu": (failure,)} if second < 200 else later)
+        state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second), flows=flows)
+        is_recovered = partial(is_confirmed_recovered, picture=state, watched_s=3_600, hidden=())
+        alerts = tracker.update(problem_sightings(state, lambda _: {}), is_recovered, NOW + second)
+        changes += [bool(alert.ends_at) for alert in alerts if alert.key == "mirror-task-failed:eu"]
     assert changes == ([False, True] if is_resolved else [False])

@@ -18,7 +18,7 @@ from ktui.adapters._mirror.readiness import FailoverForecast, count_overlap
 from ktui.adapters._mirror.topics import Backlog, FlowProgress
 from ktui.adapters._topic_diff.compare import Difference, DifferenceKind
 from ktui.adapters.client.types import OffsetRange, TopicPartition
-from ktui.adapters.records.decoding._mirror_records import Checkpoint
+from ktui.adapters.records.decoding._mirror_records import Checkpoint, FailedTask
 from tests.support.mirror_records import sync_record
 
 KEY, COPY = ("t", 0), ("a.t", 0)
@@ -112,14 +112,25 @@ def test_failover_forecast_shows_no_skipped_records_for_a_group_exactly_at_its_c
     assert count_overlap(state(31, [], None, 30), 11, 10, Checkpoint("g", "a.t", 0, 11, 10)) == (0, 0)
 
 
-def forecast(standby: GroupOffsets | None, *, backlog_age_s: float = 0.0, is_complete: bool = True):
+def forecast(
+    standby: GroupOffsets | None,
+    *,
+    backlog_age_s: float = 0.0,
+    is_complete: bool = True,
+    shortfall: int | None = 0,
+    **tasks,
+):
     """Forecast failover for a group at offset 50. The running flow has copied 100 of 110 records."""
-    incoming = IncomingFlow(checkpoints=[Checkpoint("g", "a.t", 0, 50, 40)])
+    incoming = IncomingFlow(checkpoints=[Checkpoint("g", "a.t", 0, 50, 40)], **tasks)
     partitions = {KEY: state(99, [(0, 0)], (0, 110), 100)}
     progress = FlowProgress((), partitions, {KEY: Backlog(range(100, 110), backlog_age_s)}, has_source=True)
     on_target = ClusterGroups({"g": standby} if standby else {}, is_complete)
     judge = FailoverForecast(
-        PairedFlow("a", "b", incoming, {}, Naming({"t": "a.t"})), progress, on_target, {}, is_running=True
+        PairedFlow("a", "b", incoming, {}, Naming({"t": "a.t"})),
+        progress,
+        on_target,
+        {("g", KEY): shortfall},
+        is_running=True,
     )
     (group,) = judge.groups(ClusterGroups({"g": GroupOffsets({KEY: 50, ("heartbeats", 0): 7}, True)}, True))
     return group.readiness, group.duplicates, group.missed
@@ -226,3 +237,48 @@ def test_failover_readiness_is_unknown_if_a_group_consumes_topics_mirrored_in_bo
     on_source = {KEY: 50, ("b.t", 0): 7}
     assert judge({KEY: COPIED}, on_source, {COPY: 40})[0] is Readiness.NO_CHECKPOINT
     assert judge({KEY: COPIED}, on_source, {COPY: 40, KEY: 3}) == UNKNOWN
+
+
+@pytest.mark.parametrize(
+    ("evidence", "readiness", "missed"),
+    [
+        ({"failures": (FailedTask("MirrorSourceConnector", 0, ""),)}, Readiness.UNCOPIED, 10),
+        ({"failures": (FailedTask("MirrorHeartbeatConnector", 0, ""),)}, Readiness.READY, 0),
+        ({"shortfall": 7}, Readiness.INCOMPLETE, 7),
+        ({"shortfall": None}, Readiness.UNCONFIRMED, None),
+    ],
+)
+def test_failover_readiness_depends_on_the_task_states_and_the_compared_records(evidence, readiness, missed):
+    assert forecast(GroupOffsets({COPY: 40}, False), **evidence)[::2] == (readiness, missed)
+
+
+@pytest.mark.parametrize(
+    ("syncs", "copy_end", "committed", "resumes_at", "missed"),
+    [
+        pytest.param([(0, 0), (499, 499), (500, 0)], 300, 110, 1, 391, id="recreated"),
+        pytest.param([(0, 0), (499, 499), (500, 0)], 300, 600, 1, 0, id="recreated before the group"),
+        pytest.param([(0, 0), (799, 799)], 0, 110, 0, 690, id="recreated and empty"),
+        pytest.param([(0, 0), (499, 499), (500, 300)], 600, 110, 40, 200, id="truncated"),
+        pytest.param([(0, 0), (499, 499), (500, 0), (0, 9)], 809, 110, 40, 0, id="copied again"),
+    ],
+)
+def test_group_misses_the_records_that_the_copy_has_lost(syncs, copy_end, committed, resumes_at, missed):
+    verdict = judge({KEY: state(799, syncs, (0, 800), copy_end)}, {KEY: committed}, {COPY: resumes_at})
+    assert verdict[::3] == (Readiness.INCOMPLETE if missed else Readiness.READY, missed)
+
+
+@pytest.mark.parametrize(
+    "partition", [state(99, [(499, 499)], (0, 500), 100), COPIED._replace(has_other_record=True)]
+)
+def test_lag_and_readiness_are_unknown_if_the_last_sync_does_not_match_the_copy(partition):
+    assert partition.uncopied is None
+    assert judge({KEY: partition}, {KEY: 50}, {COPY: 40})[:2] == (Readiness.UNCONFIRMED, None)
+
+
+@pytest.mark.parametrize(
+    ("syncs", "copy_end", "lost"), [([(409, 409)], 460, 0), ([(404, 404)], 430, 30), ([], 460, None)]
+)
+def test_records_that_expired_ahead_of_the_position_are_lost_only_if_the_copy_lacks_them(
+    syncs, copy_end, lost
+):
+    assert count_lost([state(409, syncs, (460, 460), copy_end)], may_be_compacted=False) == lost

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import time
 from dataclasses import replace
+from math import inf
 
 import pytest
 
@@ -19,7 +21,7 @@ from ktui.adapters.records.decoding._mirror_records import Checkpoint
 from ktui.tui.cells.lag_cells import is_behind, status_cell
 from tests.tui.builders import NOW, kraft, small, topic
 
-CHECKPOINTED = {"billing": Checkpointed("eu", frozenset({"invoices"}), NOW - 7200)}
+CHECKPOINTED = {"billing": Checkpointed("eu", {("invoices", 0): 5}, NOW - 7200, is_complete=False)}
 
 
 def stopped(*topics: str, **fields) -> GroupDetail:
@@ -84,3 +86,35 @@ async def test_mirror_monitoring_sends_no_requests_if_the_cluster_has_no_mirror_
     assert (
         await mark_standby_groups(unusable_client, snapshot.topics, ["billing"], view.details) == view.details
     )
+
+
+async def test_live_group_stops_being_a_standby_once_newer_checkpoints_do_not_explain_its_offset(monkeypatch):
+    translated, committed = 5, 5
+
+    async def read_compacted(_, name: str, *__: object) -> CompactedLog[Checkpoint]:
+        assert name == "eu_checkpoints_internal"
+        return CompactedLog((LogEntry(Checkpoint("billing", "eu_orders", 0, 9, translated), 1, True),), True)
+
+    def view() -> GroupsSnapshot:
+        detail = stopped("eu_orders")
+        parts = (replace(detail.parts[0], committed=committed),)
+        return GroupsSnapshot(details={"billing": replace(detail, parts=parts, read_at=time.time() + 1)})
+
+    def source() -> str | None:
+        return StandbyMarker().mark(view(), poller._view.checkpointed).details["billing"].standby_of
+
+    async def poll() -> str | None:
+        poller._examined_at = -inf
+        poller._view = await poller._poll(snapshot.topics)
+        return source()
+
+    monkeypatch.setattr(checkpoints, "read_compacted", read_compacted)
+    snapshot = kraft([topic("eu_checkpoints_internal")])
+    poller = FlowPoller(None, lambda: snapshot, view)
+    assert await poll() == "eu"
+    translated = committed = 6
+    assert (source(), await poll()) == ("eu", "eu")
+    committed = 8
+    assert await poll() is None
+    translated = 8
+    assert await poll() == "eu"

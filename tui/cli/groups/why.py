@@ -72,6 +72,7 @@ def diagnosis_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
     return {
         "group": facts.name,
         "since": _format_time(lag_start_time(facts, found)),
+        "standby_of": facts.standby_of,
         "causes": [
             {
                 "cause": str(finding.cause),

@@ -339,6 +339,11 @@ def no_cause_message(facts: GroupFacts) -> str:
 
     It says that the group is not lagging, or why its lag or the cause of the lag is unknown.
     """
+    if facts.standby_of is not None:
+        return (
+            f"The group is a standby: MirrorMaker syncs its offsets from {safe(facts.standby_of)}, and no consumers"
+            " are expected here. ktui mirror status shows whether it can fail over."
+        )
     if sentences := [*filter(None, (_lag_message(facts), uncommitted_partitions_message(facts)))]:
         return " ".join(sentences)
     if all(part.committed is None for part in facts.parts):

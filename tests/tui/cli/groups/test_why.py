@@ -103,6 +103,7 @@ async def test_group_why_lists_no_causes_if_the_group_is_not_lagging(
     assert json.loads(capsys.readouterr().out) == {
         "group": "billing",
         "since": None,
+        "standby_of": None,
         "causes": [],
         "unknown": [],
     }

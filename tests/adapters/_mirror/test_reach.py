@@ -1,0 +1,65 @@
+"""Whether a copy reaches back to a group, if compaction has left only the last offset sync."""
+
+from __future__ import annotations
+
+import random
+
+import pytest
+
+from ktui.adapters._mirror.evidence import CopiedOffset
+from ktui.adapters._mirror.followers import SyncedPartition
+from ktui.adapters._mirror.groups import ClusterGroups, GroupOffsets
+from ktui.adapters._mirror.offset_map import OffsetMap
+from ktui.adapters._mirror.progress import PartitionState
+from ktui.adapters._mirror.reach import read_shortfalls
+from ktui.adapters._mirror.samples import Samples
+from ktui.adapters._mirror.topics import FlowProgress
+from ktui.adapters.client.types import OffsetRange
+from ktui.adapters.groups.unread import FirstRecord
+from ktui.adapters.records.decoding._mirror_records import OffsetSync
+
+Log = dict[int, int]
+"""The offset of each record, by its timestamp."""
+
+
+def log_of(timestamps: range, rng: random.Random) -> Log:
+    """Return a log that may have transaction markers between its records."""
+    log, offset, marker_share = {}, 0, rng.choice((0, 0.1, 1))
+    for timestamp in timestamps:
+        log[timestamp] = offset
+        offset += 1 + (rng.random() < marker_share)
+    return log
+
+
+class Logs:
+    def __init__(self, *logs: Log) -> None:
+        self._logs = logs
+
+    async def read(self, *wanted) -> Samples:
+        def first(log: Log, start: int) -> FirstRecord:
+            return next(FirstRecord(at, ms, 0) for ms, at in log.items() if at >= start)
+
+        return Samples(
+            *(
+                {at: first(log, at.offset) for at in offsets}
+                for log, offsets in zip(self._logs, wanted, strict=True)
+            )
+        )
+
+
+@pytest.mark.parametrize("is_recreated", [False, True])
+async def test_group_has_no_shortfall_exactly_if_it_would_receive_its_next_record(is_recreated):
+    for seed in range(200):
+        rng = random.Random(seed)
+        unconsumed = rng.randrange(100)
+        first = unconsumed + rng.randint(1, 50) if is_recreated else 0
+        source, copy = log_of(range(200), rng), log_of(range(first, 200), rng)
+        last = source[199], copy[199]
+        synced = SyncedPartition(OffsetSync("t", 0, *last), 1, OffsetMap(*last))
+        ends = (max(log.values()) + 1 + (max(log.values()) >= len(log)) for log in (source, copy))
+        state = PartitionState(CopiedOffset(last[0], 1), synced, *(OffsetRange(0, end) for end in ends))
+        offsets = {("t", 0): source[unconsumed]}, {("a.t", 0): copy[max(first, rng.randint(0, unconsumed))]}
+        groups = (ClusterGroups({"g": GroupOffsets(one, False)}, True) for one in offsets)
+        progress = FlowProgress((), {("t", 0): state}, {}, True, Logs(source, copy))
+        (shortfall,) = (await read_shortfalls({"t": "a.t"}, progress, *groups)).values()
+        assert (shortfall != 0) == is_recreated, seed
