@@ -108,7 +108,8 @@ class MirrorView(DetailedTableView):
         super().update_view()
 
     def _summary_lines(self, result: PeerReport) -> Iterator[Line]:
-        flows, not_checked, width = result.report.flows, result.report.not_checked, self.size.width
+        flows, not_checked = result.report.flows, result.report.not_checked
+        width = self.size.width - _SCROLLBAR_WIDTH
         for flow in flows:
             yield from rows.wrapped(words.describe_flow(flow), words.flow_tone(flow), width)
             for failure in words.describe_failures(flow)[:1]:  # The line above has their number.
