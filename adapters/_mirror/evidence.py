@@ -79,6 +79,8 @@ class ClusterEvidence:
     """The offset syncs, by the other cluster's alias."""
     aliases: set[str] = field(default_factory=set)
     """The cluster's own aliases, from the heartbeats that were written to it."""
+    alias_by_source: dict[str, str] = field(default_factory=dict)
+    """The alias that the flow from each source uses for the cluster."""
     peers: set[str] = field(default_factory=set)
     """The aliases in the names of its internal topics."""
     on_connect: set[str] = field(default_factory=set)
@@ -195,7 +197,9 @@ async def _has_keys(side: Side, topic: Topic, prefix: bytes) -> bool:
 
 
 async def _read_aliases(side: Side, found: ClusterEvidence) -> None:
-    found.aliases |= {beat.target for beat in await read_heartbeats(side.client, HEARTBEATS_TOPIC)}
+    for beat in await read_heartbeats(side.client, HEARTBEATS_TOPIC):
+        found.aliases.add(beat.target)
+        found.alias_by_source[beat.source] = beat.target
 
 
 async def _read_heartbeat(side: Side, unread: FlowHeartbeat, flow: IncomingFlow) -> None:

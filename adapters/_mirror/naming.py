@@ -8,6 +8,7 @@ from typing import NamedTuple
 from ktui.adapters._mirror.evidence import IncomingFlow, Syncs
 from ktui.adapters.cluster._mirror_topics import (
     DEFAULT_SEPARATOR,
+    HEARTBEATS_TOPIC,
     is_flow_topic,
     remote_topic,
     separators_after,
@@ -45,14 +46,23 @@ def find_naming(
         for name in existing
         if name.startswith(prefix) and not is_flow_topic(name, ())
     }
-    unprefixed = {name for name in copied | checkpointed if not is_flow_topic(name, aliases)}
-    names = copied & unprefixed
+    names = {name for name in copied | prefixed if not is_flow_topic(name, aliases)}
+    copies = {name: prefix + name for name in names}
+    # Even the identity policy adds the prefix to a topic that is named like heartbeats, so those prove nothing.
+    suffix = separator + HEARTBEATS_TOPIC
+    ordinary = {
+        name
+        for name in copied | checkpointed
+        if not name.endswith(suffix) and not is_flow_topic(name, aliases)
+    }
     # In a two-way setup, the target has a topic with the source's name even after the copy was deleted.
-    has_prefix = any(name in prefixed or prefix + name in checkpointed for name in names)
-    if not has_prefix and any(name in existing and not name.startswith(prefix) for name in unprefixed):
-        return Naming({name: name for name in sorted(unprefixed)}, separator, aliases)
-    names.update(name for name in prefixed if not is_flow_topic(name, aliases))
-    return Naming({name: prefix + name for name in sorted(names)}, separator, aliases)
+    has_prefix = any(name in prefixed or prefix + name in checkpointed for name in ordinary & copied)
+    if not has_prefix and any(name in existing and not name.startswith(prefix) for name in ordinary):
+        copies = {
+            name: prefix + name if name in prefixed else name for name in names if name.endswith(suffix)
+        }
+        copies |= {name: name for name in ordinary}
+    return Naming(dict(sorted(copies.items())), separator, aliases)
 
 
 def _find_separator(alias: str, copied: Collection[str], on_target: Collection[str]) -> str:

@@ -88,7 +88,8 @@ async def _find_flow(
     source: Side, target: Side, at_source: ClusterEvidence, at_target: ClusterEvidence, alias: str
 ) -> PairedFlow | None:
     """Return the flow from an alias with the syncs that fit it best, or None if the alias is another cluster."""
-    incoming, own = at_target.incoming[alias], min(at_target.aliases, default=None)
+    incoming = at_target.incoming[alias]
+    own = at_target.alias_by_source.get(alias) or min(at_target.aliases, default=None)
     aliases = {alias, *at_source.aliases, *at_source.peers, *at_target.aliases, *at_target.peers}
 
     def pair(target_alias: str | None, syncs: Syncs) -> PairedFlow:

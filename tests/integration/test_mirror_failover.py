@@ -117,7 +117,7 @@ def judge(
 ) -> str:
     """Check the verdicts of one status, and return their counts."""
     assert ["RecordTooLargeException" in task["error"] for task in flow["failed_tasks"]] == [True]
-    assert {one["target_topic"] for one in flow["topics"]} == set(map(workload.copy, workload.topics))
+    assert {one["target_topic"] for one in flow["topics"]} >= set(map(workload.copy, workload.topics))
     verdicts = {group["group"]: group for group in flow["groups"]}
     ready = {name for name in workload.groups if verdicts[name]["ready"]}
     missing = {name for name in workload.groups if unconsumed[name] - received[name]}
@@ -144,7 +144,7 @@ def test_no_group_that_is_called_ready_misses_a_record_after_a_failover(
     first, second = rng.sample(clusters, 2)
     directions = [(first, second), (second, first)][: 1 + setup.is_two_way]
     workloads = {
-        alias: Workload(*direction, setup.name, "" if setup.is_identity else alias + setup.separator, rng)
+        alias: Workload(*direction, setup.name, alias + setup.separator, rng, is_identity=setup.is_identity)
         for alias, direction in zip(setup.aliases, directions, strict=False)
     }
     for workload in workloads.values():

@@ -15,6 +15,7 @@ TOPICS = ("orders", "_audit", "devices.heartbeats")
 @pytest.mark.parametrize("prefix", ["eu.", "eu_", "eu--", ""])
 def test_copies_are_found_from_the_positions_whatever_the_separator(prefix):
     copies = {name: prefix + name for name in TOPICS}
+    copies["devices.heartbeats"] = f"{prefix or 'eu.'}devices.heartbeats"
     target = kraft(
         [topic(name) for name in sorted({*TOPICS, *copies.values(), prefix + "heartbeats"})]
     ).topics

@@ -116,14 +116,25 @@ class Clients:
 class Workload:
     """A topic of each kind on the source, each with a group near its start, in its middle and at its end."""
 
-    def __init__(self, source: Clients, target: Clients, name: str, prefix: str, rng: random.Random) -> None:
+    def __init__(
+        self,
+        source: Clients,
+        target: Clients,
+        name: str,
+        prefix: str,
+        rng: random.Random,
+        *,
+        is_identity: bool,
+    ) -> None:
+        self._is_identity = is_identity
         self.source, self.target, self._prefix, self._rng = source, target, prefix, rng
         self.topics = {kind: f"{name}-{kind}" for kind in (*HEALTHY, *FAULTY)}
         self.groups: dict[str, tuple[str, int]] = {}
         """The kind of topic that each group consumes, and its offset."""
 
     def copy(self, kind: str) -> str:
-        return self._prefix + self.topics[kind]
+        keeps_name = self._is_identity and not kind.endswith(".heartbeats")
+        return ("" if keeps_name else self._prefix) + self.topics[kind]
 
     def fill(self) -> None:
         source = self.source
