@@ -10,8 +10,6 @@ from itertools import groupby
 from operator import itemgetter
 from typing import Final, TypeVar
 
-from ktui.adapters._mirror.checkpoints import read_standby_source
-from ktui.adapters._mirror.standby import GroupActivity
 from ktui.adapters.client.client import KafkaClient, known_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -29,7 +27,6 @@ from ktui.adapters.groups.causes.history import GroupPartitionHistory, MemberHis
 from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
 from ktui.adapters.groups.causes.inspector import PartitionInspector
 from ktui.adapters.groups.causes.offsets import PartitionBounds, fetch_bounds, fetch_past_ends
-from ktui.adapters.groups.causes.stalls import last_member_left_at
 from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.log_reader import ReadLimits, read_group_log
 from ktui.adapters.groups.history.model import GroupLog
@@ -49,7 +46,6 @@ PERIOD_S: Final = 1.0
 """The interval between polls."""
 MAX_POLL_GAP_S: Final = 20.0
 """The gap between polls after which the commit log is read again. Otherwise missed commits would appear new."""
-_STANDBY_TTL_S: Final = 30.0
 _MEMBERS: Final = "members"
 _OFFSETS: Final = "offsets"
 _HISTORY: Final = "group history"
@@ -92,25 +88,9 @@ class GroupInspection:
         coordinator.
         """
         self._inspector = PartitionInspector(pool, timeout_s=timeout_s)
-        self._standby_of: str | None = None
-        self._standby_read_at = 0.0
 
     async def poll(self) -> GroupFacts:
         """Poll the group and return its facts. Raises AdapterError if it does not exist or no broker lists it."""
-        facts = await self._poll()
-        if not facts.is_empty or not facts.parts:
-            self._standby_read_at = 0.0
-            return facts
-        if facts.now - self._standby_read_at >= _STANDBY_TTL_S:
-            committed = {part.key: part.committed for part in facts.parts}
-            activity = GroupActivity(committed, active_at=last_member_left_at(facts) or 0.0)
-            self._standby_of = await read_standby_source(
-                self._client, self._snapshot().topics, self.group, activity
-            )
-            self._standby_read_at = facts.now
-        return replace(facts, standby_of=self._standby_of)
-
-    async def _poll(self) -> GroupFacts:
         state = _PollState(time.time(), self._snapshot())
         if self._listed is None or state.now - self._polled_at > MAX_POLL_GAP_S:
             self._listed = await self._find_group(state)

@@ -168,7 +168,7 @@ def _stub_checks(monkeypatch: pytest.MonkeyPatch, naming: Naming) -> None:
     )
     facts = fact_builders.group(*stuck, fact_builders.part(3, end=5, committed=9))
     inspection = SimpleNamespace(group=naming("billing"), poll=_returning(named(facts, naming)))
-    monkeypatch.setattr(causes_view, "GroupInspection", lambda *_, **__: inspection)
+    monkeypatch.setattr(causes_view, "StandbyAwareInspection", lambda *_, **__: inspection)
     monkeypatch.setattr(upgrade_view, "UpgradeCheck", lambda *_: Check())
     monkeypatch.setattr(
         review_view, "TopicReviewer", Reviewer(named(replace(REVIEW, findings=REVIEW.findings[:2]), naming))

@@ -48,7 +48,7 @@ def responses(monkeypatch: pytest.MonkeyPatch) -> list[GroupFacts | AdapterError
                 raise response
             return response
 
-    monkeypatch.setattr(causes_view, "GroupInspection", Inspection)
+    monkeypatch.setattr(causes_view, "StandbyAwareInspection", Inspection)
     return queued
 
 

@@ -9,12 +9,12 @@ import sys
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
+from ktui.adapters._mirror.inspection import StandbyAwareInspection
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.groups.causes.facts import GroupFacts
 from ktui.adapters.groups.causes.finding import Finding, OpenTransactionEvidence
 from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S
-from ktui.adapters.groups.causes.inspection import GroupInspection
 from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.parsing.timestamps import iso_utc
@@ -51,7 +51,7 @@ async def diagnose_group(target: ConnectionConfig, name: str, *, most_s: float |
         if (reason := no_groups_reason(snapshot)) is not None:
             print_error(f"Group {safe(name)} cannot start. {reason}")
             return ExitCode.REFUSED
-        inspection = GroupInspection(cluster.pool, cluster.newest, name, timeout_s=target.timeout_s)
+        inspection = StandbyAwareInspection(cluster.pool, cluster.newest, name, timeout_s=target.timeout_s)
         facts = await inspection.until_settled(
             longest_s, waits=lambda: print_error(f"note: watching the group for up to {age(longest_s)}")
         )

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
 
 from textual import on
 
+from ktui.adapters._mirror.inspection import StandbyAwareInspection
 from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.masking import Masks
@@ -121,7 +122,9 @@ class CausesView(PageTabView, DetailedTableView):
         inspection = self._inspection  # `hide` can reset the attribute from the UI thread.
         if inspection is None or inspection.group != self._group:
             snapshot = cluster.pictures.snapshot
-            inspection = GroupInspection(cluster.pool, snapshot, self._group, timeout_s=RESPONSE_TIMEOUT_S)
+            inspection = StandbyAwareInspection(
+                cluster.pool, snapshot, self._group, timeout_s=RESPONSE_TIMEOUT_S
+            )
             self._inspection = inspection
         facts = await inspection.poll()
         return await asyncio.to_thread(self._diagnose, facts, self.state.groups.details.get(facts.name))

@@ -47,7 +47,7 @@ def facts(monkeypatch: pytest.MonkeyPatch) -> Callable[[GroupFacts], None]:
                 waits()
                 return seen
 
-        monkeypatch.setattr(why, "GroupInspection", Inspection)
+        monkeypatch.setattr(why, "StandbyAwareInspection", Inspection)
 
     monkeypatch.setattr(why, "open_cluster", open_cluster)
     return put
