@@ -160,7 +160,7 @@ PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "consumer groups": seen_in(GROUP, "group", "list"),
     "a group's members and lag": seen_in(TOPIC, "group", "describe", GROUP),
     "group configs": seen_in("session.timeout.ms", "config", "get", "--group", GROUP, "--all"),
-    "the causes of consumer lag": seen_in("The group is not lagging", "group", "why", GROUP),
+    "the causes of consumer lag": seen_in("no committed offset for orders-1", "group", "why", GROUP),
     "group history, from `__consumer_offsets`": seen_in("history starts", "group", "history", GROUP),
     "a topic's producers": seen_in("", "topic", "producers", TOPIC),
     "a topic's hot keys and record sizes": seen_in("null keys (100.0%)", "topic", "keys", TOPIC),

@@ -9,6 +9,7 @@ from typing import Final
 from ktui.tui._subject import Kind, Ref
 from ktui.tui.lists._matching import Matcher, has_state
 from ktui.tui.lists._query import PLAIN, STATE, Term
+from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.sanitise import safe
 
 _PARTITION_STATES: Final = (
@@ -18,10 +19,11 @@ _PARTITION_STATES: Final = (
     "under-replicated",
     "stalled",
     "reassigning",
+    "single-replica",
 )
 _STATES: Final = {
     Kind.BROKER: ("missing", "fenced", "not-responding"),
-    Kind.GROUP: ("stuck", "falling-behind", "no-consumers", "lagging", "keeping-up", "empty"),
+    Kind.GROUP: ("stuck", "falling-behind", "no-consumers", "lagging", "keeping-up", "empty", "offline"),
     Kind.CONNECTOR: ("failed", "paused", "stopped", "running"),
 }
 _MIN_STATE_LENGTH: Final = 3
@@ -32,18 +34,33 @@ def explain_empty_result(matcher: Matcher, searched: str, kind: Kind | None) -> 
     terms = matcher.query.terms
     if kind is None:
         return f"Searched {searched}."
+    states = f"States include problem, {', '.join(_STATES.get(kind, _PARTITION_STATES))}."
     if all(term.qualifier == PLAIN for term in terms):
-        better = " or ".join(
-            f"/{safe(text)}" for term in terms for text in _alternatives(term, matcher, kind)
+        if better := " or ".join(f"/{safe(text)}" for text in _rewrites(matcher, kind)):
+            return f"Searched {searched}. Try {better}"
+        return (
+            f"Searched {searched}. Try fewer words, topic:NAME, group:NAME, broker:ID or is:STATE.\n{states}"
         )
-        return f"Searched {searched}. Try {better or 'a shorter filter, or a qualifier such as is:problem'}"
     for term in terms:
         if term.qualifier not in (PLAIN, STATE) and not term.is_negated and not _exists(term, matcher):
             return f"No known {term.qualifier} matches {safe(term.value)}."
     if matcher.query.uses(STATE):
-        return f"States include problem, {', '.join(_STATES.get(kind, _PARTITION_STATES))}."
+        return states
     return (
         f"Searched each row's {' and '.join(dict.fromkeys(f'{t.qualifier}s' for t in terms if t.qualifier))}."
+    )
+
+
+def _rewrites(matcher: Matcher, kind: Kind) -> Iterator[str]:
+    """Yield the filter with a qualifier before the whole text, or else before one of its words."""
+    text, terms = matcher.query.name_filter.text.strip(), matcher.query.terms
+    whole = (
+        [*_alternatives(Term(PLAIN, NameFilter(text)), matcher, kind)]
+        if len(terms) > 1 and not terms[0].is_negated
+        else []
+    )
+    yield from whole or (
+        text.replace(term.value, better, 1) for term in terms for better in _alternatives(term, matcher, kind)
     )
 
 

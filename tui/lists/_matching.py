@@ -45,7 +45,7 @@ class Matcher:
         return all(self._holds(term, subject) for term in self.query.terms)
 
     def matches_topic(self, topic: Topic) -> bool:
-        if not self.query.has_qualifiers:
+        if not self.query.is_compound:
             return self.query.name_filter.matches(topic.name)
         return self.matches(subject_of(Kind.TOPIC, topic.name).searched_by(topic.name))
 

@@ -12,6 +12,8 @@ from ktui.tui.lists.name_filter import NameFilter
 
 _TERM: Final = re.compile(r'(?<!\S)(!?)(topic|group|broker|is):\s*(=?)(?:"([^"]*)"?|(\S*))', re.IGNORECASE)
 _ENDS_IN_INDEX: Final = re.compile(r"(\S+)-([0-9]{1,9})")
+_WORD: Final = re.compile(r"\S+(?:\s+[0-9]+(?!\S))*")
+"""A number belongs to the word before it, as in `broker 2`."""
 PLAIN: Final = ""
 STATE: Final = "is"
 
@@ -49,9 +51,9 @@ class Query:
     def __init__(self, name_filter: NameFilter) -> None:
         self.name_filter = name_filter
         self._literal = _plain_term(name_filter)
-        self.terms = _parse(name_filter) or (() if name_filter.is_empty else (self._literal,))
-        self.has_qualifiers = any(term.qualifier for term in self.terms)
-        self.is_plain = not (self.has_qualifiers or self._literal.partition)
+        self.terms = _parse(name_filter)
+        self.is_compound = len(self.terms) > 1 or any(term.qualifier for term in self.terms)
+        self.is_plain = not (self.is_compound or self._literal.partition)
         self.is_literal = self.is_plain
         """Whether `name_filter` alone decides. It never reverts, so deleting a row cannot widen the filter."""
 
@@ -61,7 +63,7 @@ class Query:
             self.make_literal()
 
     def make_literal(self) -> None:
-        self.terms, self.is_literal, self.has_qualifiers = (self._literal,), True, False
+        self.terms, self.is_literal, self.is_compound = (self._literal,), True, False
 
     def uses(self, *qualifiers: str) -> bool:
         return any(term.qualifier in qualifiers for term in self.terms)
@@ -72,12 +74,20 @@ class Query:
 
 
 def _parse(name_filter: NameFilter) -> tuple[Term, ...]:
-    """Return the terms of a filter that has qualifiers. A regular expression extends to the end of the text."""
+    """Return the terms of a filter. A regular expression extends to the end of the text."""
     if name_filter._is_regex or not (found := _TERM.findall(name_filter.text)):
-        return ()
-    terms = tuple(_qualified_term(*parts) for parts in found)
+        return _words(name_filter)
     rest = NameFilter(_TERM.sub("", name_filter.text).strip())
-    return terms if rest.is_empty else (_plain_term(rest), *terms)
+    return (*_words(rest), *(_qualified_term(*parts) for parts in found))
+
+
+def _words(name_filter: NameFilter) -> tuple[Term, ...]:
+    """Return a term for each word. An exclusion such as `!under min ISR` stays one phrase."""
+    words = [*map(NameFilter, _WORD.findall(name_filter.text))]
+    is_phrase = name_filter.is_inverse and not all(word.is_inverse for word in words)
+    if name_filter._is_regex or is_phrase or len(words) < 2:
+        words = [name_filter]
+    return tuple(_plain_term(word) for word in words if not word.is_empty)
 
 
 def _qualified_term(negation: str, qualifier: str, equals: str, quoted: str, bare: str) -> Term:

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from functools import cached_property
-from itertools import groupby
+from itertools import chain, groupby
 from operator import attrgetter
 from typing import Final
 
 from ktui.adapters.cluster._partition_states import (
     State,
+    has_problem,
     is_under_replicated,
     lasting_stalls,
     partition_state,
@@ -29,6 +30,7 @@ PROBLEM: Final = "problem"
 """The state of everything that `z` keeps."""
 _ELECTION_PROTOCOLS: Final = ("connect", "sr")
 """The protocols of groups that only elect a leader: Kafka Connect and Schema Registry."""
+SINGLE_REPLICA: Final = "single-replica"
 _UNHEALTHY: Final = tuple(each for each in PartitionClass if each is not PartitionClass.OK)
 _HARMLESS: Final = (State.OK, State.REASSIGNING, State.NOT_LOADED, State.ISR_UNKNOWN)
 
@@ -79,7 +81,17 @@ class Relations:
             if ref.kind is Kind.TOPIC:
                 return self._topic_states(topic)
             return self._partition_states(topic, ref.indexes[0])
-        return (PROBLEM,) if (ref.kind, ref.name) in self._troubled else ()
+        own = (PROBLEM,) if (ref.kind, ref.name) in self._troubled else ()
+        return (*own, *self._states_read_by(ref)) if ref.kind is Kind.GROUP else own
+
+    def _states_read_by(self, group: Ref) -> set[str]:
+        """Return the states of the unhealthy partitions that a group reads. Only an offline one is its problem too."""
+        found: set[str] = set()
+        for read in self.linked(group, Kind.TOPIC):
+            if (topic := self.topics.get(read.name)) is not None and has_problem(topic, self.stalls):
+                each = (self._partition_states(topic, index) for index in read.indexes)
+                found.update(*(states for states in each if PROBLEM in states))
+        return found if State.OFFLINE in found else found - {PROBLEM}
 
     def _topic_states(self, topic: Topic) -> tuple[str, ...]:
         health = topic.health
@@ -87,7 +99,8 @@ class Relations:
         counts[State.UNDER_REPLICATED] = health.under_replicated
         counts[State.REASSIGNING] = health.moving
         counts[State.STALLED] = self.stalls.count_in(topic.name) if self.stalls else 0
-        return state_words(summarize_topic(topic, self.stalls).state, *filter(counts.get, counts))
+        states = state_words(summarize_topic(topic, self.stalls).state, *filter(counts.get, counts))
+        return (*states, SINGLE_REPLICA) if topic.replication_factor == 1 else states
 
     def _partition_states(self, topic: Topic, index: int) -> tuple[str, ...]:
         if index >= topic.partition_count:
@@ -97,7 +110,8 @@ class Relations:
             State.UNDER_REPLICATED: is_under_replicated(topic, partition),
             State.REASSIGNING: index in topic.moving,
         }
-        return state_words(partition_state(topic, partition, self.stalls), *filter(also.get, also))
+        states = state_words(partition_state(topic, partition, self.stalls), *filter(also.get, also))
+        return (*states, SINGLE_REPLICA) if len(partition.replicas) == 1 else states
 
     @cached_property
     def _troubled(self) -> set[tuple[Kind, str]]:
@@ -126,7 +140,8 @@ class Relations:
                 by_topic = groupby(detail.parts or (), attrgetter("topic"))
                 return (Ref(Kind.TOPIC, name, [part.index for part in parts]) for name, parts in by_topic)
             case Kind.GROUP, Kind.BROKER if group := groups.by_name.get(ref.name):
-                names = (group.coordinator,)
+                hosts = (host for read in self.linked(ref, Kind.TOPIC) for host in self.linked(read, kind))
+                names = chain((group.coordinator,), (host.name for host in hosts))
             case Kind.BROKER, Kind.GROUP:
                 names = (each.name for each in groups.listed if str(each.coordinator) == ref.name)
         return (Ref(kind, str(name)) for name in names)

@@ -67,6 +67,7 @@ def key_bar_entries(
     """
     is_topic_screen = _DELETE in offered and _NON_TOPIC_DELETES.isdisjoint(offered)
     misleading = {_CREATE: not is_topic_screen, "chart": "tail-here" not in offered}
+    misleading["why-here"] = "leaders-only" in offered  # The broker may be down.
 
     def entry(name: str) -> KeyEntry:
         """Return a command's key and label."""

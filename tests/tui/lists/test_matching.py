@@ -144,3 +144,23 @@ async def test_a_filter_finds_an_unhealthy_partition_beyond_the_limit_of_the_lis
         await ui.press("5", "tab", "tab")
         for text in ("eu-west-1", "topic:west", "west-1-0"):
             assert ("eu-west-1", 0) in await listed(ui, "problems", text)
+
+
+async def test_words_combine_and_a_group_shares_the_fate_of_its_partitions():
+    details = {
+        name: groups.detail(name, groups.part(index, 5, 5, topic="eu.ledger"))
+        for index, name in enumerate(("first half", "half after first"))
+    }
+    async with console(OUTAGE) as ui:
+        ui.feed.publish(OUTAGE, groups=groups.view(*map(groups.listed, details), details=details))
+        await ui.settle()
+        for screen, text, rows in (
+            ("topics", "led eu", {"eu.ledger"}),
+            ("topics", "!led !safe", {"eu.refunds"}),
+            ("topics", "is:single", {"eu.ledger"}),
+            ("groups", "first half", {"first half"}),
+            ("groups", "half first", set(details)),
+            ("groups", "is:offline", {"half after first"}),
+            ("groups", "broker:2", {"half after first"}),
+        ):
+            assert await listed(ui, screen, text) == rows, text

@@ -98,9 +98,9 @@ class GroupListView(DetailedTableView):
         loaded_count = (
             sum(detail.behind_s is not None for detail in snapshot.details.values()) if is_numeric else 0
         )
-        if self._query.has_qualifiers:
+        if self._query.is_compound:
             self._query.check_names(snapshot.by_name)
-        passing = (yield from self._qualified_groups()) if self._query.has_qualifiers else None
+        passing = (yield from self._qualified_groups()) if self._query.is_compound else None
         matches = self.name_filter.matches if passing is None else passing.__contains__
         cache_key = (id(snapshot.listed), self.sort, self.name_filter.text, loaded_count, passing)
         is_expired = is_numeric and now - self._ordered_at >= RESORT_S

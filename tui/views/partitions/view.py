@@ -222,7 +222,7 @@ class PartitionTableView(TableView):
         """Return the records of only the selected partition for `tail-here`, if the filter names it."""
         if command == "tail-here" and isinstance(key := self.table.cursor_key, tuple):
             is_abbreviated = not (
-                self._query.is_literal or self._query.has_qualifiers or self.name_filter.is_inverse
+                self._query.is_literal or self._query.is_compound or self.name_filter.is_inverse
             )
             if is_abbreviated or key == named_partition(self.name_filter.text, self.state.snapshot.topics):
                 return Location(ScreenName.TAIL, key[0], f"partition={key[1]}")

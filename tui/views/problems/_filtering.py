@@ -11,7 +11,7 @@ from ktui.adapters.cluster._partition_states import State
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.problems.model import Problem
-from ktui.tui._subject import NO_SUBJECT, Subject
+from ktui.tui._subject import NO_SUBJECT, Kind, Subject
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.lists._matching import EffectMatcher
@@ -21,9 +21,9 @@ from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.problems.problem_rows import ProblemListRows
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Line, TextRun, Tone
-from ktui.widgets.text.fitting import cut_start, text_width
+from ktui.widgets.text.fitting import text_width
 
-_MAX_PARTITION_LINES: Final = 6
+_MIN_PARTITION_LINES: Final = 6
 _RANKS: Final = {state.value: rank for rank, state in enumerate(State)}
 
 
@@ -76,33 +76,40 @@ class FilteredProblemRows(ProblemListRows):
 
     def row(self, index: int) -> Row:
         row = super().row(index)
-        worst = next(iter(self.effects[self.problems[index].key]), NO_SUBJECT)
-        if worst.object is None:
+        if not (effects := self.effects[self.problems[index].key]):
             return row
-        fact, name = (
-            f"{worst.states[0] if worst.states else worst.object.kind}: ",
-            safe(worst.object.full_name),
-        )
-        room = max(1, (self._impact_width or 0) - text_width(fact))
-        reason = TextRun(fact + cut_start(name, room), value=fact + name)
+        reason = TextRun(_reason(effects, self._impact_width or 0))
         cells = zip(row.cells, self.columns, strict=True)
         return replace(row, cells=tuple(reason if column.key == "does" else cell for cell, column in cells))
 
 
-def effect_lines(effects: Sequence[Subject], matcher: EffectMatcher, width: int) -> Sequence[Line]:
+def _reason(effects: Sequence[Subject], width: int) -> str:
+    """Name the worst effect if it is the only one of its kind and fits, or else count those that are like it."""
+    ref, states = effects[0].chain[0], effects[0].states
+    count = sum((each.chain[0].kind, each.states) == (ref.kind, states) for each in effects)
+    fact = f"{states[0]}: " if states else "affects "
+    named = fact + safe(ref.full_name)
+    is_named = count == 1 and ref.kind is not Kind.BROKER and text_width(named) <= width
+    return named if is_named else fact + counted(count, ref.kind)
+
+
+def effect_lines(
+    effects: Sequence[Subject], matcher: EffectMatcher, width: int, height: int
+) -> Sequence[Line]:
     """Return a section that lists the unhealthy partitions among the effects, if there are any."""
     snapshot = matcher.relations.state.snapshot
+    limit = max(_MIN_PARTITION_LINES, height // 3)
     refs = [effect.object for effect in effects if effect.object is not None and effect.object.indexes]
     worst = [
         (topic, index)
-        for ref in refs[:_MAX_PARTITION_LINES]
+        for ref in refs[:limit]
         if (topic := snapshot.topics.get(ref.name))
-        for index in ref.indexes[:_MAX_PARTITION_LINES]
+        for index in ref.indexes[:limit]
         if index < topic.partition_count
     ]
     if not worst:
         return ()
     total = sum(len(ref.indexes) for ref in refs)
     title = TextRun(f"Effect on {counted(total, 'matching partition')}", Tone.TITLE)
-    lines = partition_lines(worst, BrokerStates.from_snapshot(snapshot), width, _MAX_PARTITION_LINES, total)
+    lines = partition_lines(worst, BrokerStates.from_snapshot(snapshot), width, limit, total)
     return (heading((title,), width), *lines, ())

@@ -100,6 +100,7 @@ class ProblemsView(DetailedTableView):
         "next-tab": "by topic, partition",
         "put-off": "snooze",
         "filter": "filter",
+        "tail-here": "tail",
         "log-levels": "log levels",
         "elect": "elect leaders",
     }
@@ -278,7 +279,7 @@ class ProblemsView(DetailedTableView):
             model = self.table.model
             effects = model.effects.get(problem.key, ()) if isinstance(model, FilteredProblemRows) else ()
             return (
-                *effect_lines(effects, self._effect_matcher(), width),
+                *effect_lines(effects, self._effect_matcher(), width - 1, self.detail_height),
                 problem_heading(problem, state.snapshot, state.now(), width),
                 *body,
                 *(((), *events) if events else ()),
@@ -303,7 +304,9 @@ class ProblemsView(DetailedTableView):
         is_by_topic = isinstance(model, topic_problems.TopicProblemRows)
         noun = "topic" if is_by_topic else "partition"
         if not model.count:
-            return (TextRun(f"No affected {noun}s", Tone.TITLE),)
+            return (
+                TextRun(f"No {'affected' if self.name_filter.is_empty else 'matching'} {noun}s", Tone.TITLE),
+            )
         text, troubled = counted(model.count, noun), self.state.snapshot.topics.health.troubled
         if is_by_topic and troubled and self.name_filter.is_empty and self._stalls is None:
             text = f"{counted(troubled, 'partition')} in {text}"
@@ -344,6 +347,15 @@ class ProblemsView(DetailedTableView):
             others = counted(len(self.state.problems.counted_problems), "other problem")
             return f"No partitions have problems. Press {self.state.key('problems')} to see {others}."
         return no_problems_message(snapshot, self.state.problems, elect_key=self.state.hint("elect"))
+
+    def priority_keys(self) -> Mapping[str, str]:
+        """Return the key bar's labels. A diagnosis comes first only for a lagging group or a slow broker."""
+        problem = self._selected_problem
+        if problem is not None and (
+            problem.about.group is not None or problem.kind is ProblemKind.SLOW_BROKER
+        ):
+            return self.KEYS
+        return {name: label for name, label in self.KEYS.items() if name != "why-here"}
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including the suggested next step for the selected problem."""

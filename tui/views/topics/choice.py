@@ -155,4 +155,4 @@ class TopicChoice(TopicsView):
 def _split_filter(text: str) -> tuple[str, str]:
     """Split the text into a filter for topics and one for records. After a qualifier, all of it is for topics."""
     first, _, rest = text.strip().partition(" ")
-    return (text, "") if Query(NameFilter(first)).has_qualifiers else (first, rest)
+    return (text, "") if Query(NameFilter(first)).is_compound else (first, rest)

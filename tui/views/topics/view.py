@@ -333,7 +333,7 @@ class TopicsView(DetailedTableView):
 
     def _build_predicate(self) -> Callable[[Topic], bool]:
         """Return a function that tests whether a topic passes the name, internal and problems-only filters."""
-        has_qualifiers, matches = self._query.has_qualifiers, self.name_filter.matches
+        is_compound, matches = self._query.is_compound, self.name_filter.matches
         hides_internal, problems_only = self._is_hiding_internal, self._problems_only
         stalls = lasting_stalls(self.state.snapshot)
 
@@ -343,7 +343,7 @@ class TopicsView(DetailedTableView):
                 return False
             if problems_only and not (has_problem(topic, stalls) or topic.is_deleting):
                 return False
-            return self._topic_matcher.matches_topic(topic) if has_qualifiers else matches(topic.name)
+            return self._topic_matcher.matches_topic(topic) if is_compound else matches(topic.name)
 
         return passes_filters
 
