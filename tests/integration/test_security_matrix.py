@@ -139,7 +139,7 @@ def failures() -> dict[str, Failure]:
             "TLS",
             "tls",
             ("TLS", "certificate was rejected", "add the server's CA certificate"),
-            (("ssl.truststore.location", "unused"),),
+            (("ssl.truststore.location", "# unused"),),
         ),
         "no-client-certificate": Failure("MTLS", "tls", ("TLS", "client certificate", "set a client certificate")),
         "client-expired": Failure(
