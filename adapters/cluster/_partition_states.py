@@ -87,6 +87,12 @@ def stalled_partitions(topic: Topic, stalls: Stalls | None) -> list[int]:
     return stalls._indexes_in(topic.name) if stalls else []
 
 
+def offline_partitions(topic: Topic) -> list[int]:
+    """Return the indexes of the topic's offline partitions, in order."""
+    troubles = topic.troubles() if topic.health.offline else ()
+    return [index for index, which in troubles if which is PartitionClass.OFFLINE]
+
+
 def has_problem(topic: Topic, stalls: Stalls | None) -> bool:
     """Return whether one of the topic's partitions is stalled or has a class other than OK."""
     return bool(topic.health.troubled or (stalls and stalls.count_in(topic.name)))

@@ -58,9 +58,9 @@ def test_group_partition_rows_are_built_on_demand(monkeypatch: pytest.MonkeyPatc
     made: list[GroupPartition] = []
     make = group_rows._partition_row
 
-    def counted(one: GroupPartition, status: TextRun) -> Row:
+    def counted(one: GroupPartition, status: TextRun, *, is_offline: bool) -> Row:
         made.append(one)
-        return make(one, status)
+        return make(one, status, is_offline=is_offline)
 
     monkeypatch.setattr(group_rows, "_partition_row", counted)
     parts = [replace(part(index, 5, 9), topic=topic) for topic in ("orders", "other") for index in range(900)]

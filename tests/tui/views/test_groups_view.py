@@ -5,10 +5,12 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, ReadFailure
+from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, NO_INTEREST, GroupInterest, GroupsSnapshot
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.resources.groups import SelectedGroup
-from tests.tui.builders import NOW, small
+from ktui.tui.views.topic.group_rows import row as topic_group_row
+from tests.tui.builders import NOW, kraft, partition, small, topic
 from tests.tui.group_builders import BILLING, READER, detail, listed, part, topic_consumers, view
 from tests.tui.harness import Console, console
 
@@ -254,3 +256,23 @@ async def test_empty_group_list_explains_that_the_offsets_topic_cannot_be_create
         await ui.press("6")
         await publish_groups(ui, replace(EMPTY_GROUPS, is_listed=True))
         assert "No groups: __consumer_offsets cannot be created. Press 5 for the cause." in ui.text
+
+
+async def test_an_offline_partition_shows_wherever_its_group_does() -> None:
+    orders = topic("orders", [partition(0, [1]), partition(1, [2], [])])
+    parts = [part(index, 60, 100, status=LagStatus.STOPPED, member=None) for index in (0, 1)]
+    details = {"billing": detail("billing", *parts, members=()), "spared": detail("spared", parts[0])}
+    groups = view(listed("billing", "Empty"), listed("spared"), details=details)
+    async with console(kraft([orders]), size=(120, 40)) as ui:
+        await ui.press("6")
+        await publish_groups(ui, groups)
+        assert all(text in ui.line_with("≥80") for text in ("✕", "billing", "1 offline"))
+        assert "offline" not in ui.line_with("spared")
+        assert ui.line_with("≥40").split()[:4] == ["orders-1", "60", "offline", "≥40"]
+        assert "start them" not in ui.text
+        await ui.press("enter")
+        assert {"?", "offline"} <= set(ui.line_with("≥40").split())
+        assert "offline" not in ui.line_with(" 100 ")
+    assert [
+        bool(topic_group_row(name, "orders", groups, kraft([orders]).topics).sign) for name in details
+    ] == [True, False]

@@ -17,6 +17,9 @@ from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
 from ktui.tui._subject import Kind, Subject, partition_subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
+from ktui.tui.cells._offline_lag import (
+    offline_in,
+)
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.resources.connectors import SelectedConnector
@@ -188,7 +191,9 @@ class ConnectorView(TabbedView):
                 return page_rows.topic_rows(connector, response or (), state.snapshot.topics, matches)
             case ConnectorTab.OFFSETS if self._shows_group_offsets:
                 return group_rows.partition_rows(
-                    () if self._group_detail is None else self._group_detail.parts or (), matches
+                    () if self._group_detail is None else self._group_detail.parts or (),
+                    matches,
+                    offline=offline_in(self._group_detail, state.snapshot.topics),
                 )
             case ConnectorTab.OFFSETS:
                 return page_rows.offset_rows(response or (), matches)

@@ -8,7 +8,13 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.common.formats import counted
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupType
-from ktui.tui.cells.lag_cells import committed_cell, is_behind, part_lag_cell, time_lag_cell
+from ktui.tui.cells._offline_lag import (
+    NONE_OFFLINE,
+    OFFLINE_CELL,
+    Offline,
+    end_and_lag,
+)
+from ktui.tui.cells.lag_cells import committed_cell, is_behind, time_lag_cell
 from ktui.tui.text.formats import number
 from ktui.tui.text.names import short_partition
 from ktui.tui.text.sanitise import safe
@@ -44,7 +50,9 @@ class GroupDetailOptions(NamedTuple):
     group_type: GroupType | None = None
 
 
-def group_lines(detail: GroupDetail, look: GroupDetailOptions, width: int, height: int) -> Sequence[Line]:
+def group_lines(
+    detail: GroupDetail, look: GroupDetailOptions, width: int, height: int, offline: Offline = NONE_OFFLINE
+) -> Sequence[Line]:
     """Return a group's heading, warnings and partitions, plus a lag chart if it is lagging and there is space.
 
     Returns no lines while the group's offsets are unknown.
@@ -55,14 +63,14 @@ def group_lines(detail: GroupDetail, look: GroupDetailOptions, width: int, heigh
     counts = f"  {counted(len(detail.parts), 'partition')}{members}"
     title = heading((TextRun(safe(detail.name), Tone.TITLE), TextRun(counts, Tone.MUTED)), width)
     messages = (
-        *lag_advice(detail, look.keymap),
+        *lag_advice(detail, look.keymap, offline),
         *offset_warnings(
             detail.parts, look.kept_for, group_type=look.group_type, uncommitted=detail.uncommitted
         ),
     )
     wrapped = [(_INDENT, *line) for message in messages for line in wrap_line(message, width - _INDENT_WIDTH)]
     available_height = max(1, height - 1 - len(wrapped))
-    table = _partition_table(detail.parts, available_height)
+    table = _partition_table(detail.parts, available_height, offline)
     table_width = max(map(cell_width, table)) + _GAP
     size = LagChartSize(width - table_width, min(available_height - 1, _MAX_CHART_HEIGHT), look.glyphs)
     chart: Sequence[Line] = ()
@@ -71,16 +79,28 @@ def group_lines(detail: GroupDetail, look: GroupDetailOptions, width: int, heigh
     return (title, *wrapped, *join_side_by_side(table, chart, table_width))
 
 
-def _partition_table(parts: Sequence[GroupPartition], available_height: int) -> Sequence[Line]:
-    """Return a table of as many partitions as fit, sorted by displayed time lag and then by lag, highest first."""
+def _partition_table(
+    parts: Sequence[GroupPartition], available_height: int, offline: Offline
+) -> Sequence[Line]:
+    """Return a table of as many partitions as fit: the offline ones, then by highest displayed time lag and lag."""
     worst = sorted(
-        parts, key=lambda part: (-_rounded_time_lag(part), -(part.lag or 0), part.topic, part.index)
+        parts,
+        key=lambda part: (
+            (part.topic, part.index) not in offline,
+            -_rounded_time_lag(part),
+            -(part.lag or 0),
+            part.topic,
+            part.index,
+        ),
     )
     shown = worst if len(worst) < available_height else worst[: max(1, available_height - 2)]
     longest = max(cell_width((TextRun(_partition_name(part)),)) for part in shown)
     name_width = min(_MAX_NAME_WIDTH, max(_MIN_NAME_WIDTH, longest + 1))
     topics = tuple(sorted({part.topic for part in parts}))
-    lines = (_header_line(name_width), *(_partition_line(part, topics, name_width) for part in shown))
+    lines = (
+        _header_line(name_width),
+        *(_partition_line(part, topics, name_width, offline) for part in shown),
+    )
     remaining = len(worst) - len(shown)
     return (*lines, (_INDENT, TextRun(f"and {number(remaining)} more", Tone.MUTED))) if remaining else lines
 
@@ -101,13 +121,14 @@ def _partition_name(part: GroupPartition) -> str:
     return f"{safe(part.topic)}-{part.index}"
 
 
-def _partition_line(part: GroupPartition, topics: tuple[str, ...], name_width: int) -> Line:
+def _partition_line(part: GroupPartition, topics: tuple[str, ...], name_width: int, offline: Offline) -> Line:
     """Format a partition's name, committed offset, end offset, lag, time lag and consumer."""
-    member = part.member
+    member, is_offline = part.member, (part.topic, part.index) in offline
+    end, lag = end_and_lag(part, is_offline=is_offline)
     cells = (
         TextRun(committed_cell(part).text),
-        TextRun(number(part.end)),
-        part_lag_cell(part),
+        OFFLINE_CELL if is_offline else TextRun(end),
+        lag,
         time_lag_cell(part),
     )
     fitted = (run for cell in cells for run in fit_line(cell, _NUMBER_WIDTH, Align.RIGHT))

@@ -11,14 +11,21 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.groups._topology import Topology
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, LagStatus, Member
 from ktui.tui.cells._names import names_or_count
+from ktui.tui.cells._offline_lag import (
+    NONE_OFFLINE,
+    OFFLINE_CELL,
+    OFFLINE_SYMBOL,
+    Offline,
+    end_and_lag,
+    offline_count_cell,
+    total_lag_cell,
+)
 from ktui.tui.cells.group_cells import group_state, group_type_label, state_cell
 from ktui.tui.cells.lag_cells import (
     NONE,
     catch_up_cell,
     committed_cell,
     is_late,
-    lag_cell,
-    part_lag_cell,
     status_cell,
     time_lag_cell,
     trend_cell,
@@ -64,6 +71,7 @@ def summary_lines(
     kept_for: RetentionLookup = lambda topic: None,
     *,
     is_stale: bool = False,
+    offline: Offline = NONE_OFFLINE,
 ) -> tuple[Line, ...]:
     """Return two lines with a group's state and lag, followed by its topology, warnings and any missing data."""
     description = None if detail is None else detail.seen
@@ -77,8 +85,9 @@ def summary_lines(
         (
             state_cell(group_state(group, detail)),
             TextRun(f"   {members}{assignor}   coordinator: broker {group.coordinator}", Tone.MUTED),
+            *((TextRun("   "), offline_count_cell(offline)) if offline else ()),
         ),
-        _lag_line(detail, is_stale=is_stale),
+        _lag_line(detail, offline, is_stale=is_stale),
         *_topology_lines(None if description is None else description.topology),
         *offset_warnings(
             () if detail is None else detail.parts or (),
@@ -92,7 +101,7 @@ def summary_lines(
     return tuple(lines)
 
 
-def _lag_line(detail: GroupDetail | None, *, is_stale: bool) -> Line:
+def _lag_line(detail: GroupDetail | None, offline: Offline, *, is_stale: bool) -> Line:
     """Return the line with a group's time lag, lag, trend and status."""
     if detail is not None and detail.parts == () and not detail.is_partial and not is_stale:
         return (TextRun("no committed offsets", Tone.MUTED),)
@@ -101,7 +110,7 @@ def _lag_line(detail: GroupDetail | None, *, is_stale: bool) -> Line:
         TextRun("time lag ", Tone.MUTED),
         time_lag_cell(detail),
         TextRun("   lag ", Tone.MUTED),
-        lag_cell(detail),
+        total_lag_cell(detail, offline),
         TextRun("   trend ", Tone.MUTED),
         trend_cell(None if detail is None else detail.trend, lag),
         *((TextRun("   catch-up ", Tone.MUTED), catch_up_cell(detail)) if lag else ()),
@@ -138,10 +147,14 @@ class GroupPartitionRows(NamedRows):
         *,
         is_empty: bool = False,
         is_stale: bool = False,
+        offline: Offline = NONE_OFFLINE,
     ) -> None:
+        self._offline = offline
         self._is_empty, self._is_stale = is_empty, is_stale
         self._topics = topics = set(filter(matches, {part.topic for part in parts}))
         self._parts = [part for part in parts if part.topic in topics]
+        if offline:
+            self._parts.sort(key=lambda part: (part.topic, part.index) not in offline)
 
     @property
     def count(self) -> int:
@@ -152,7 +165,7 @@ class GroupPartitionRows(NamedRows):
         status = (
             TextRun("unknown", Tone.WARN) if self._is_stale else status_cell(part, is_empty=self._is_empty)
         )
-        return _partition_row(part, status)
+        return _partition_row(part, status, is_offline=(part.topic, part.index) in self._offline)
 
     def column_names(self, key: str) -> NameParts:
         if key == "topic":
@@ -172,10 +185,14 @@ class GroupPartitionRows(NamedRows):
 
 
 def partition_rows(
-    parts: Iterable[GroupPartition], matches: Callable[[str], bool], *, is_empty: bool = False
+    parts: Iterable[GroupPartition],
+    matches: Callable[[str], bool],
+    *,
+    is_empty: bool = False,
+    offline: Offline = NONE_OFFLINE,
 ) -> list[Row]:
     """Return a list with a row for each of a group's partitions whose topic matches."""
-    rows = GroupPartitionRows(tuple(parts), matches, is_empty=is_empty)
+    rows = GroupPartitionRows(tuple(parts), matches, is_empty=is_empty, offline=offline)
     return [rows.row(index) for index in range(rows.count)]
 
 
@@ -184,22 +201,23 @@ def sort_lagging_first(parts: Iterable[GroupPartition]) -> list[GroupPartition]:
     return sorted(parts, key=lambda part: not (is_late(part) or part.status in _UNHEALTHY_STATUSES))
 
 
-def _partition_row(part: GroupPartition, status: TextRun) -> Row:
+def _partition_row(part: GroupPartition, status: TextRun, *, is_offline: bool) -> Row:
     """Return the table row for a partition's offsets, lag, status and consumer."""
     member = part.member
+    end, lag = end_and_lag(part, is_offline=is_offline)
     cells = (
         TextRun(safe(part.topic)),
         TextRun(str(part.index)),
         committed_cell(part),
-        TextRun(number(part.end), Tone.MUTED),
-        part_lag_cell(part),
+        TextRun(end, Tone.MUTED),
+        lag,
         time_lag_cell(part),
         trend_cell(part.trend, part.lag),
-        _no_commit_cell(part) if part.committed is None else status,
+        OFFLINE_CELL if is_offline else _no_commit_cell(part) if part.committed is None else status,
         TextRun(NONE if member is None else safe(member.client_id), Tone.MUTED),
         TextRun(NONE if member is None else safe(member.host), Tone.MUTED),
     )
-    return Row((part.topic, part.index), cells)
+    return Row((part.topic, part.index), cells, sign=OFFLINE_SYMBOL if is_offline else "")
 
 
 def _no_commit_cell(part: GroupPartition) -> TextRun:

@@ -18,6 +18,9 @@ from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.tui._subject import NO_SUBJECT, Kind, Ref, Subject, partition_subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection, group_by_topic
+from ktui.tui.cells._offline_lag import (
+    offline_in,
+)
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.new_files import write_new_files
 from ktui.tui.resources.groups import SelectedGroup
@@ -123,8 +126,11 @@ class GroupView(PageTabView, TabbedView):
         group, detail = self._group, self._detail
         retention = retention_lookup(self.state.snapshot.topics, self.state.snapshot.sizes)
         is_stale = group is not None and self.state.groups.is_stale(group)
+        offline = offline_in(detail, self.state.snapshot.topics)
         lines = (
-            group_rows.summary_lines(group, detail, retention, is_stale=is_stale) if group is not None else ()
+            group_rows.summary_lines(group, detail, retention, is_stale=is_stale, offline=offline)
+            if group is not None
+            else ()
         )
         self.show_facts(lines)
         self._display_active_table()
@@ -148,7 +154,11 @@ class GroupView(PageTabView, TabbedView):
         group = self.state.groups.by_name.get(detail.name)
         is_stale = group is not None and self.state.groups.is_stale(group)
         return group_rows.GroupPartitionRows(
-            parts, matches, is_empty=not has_members(detail), is_stale=is_stale
+            parts,
+            matches,
+            is_empty=not has_members(detail),
+            is_stale=is_stale,
+            offline=offline_in(detail, self.state.snapshot.topics),
         )
 
     def _empty_text(self, group: GroupListing | None, detail: GroupDetail | None) -> str:

@@ -13,6 +13,10 @@ from ktui.adapters.common.formats import and_more, counted
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupType, LagStatus
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME, key_text
+from ktui.tui.cells._offline_lag import (
+    NONE_OFFLINE,
+    Offline,
+)
 from ktui.tui.cells.lag_cells import STATUS_TONE
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
@@ -130,12 +134,17 @@ def _uncommitted_lines(keys: Sequence[TopicPartition]) -> Iterator[Line]:
         yield (TextRun(f"No committed offset, so the lag is unknown: {names}{more}.", Tone.MUTED),)
 
 
-def lag_advice(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterator[Line]:
+def lag_advice(
+    detail: GroupDetail, keymap: Mapping[str, str] | None, offline: Offline = NONE_OFFLINE
+) -> Iterator[Line]:
     """Yield a line that says why a group is not keeping up and what to do, or nothing for other statuses.
 
     The advice is omitted if `keymap` is None, as it is in a replay.
     """
     diagnose_key = key_text(BY_NAME["why-here"], keymap or {})
+    if offline:
+        yield _offline_advice(detail, len(offline), None if keymap is None else diagnose_key)
+        return
     match detail.status:
         case LagStatus.OK if detail.standby_of is not None:
             yield (
@@ -163,6 +172,15 @@ def lag_advice(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterato
             return
     advice = () if keymap is None else (TextRun(f"Next: {action}", Tone.NORMAL),)
     yield (TextRun(f"{problem}  ", STATUS_TONE[detail.status]), *advice)
+
+
+def _offline_advice(detail: GroupDetail, count: int, diagnose_key: str | None) -> Line:
+    """Return the advice for a group with offline partitions, which no change to its consumers can fix."""
+    stopped = ", and no consumers are running" if detail.status is LagStatus.STOPPED else ""
+    problem = TextRun(f"{counted(count, 'offline partition')} cannot be consumed{stopped}.  ", Tone.BAD)
+    if diagnose_key is None:
+        return (problem,)
+    return (problem, TextRun(f"Next: press {diagnose_key} to see which broker must return."))
 
 
 def _warning_line(message: str, tone: Tone) -> Line:

@@ -10,16 +10,24 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.acls.model import quote_if_padded
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.steps import Steps, sorted_in_steps
 from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
 from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.tui.cells._offline_lag import (
+    NONE_OFFLINE,
+    OFFLINE_SYMBOL,
+    Offline,
+    offline_count_cell,
+    offline_in,
+    total_lag_cell,
+)
 from ktui.tui.cells.group_cells import group_state, group_type_label, members_cell, state_cell
 from ktui.tui.cells.lag_cells import (
     NO_MEMBERS,
     READING,
     catch_up_cell,
     is_late,
-    lag_cell,
     lag_history_cell,
     pace_cells,
     status_cell,
@@ -66,10 +74,15 @@ class GroupRows(NamedRows):
     """The row model of the group list. Rows are built on demand and keyed by group name."""
 
     def __init__(
-        self, groups: Sequence[GroupListing], view: GroupsSnapshot, spark_width: int = SPARKS.narrow
+        self,
+        groups: Sequence[GroupListing],
+        view: GroupsSnapshot,
+        spark_width: int = SPARKS.narrow,
+        topics: TopicMap | None = None,
     ) -> None:
         self.groups = groups
         self._snapshot = view
+        self._topics = topics
         self._spark_width = spark_width
         self._index_by_name: dict[str, int] | None = None
         self._names: list[str] | None = None
@@ -80,7 +93,8 @@ class GroupRows(NamedRows):
 
     def row(self, index: int) -> Row:
         group = self.groups[index]
-        return group_row(group, self._snapshot.details.get(group.name), self._snapshot, self._spark_width)
+        detail = self._snapshot.details.get(group.name)
+        return group_row(group, detail, self._snapshot, self._spark_width, offline_in(detail, self._topics))
 
     def column_names(self, key: str) -> NameParts:
         if key != "name":
@@ -96,22 +110,29 @@ class GroupRows(NamedRows):
             self._index_by_name = {group.name: row for row, group in enumerate(self.groups)}
         return self._index_by_name.get(key) if isinstance(key, str) else None
 
-    def over(self, view: GroupsSnapshot, spark_width: int) -> GroupRows:
+    def over(self, view: GroupsSnapshot, spark_width: int, topics: TopicMap | None = None) -> GroupRows:
         """Return a model with the same groups in the same order, but with details from a newer snapshot."""
-        rows = GroupRows(self.groups, view, spark_width)
+        rows = GroupRows(self.groups, view, spark_width, topics)
         rows._index_by_name, rows._names = self._index_by_name, self._names
         return rows
 
 
-def group_row(group: GroupListing, detail: GroupDetail | None, view: GroupsSnapshot, spark_width: int) -> Row:
+def group_row(
+    group: GroupListing,
+    detail: GroupDetail | None,
+    view: GroupsSnapshot,
+    spark_width: int,
+    offline: Offline = NONE_OFFLINE,
+) -> Row:
     """Return the table row for a group. `detail` is None until the group has been polled."""
     is_stale = view.is_stale(group)
     lag = None if detail is None or not detail.parts else detail.lag
+    status = offline_count_cell(offline) if offline else group_status_cell(group, detail)
     cells = (
         TextRun(safe(quote_if_padded(group.name)), Tone.MUTED if is_stale else Tone.NORMAL, value=group.name),
-        TextRun("unknown", Tone.WARN) if is_stale else group_status_cell(group, detail),
+        TextRun("unknown", Tone.WARN) if is_stale else status,
         time_lag_cell(detail),
-        lag_cell(detail),
+        total_lag_cell(detail, offline),
         trend_cell(None if detail is None else detail.trend, lag),
         lag_history_cell(() if detail is None else detail.past, spark_width),
         *pace_cells(detail),
@@ -120,7 +141,7 @@ def group_row(group: GroupListing, detail: GroupDetail | None, view: GroupsSnaps
         TextRun(group_type_label(group), Tone.MUTED),
         TextRun(str(group.coordinator), Tone.WARN if is_stale else Tone.MUTED),
     )
-    return Row(group.name, cells, sign=STALE_SYMBOL if is_stale else "")
+    return Row(group.name, cells, sign=OFFLINE_SYMBOL if offline else STALE_SYMBOL if is_stale else "")
 
 
 def group_status_cell(group: GroupListing, detail: GroupDetail | None) -> TextRun:

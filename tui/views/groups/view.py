@@ -13,6 +13,9 @@ from ktui.adapters.groups.model import GroupListing
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest, GroupsSnapshot
 from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells._offline_lag import (
+    offline_in,
+)
 from ktui.tui.cells._row_filter import displayed_states
 from ktui.tui.cells.group_cells import group_state
 from ktui.tui.cells.lag_cells import LATE, is_behind
@@ -113,7 +116,7 @@ class GroupListView(DetailedTableView):
                 rows.GroupRows(groups, snapshot),
                 now,
             )
-        return self._cached_rows.over(snapshot, self.spark_width)
+        return self._cached_rows.over(snapshot, self.spark_width, self.state.snapshot.topics)
 
     def _qualified_groups(self) -> Steps[frozenset[str]]:
         """Incrementally find the groups that pass a filter with qualifiers."""
@@ -157,7 +160,8 @@ class GroupListView(DetailedTableView):
             glyphs,
             None if group is None else group.type,
         )
-        return group_lines(detail, options, self.size.width, self.detail_height)
+        offline = offline_in(detail, self.state.snapshot.topics)
+        return group_lines(detail, options, self.size.width, self.detail_height, offline)
 
     def title(self) -> Line:
         name = TextRun("Groups", Tone.TITLE)

@@ -5,9 +5,13 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells._derived_table import MainTable, exported_in_order, with_cells, with_value
+from ktui.tui.cells._offline_lag import (
+    offline_in,
+)
 from ktui.tui.cells.group_cells import group_state, state_cell
 from ktui.tui.cells.lag_cells import READING, catch_up_cell, status_cell
 from ktui.tui.cells.values import cell_value
@@ -29,16 +33,17 @@ COLUMNS: Final = exported_in_order(
 _NO_COORDINATOR: Final = -1
 
 
-def row(name: str, topic: str, view: GroupsSnapshot) -> Row:
+def row(name: str, topic: str, view: GroupsSnapshot, topics: TopicMap | None = None) -> Row:
     """Build the row for a group's state and lag on one topic, keyed by group name."""
     group, detail = view.by_name.get(name), view.details.get(name)
     topic_detail = None if detail is None else _restrict_to_topic(detail, topic)
     listing = group or GroupListing(name, _NO_COORDINATOR, None, "", None)
-    main = group_table.group_row(listing, topic_detail, view, spark_width=0)
+    offline = offline_in(topic_detail, topics)
+    main = group_table.group_row(listing, topic_detail, view, spark_width=0, offline=offline)
     cells = _MAIN.cells(main)
     status = None if view.is_stale(listing) else cell_value(status_cell(topic_detail), _STATUS)
     cells |= {
-        "status": with_value(cells["state"], status),
+        "status": cells["state"] if offline else with_value(cells["state"], status),
         "state": state_cell(None if group is None else group_state(group, detail)),
         "left": catch_up_cell(topic_detail),
         "members": _member_count_cell(detail, topic),

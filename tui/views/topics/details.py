@@ -11,12 +11,15 @@ from typing import Final
 from ktui.adapters.cluster.health import ALL_HEALTHY
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.partitions import partition_at
-from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.formats import counted
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
 from ktui.adapters.dead_letters.names import has_dead_letter_name
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.frozen import frozen
+from ktui.tui.cells._offline_lag import (
+    OFFLINE_SYMBOL,
+)
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.cells.rates import OF_PARTITIONS, RateRenderer, shared_scale_max
@@ -155,7 +158,7 @@ def _consumer_lines(topic: Topic, context: TopicDetailContext, width: int, heigh
         return ((TextRun(f"   {message}", Tone.MUTED),),)
     max_rows = height - 1
     shown = consumers if len(consumers) <= max_rows else consumers[: max_rows - 1]
-    rows = (_consumer_row(consumer, topic.name, context.groups) for consumer in shown)
+    rows = (_consumer_row(consumer, topic, context.groups) for consumer in shown)
     omitted = len(consumers) - len(shown)
     more: Sequence[Line] = (
         ((TextRun(f"   and {counted(omitted, 'more group')}", Tone.MUTED),),) if omitted else ()
@@ -181,10 +184,11 @@ def _source_connector_lines(topic: Topic, connectors: ConnectorsSnapshot) -> Ite
         yield (TextRun("   Written by connector ", Tone.MUTED), name, failed)
 
 
-def _consumer_row(consumer: TopicConsumer, topic: str, groups: GroupsSnapshot) -> Row:
+def _consumer_row(consumer: TopicConsumer, topic: Topic, groups: GroupsSnapshot) -> Row:
     """Build the row for a consumer group or a failed sink connector."""
     if not consumer.is_connector:
-        return replace(group_rows.row(consumer.name, topic, groups), sign=consumer.sign)
+        row = group_rows.row(consumer.name, topic.name, groups, TopicMap.of([topic]))
+        return row if row.sign == OFFLINE_SYMBOL else replace(row, sign=consumer.sign)
     blank = (TextRun(""),) * (len(group_rows.COLUMNS) - 2)
     cells = (TextRun(safe(consumer.name)), TextRun("connector failed", consumer.sign.tone), *blank)
     return Row(consumer.name, cells, sign=consumer.sign)

@@ -38,7 +38,9 @@ class GroupsTab(TopicTab):
             self.table.show(EMPTY_MODEL)
             return
         names = sorted(consumers.names)
-        self.table.show(TupleModel([rows.row(name, topic.name, groups) for name in names]))
+        self.table.show(
+            TupleModel([rows.row(name, topic.name, groups, self.state.snapshot.topics) for name in names])
+        )
 
     def _empty_text(self) -> str:
         """Return the message that explains why the table has no rows."""
