@@ -18,7 +18,8 @@ from ktui.tui.views.view import View
 def open_help(app: App[Any], dispatch: CommandDispatcher, view: View, screen: str) -> None:
     """Show the actions of a view, with its legend and the full reference one key further."""
     state, offered, keymap = view.state, dispatch.offered(), dispatch.keymap
-    actions = screen_actions(view.ABOUT, view.priority_keys(), offered, keymap)
+    unlock = {"lock": "unlock"} if state.settings.lock.is_locked else {}
+    actions = screen_actions(view.ABOUT, {**view.priority_keys(), **unlock}, offered, keymap)
     labels = view._key_labels()
     actions = [each._replace(label=labels.get(each.command.name, each.label)) for each in actions]
     others = other_actions(actions, offered, keymap)

@@ -297,6 +297,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
                 has_way_back=can_go_back,
                 first=first,
                 labels=self.pages.view._key_labels(),
+                is_locked=self.state.settings.lock.is_locked,
             )
         )
 

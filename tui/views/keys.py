@@ -59,6 +59,7 @@ def key_bar_entries(
     has_way_back: bool,
     first: Mapping[str, str] = NO_PRIORITY_KEYS,
     labels: Mapping[str, str] = NO_PRIORITY_KEYS,
+    is_locked: bool = False,
 ) -> tuple[KeyEntry, ...]:
     """Return the key hints that fit into `width` cells, most useful first. A wider bar never shows fewer.
 
@@ -75,6 +76,8 @@ def key_bar_entries(
         return key_text(command, keymap), labels.get(name) or first.get(name, command.title)
 
     fixed_entries = [entry(name) for name in _ALWAYS_SHOWN if name not in first]
+    if is_locked and "lock" in offered and keymap.get("lock") != "":  # It stands for the hidden changes.
+        fixed_entries.insert(0, (entry("lock")[0], "unlock"))
     fixed_entries.append((entry("quit")[0], "back" if has_way_back else "quit"))
     while len(fixed_entries) > 1 and not _fits(fixed_entries, width):
         fixed_entries.pop(0)

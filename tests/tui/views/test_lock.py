@@ -66,3 +66,13 @@ async def test_read_only_console_can_never_be_unlocked() -> None:
         await ui.type("lock")
         await ui.press("enter")
         await ui.until(lambda: "This console is read-only." in ui.text)
+
+
+async def test_the_key_bar_and_the_help_offer_to_unlock_only_while_changes_are_locked() -> None:
+    async with console(small(), size=(80, 24), lock=WriteLock(is_locked=False)) as ui:
+        await ui.press("3")
+        assert "unlock" not in ui.keys
+        await ui.press("L")
+        await ui.until(lambda: "L unlock" in ui.keys)
+        await ui.press("question_mark")
+        await ui.until(lambda: any(line.strip("│ ").split()[:2] == ["L", "unlock"] for line in ui.lines))
