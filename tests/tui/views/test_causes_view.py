@@ -241,3 +241,12 @@ async def test_lag_diagnosis_immediately_reports_an_already_detected_open_transa
         await ui.until(lambda: "holds back 40 offsets" in " ".join(ui.text.split()))
         await ui.press("enter")
         assert ui.app.page_stack.here == Location("topic", "orders", "producers")
+
+
+async def test_partitions_without_a_commit_are_named_beside_a_cause(
+    responses: list[GroupFacts | AdapterError],
+) -> None:
+    responses[0] = replace(STUCK, unclaimed=(("orders", 4),))
+    async with console(small(), cluster=CLUSTER) as ui:
+        await open_causes(ui)
+        await ui.until(lambda: "stuck on one record" in ui.text and "orders-4" in ui.text)

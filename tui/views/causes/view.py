@@ -33,6 +33,7 @@ from ktui.tui.views.causes.explanations import (
     lag_start_time,
     no_cause_message,
     pending_diagnosis_message,
+    uncommitted_partitions_message,
     without_masked_keys,
 )
 from ktui.tui.views.detailed_table import DetailedTableView
@@ -42,6 +43,7 @@ from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
 from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
@@ -50,6 +52,7 @@ PERIOD_S: Final = 2.0
 RESPONSE_TIMEOUT_S: Final = 5.0
 MAX_DIAGNOSIS_AGE_S: Final = 10.0
 """The age after which a diagnosis from an earlier visit is no longer shown."""
+_INDENT: Final = TextRun("   ")
 _MAX_KEY_BYTES: Final = 20
 
 
@@ -203,7 +206,12 @@ class CausesView(PageTabView, DetailedTableView):
         selected, diagnosis = self._selected_finding, self._diagnosis
         if selected is None or diagnosis is None:
             return ()
-        return tuple(rows.finding_detail_lines(selected, diagnosis.facts.now, self.size.width))
+        facts, width = diagnosis.facts, self.size.width
+        lines = list(rows.finding_detail_lines(selected, facts.now, width))
+        if facts.unclaimed and (caveat := uncommitted_partitions_message(facts)):
+            wrapped = wrap_line((TextRun(caveat, Tone.MUTED),), width - len(_INDENT.text))
+            lines += [(_INDENT, *line) for line in wrapped]
+        return tuple(lines)
 
     def title(self) -> Line:
         name = TextRun(f"Why is {safe(quote_if_padded(self._group))} lagging?", Tone.TITLE)
