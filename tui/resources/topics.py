@@ -20,7 +20,16 @@ if TYPE_CHECKING:
 
 
 def complete_topic_name(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
-    """Yield the printable topic names that start with the prefix `start`, in sorted order."""
+    """Yield the printable topic names that start with `start`, or else those that contain it, in sorted order."""
+    if any(_names_with_prefix(snapshot, start)):
+        yield from _names_with_prefix(snapshot, start)
+        return
+    word = start.lower()
+    for chunk in snapshot.topics.chunks:
+        yield from (name for name in chunk.names if word in name.lower() and name.isprintable())
+
+
+def _names_with_prefix(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
     from ktui.tui.lists.name_order import count_names_before
 
     topics = snapshot.topics

@@ -40,6 +40,7 @@ from ktui.tui.views.keys import RECORD_FILTER_KEY_HINTS
 from ktui.tui.views.messages import Navigate, Say
 from ktui.tui.views.tail import lines as tail_lines
 from ktui.tui.views.tail import search_lines
+from ktui.tui.views.tail._similar_topics import similar_topic_lines
 from ktui.tui.views.tail._tails import ConsoleTails
 from ktui.tui.views.tail.filter_stack import FilterStack, key_filter
 from ktui.tui.views.tail.formats import FORMAT_COMMANDS, format_labels, with_format
@@ -301,9 +302,13 @@ class TailView(View):
         self._counts.show((*counts, StatusSegment(formats, grow_right=True)))
         lines = tail_lines.footnote_lines(snapshot, self.away or (run.failure if run is not None else None))
         lines = (*search_lines.search_status_lines(snapshot, self.state.key("stop-reading")), *lines)
+        is_empty = snapshot is None or not snapshot.counts.seen
+        similar = similar_topic_lines(run.spec.topic, self.state.snapshot) if run and is_empty else ()
+        lines = (*lines, *similar)
         if self._footnotes.display != bool(lines):
             self._footnotes.display = bool(lines)
         if lines != self._footnotes.lines:
+            self._footnotes.styles.max_height = "50%" if similar else None
             self._footnotes.show(lines)
 
     def update_view(self) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
@@ -34,6 +35,14 @@ def complete_config_name(typed: str, names: Collection[str]) -> str:
     if not typed or typed in names:
         return typed
     return next((name for name in _sort_suggestions(names) if name.startswith(typed)), typed)
+
+
+def _config_with_words(typed: str, names: Collection[str]) -> str | None:
+    """Return the first suggested config whose name has all the typed words. Kafka spells ISR as `insync`."""
+    words = ["insync" if word == "isr" else word for word in re.findall(r"[^\W_]+", typed.lower())]
+    return next(
+        (name for name in _sort_suggestions(names) if words and all(word in name for word in words)), None
+    )
 
 
 def _sort_suggestions(names: Collection[str]) -> tuple[str, ...]:
@@ -109,7 +118,8 @@ class EditConfigForm(FormScreen):
         text = to_broker_value(key, values["value"].strip())
         known = self._known.get(key)
         if self._known and known is None and key:
-            return {"key": "unknown or read-only config"}
+            similar = _config_with_words(key, self._known)
+            return {"key": f"did you mean {safe(similar)}?" if similar else "unknown or read-only config"}
         try:
             if key in parse_extra_configs(values):
                 return {SETTINGS.name: f"{safe(key)} is already specified above"}
