@@ -17,6 +17,7 @@ import pytest
 
 from ktui.adapters.common import _running_work
 from ktui.adapters.common.gc_tuning import collect_with_short_pauses
+from ktui.widgets.text._labels import KNOWN_NAMES
 from tests.support import patience
 from tests.support.idle_loop import use_idle_detection
 from tests.support.parsed_styles import parse_styles_once
@@ -142,6 +143,7 @@ def pytest_collection_finish() -> None:
 @pytest.fixture(autouse=True)
 def isolated_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     """Clear what earlier tests left behind, and speed up the tests that need no servers."""
+    KNOWN_NAMES.clear()
     _running_work._RUNNING.clear()
     _running_work.take_interruptions()
     if needs_servers(request.node):

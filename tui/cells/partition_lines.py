@@ -13,7 +13,7 @@ from ktui.tui.text._partition_states import partition_state_text
 from ktui.tui.text.formats import number
 from ktui.tui.text.names import short_partition
 from ktui.widgets.text.cells import Cell, Line, TextRun, Tone, as_line
-from ktui.widgets.text.fitting import fit_line
+from ktui.widgets.text.fitting import fit, fit_line
 
 WIDE: Final = 110
 _INDENT: Final = TextRun("   ")
@@ -62,12 +62,12 @@ def partition_lines(
     max_rows = max(1, height - 1)
     shown = ranked if max(len(ranked), of) <= max_rows else ranked[: max(1, max_rows - 1)]
     names = tuple(dict.fromkeys(name for _, name, _, _ in ranked))
-    name_width = (_COLUMNS[0].width if width >= WIDE else _COLUMNS[0].narrow) - 1
+    name_width = _name_width(max((len(f"{name}-{index}") for _, name, index, _ in shown), default=0), width)
     lines = [
-        _header_line(width),
+        _header_line(width, name_width),
         *(
             _partition_line(
-                short_partition(name, index, names, name_width),
+                fit(short_partition(name, index, names, name_width), name_width),
                 topic,
                 index,
                 states,
@@ -90,9 +90,17 @@ def _partition_class(topic: Topic, index: int) -> PartitionClass:
     return topic.class_of(partition_at(topic.table, index))
 
 
-def _header_line(width: int) -> Line:
+def _name_width(longest: int, width: int) -> int:
+    """Return the width of the names. Long ones take the cells that a short impact text leaves."""
+    usual, *others = (column.width if width >= WIDE else column.narrow for column in _COLUMNS)
+    spare = width - len(_INDENT.text) - sum(others) - width // 3
+    return max(usual - 1, min(longest, spare - 1))
+
+
+def _header_line(width: int, name_width: int) -> Line:
     """Return the line of column titles for this width."""
-    titles = _lay_out_row([TextRun(column.title, Tone.MUTED) for column in _COLUMNS], width)
+    name, *others = (column.title for column in _COLUMNS)
+    titles = _lay_out_row([TextRun(title, Tone.MUTED) for title in (fit(name, name_width), *others)], width)
     return (*titles, TextRun("IMPACT", Tone.MUTED))
 
 
@@ -120,9 +128,9 @@ def _partition_line(
 
 
 def _lay_out_row(cells: Sequence[Cell], width: int) -> Line:
-    """Fit the cells to their column widths, omitting the columns that a narrow window hides."""
-    runs = [_INDENT]
-    for cell, column in zip(cells, _COLUMNS, strict=True):
+    """Fit the cells after the name to their column widths, omitting the columns that a narrow window hides."""
+    runs = [_INDENT, *as_line(cells[0]), TextRun(" ")]
+    for cell, column in zip(cells[1:], _COLUMNS[1:], strict=True):
         column_width = column.width if width >= WIDE else column.narrow
         if column_width:
             runs += [*fit_line(as_line(cell), column_width - 1), TextRun(" ")]

@@ -36,6 +36,7 @@ from ktui.tui.tty.charset import Charset
 from ktui.tui.tty.terminal import is_served
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.lines.segments import required_width
+from ktui.widgets.text._labels import KNOWN_NAMES
 from ktui.widgets.text.cells import Line
 
 if TYPE_CHECKING:
@@ -103,8 +104,16 @@ class ConsoleState:
         self.past_traffic.backfill_if_due(picture, self.clock_ms())
         if self.is_paused:
             return False
-        self._shown = picture
+        self._show(picture)
         return True
+
+    def _show(self, state: ClusterState) -> None:
+        """Display a cluster state, and make its topics and groups the names from which labels must differ."""
+        KNOWN_NAMES.update("topic", [chunk.names for chunk in state.snapshot.topics.chunks])
+        listed = state.groups.listed
+        if not listed or listed is not self._shown.groups.listed:
+            KNOWN_NAMES.update("group", [[group.name for group in listed]])
+        self._shown = state
 
     @property
     def picture(self) -> ClusterState:
@@ -176,7 +185,7 @@ class ConsoleState:
         """Freeze the displayed state, or resume and catch up with the newest state."""
         if self.is_paused:
             self._paused_at = None
-            self._shown = self._newest
+            self._show(self._newest)
         else:
             self._paused_at = self._clock()
             self._last_response_before_pause = self.feed.heard_at()

@@ -20,7 +20,7 @@ from ktui.tui.problems.descriptions import (
     problem_title,
 )
 from ktui.tui.text.formats import age, number
-from ktui.tui.text.names import short_topic
+from ktui.tui.text.names import short_name, short_topic
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
@@ -94,7 +94,11 @@ def _brief_headline(
     name = safe(about.group or about.connector or about.topic or effect.topic or "")
     room = width - text_width(f"{fact}: {others}")
     if has_name and room >= min(MIN_NAME_WIDTH, text_width(name)):
-        label = cut_start(name, room) if about.group or about.connector else short_topic(name, topics, room)
+        label = (
+            short_name(name, (), room, cut_start)
+            if about.group or about.connector
+            else short_topic(name, topics, room)
+        )
         return f"{fact}: {label}{others}"
     if has_name and (blocked := effect.offline or effect.refuse_writes):
         # Without a subject, `offline` would seem to describe the cluster.

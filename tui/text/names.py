@@ -7,7 +7,7 @@ from functools import lru_cache
 
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.tui.text.sanitise import safe
-from ktui.widgets.text._labels import Labels
+from ktui.widgets.text._labels import KNOWN_NAMES, Labels
 from ktui.widgets.text._name_index import NameIndex
 from ktui.widgets.text.fitting import cut_middle, text_width
 
@@ -15,12 +15,16 @@ Clip = Callable[[str, int], str]
 
 
 def short_name(name: str, among: tuple[str, ...], width: int, clip: Clip = cut_middle) -> str:
-    """Escape a name and shorten it to the words that differ from the others of `among`, or else with `clip`."""
+    """Escape a name and shorten it to the words that differ from its kind or from `among`, or else with `clip`."""
     text = safe(name)
     if text_width(text) <= width:
         return text
     labels = _labels(among)
-    return labels.label(text, width) if labels.index.forks(text) else clip(text, width)
+    return (
+        labels.label(text, width)
+        if KNOWN_NAMES.family_of(text) or labels.index.forks(text)
+        else clip(text, width)
+    )
 
 
 def short_partition(topic: str, index: int, among: tuple[str, ...], width: int) -> str:

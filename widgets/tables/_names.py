@@ -56,7 +56,7 @@ class TableNames:
         for (index, key), (spec, labels) in self._columns.items():
             names = self._read(index, spec)
             if names.parts != labels.index.parts:
-                self._columns[index, key], has_changed = (spec, Labels(names)), True
+                self._columns[index, key], has_changed = (spec, Labels(names, len(spec.title))), True
         return has_changed
 
     def forget_columns(self) -> None:
@@ -65,7 +65,8 @@ class TableNames:
     def labels(self, column: PlacedColumn) -> Labels:
         key = (column.index, column.spec.key)
         if key not in self._columns:
-            self._columns[key] = (column.spec, Labels(self._read(column.index, column.spec)))
+            names = self._read(column.index, column.spec)
+            self._columns[key] = (column.spec, Labels(names, len(column.spec.title)))
         return self._columns[key][1]
 
     def _read(self, index: int, spec: ColumnSpec) -> NameIndex:

@@ -7,73 +7,112 @@ rarest of the other words, and the words that all names share.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
-from functools import cached_property
+from collections.abc import Iterator, Sequence
+from functools import cached_property, lru_cache, partial
 from typing import Final
 from zlib import crc32
 
 from ktui.widgets.text._name_index import WORD, NameIndex
-from ktui.widgets.text._names_in_text import cut_name
-from ktui.widgets.text.fitting import ELLIPSIS, cut_middle, cut_start, text_width
+from ktui.widgets.text.fitting import ELLIPSIS, cut_middle, cut_start, head, text_width
 
 _WORD_WIDTH: Final = 12
 """The number of characters by which a word is recognised."""
 _SHORT_WORD_WIDTH: Final = 4
 """The width up to which a word only qualifies a name, as `eu`, `v2` and `dlq` do."""
 _MIN_PREFIX_WIDTH: Final = 4
+_TITLE_WIDTH: Final = len("TOPIC")
+_TITLE_MARGIN: Final = len("↓ …")
+_USUAL_WIDTH: Final = 32
+_MAX_CACHED: Final = 20_000
 _CHECKSUM_LETTERS: Final = "bcdfghjkmnpqrstvwxz"
 _CHECKSUM_ATTEMPTS: Final = 20
 _PARTITION: Final = re.compile(r"(.+)(-\d{1,6})")
 _ONES: Final = re.compile("1+")
 
 
-class Labels:
-    """The labels of one list of names. Each is computed on first use, and no two of a width are the same."""
+class _Family:
+    """All names of one kind. It outlives the lists that show some of them, and so do the labels that it caches."""
 
     def __init__(self, index: NameIndex) -> None:
         self.index = index
+        self.label = lru_cache(_MAX_CACHED)(partial(_best_label, index))
+        self.needed_width = lru_cache(_MAX_CACHED)(partial(_needed_width, index))
+
+
+class KnownNames:
+    """The names that exist, by kind. A label differs from all of its kind, whichever are listed beside it."""
+
+    def __init__(self) -> None:
+        self._families: dict[str, _Family] = {}
+
+    def update(self, kind: str, parts: Sequence[Sequence[str]]) -> None:
+        """Replace the names of one kind. Their labels are kept if the names are the same."""
+        if kind not in self._families or self._families[kind].index.parts != tuple(parts):
+            self._families = {**self._families, kind: _Family(NameIndex(parts))}
+
+    def clear(self) -> None:
+        self._families = {}
+
+    def family_of(self, name: str) -> _Family | None:
+        return next((family for family in self._families.values() if name in family.index), None)
+
+
+KNOWN_NAMES: Final = KnownNames()
+"""Shared by all widgets, because any line of text may contain a name, and one cluster is displayed at a time."""
+
+
+class Labels:
+    """The labels of one list of names. Each is computed on first use, and no two of a width are the same."""
+
+    def __init__(self, index: NameIndex, title_width: int = _TITLE_WIDTH) -> None:
+        self.index = index
+        self._heading_width = title_width + _TITLE_MARGIN
         self._labels: dict[tuple[str, int, str], str] = {}
         self._prefixes: dict[int, str] = {}
         self._taken: set[tuple[str, int, str]] = set()
 
     def prefix(self, width: int) -> str:
-        """Return the leading words that all names share, or nothing if the names fit in `width` cells."""
+        """Return the shared leading words that a heading of `width` cells can show, or nothing if the names fit."""
         if self.index.longest <= width:
             return ""
         if width not in self._prefixes:
             self._prefixes[width] = self._choose_prefix(width)
         return self._prefixes[width]
 
-    def _choose_prefix(self, width: int) -> str:
-        first, shared = self.index.names[0], self.index.shared_start
-        starts = [word.start() for word in WORD.finditer(first, 0, len(shared) + 1)]
+    @cached_property
+    def _prefix_ends(self) -> list[int]:
+        """Return the lengths that a prefix can have, in ascending order. A lone name is never split."""
+        names, shared = self.index.names, self.index.shared_start
+        if not names or names[0] == names[-1]:
+            return []
+        words = WORD.finditer(names[0], 0, len(shared) + 1)
+        starts = [word.start() for word in words if word.start() >= _MIN_PREFIX_WIDTH]
         # Dots divide a name more strongly than hyphens: `eu-west-1` is easier to read in one piece.
-        dots = [start for start in starts if first[start - 1 : start] == "."]
-        end = max(starts, default=0)
-        if dots and end - dots[-1] <= _WORD_WIDTH:
-            end = dots[-1]
-        is_alone = first == self.index.names[-1]
-        if is_alone or end > width // 2:  # The heading cannot show it all, so the rows keep as much as fits.
-            enough = [start for start in starts if self.index.longest - start <= width and start <= end]
-            end = min(
-                enough,
-                key=lambda start: start - _MIN_PREFIX_WIDTH * (start in dots),
-                default=0 if is_alone else end,
-            )
-        return shared[:end] if end >= _MIN_PREFIX_WIDTH else ""
+        return [at for at in starts if shared[at - 1] == "." or "." not in shared[:at][-_WORD_WIDTH:]]
+
+    def _choose_prefix(self, width: int) -> str:
+        shared = self.index.shared_start
+        ends = [end for end in self._prefix_ends if text_width(shared[:end]) + self._heading_width <= width]
+        enough = (end for end in ends if self.index.longest - end <= width)
+        return shared[: next(enough, max(ends, default=0))]
 
     @cached_property
     def full_width(self) -> int:
-        """Return the width at which only the shared prefix is left out."""
-        return self.index.longest - len(self.prefix(0))
+        """Return the width at which the heading and the rows together show every name in full."""
+        longest = self.index.longest
+        return min([longest, *(max(longest - end, end + self._heading_width) for end in self._prefix_ends)])
 
     @cached_property
     def needed_width(self) -> int:
-        """Estimate the width at which every label shows its distinguishing words, without the shared prefix."""
-        skipped = len(self.prefix(0))
-        return max(
-            (_Draft(name, self.index, skipped).needed_width() for name in self.index.sample), default=0
-        )
+        """Estimate the width at which every label shows its distinguishing words, below the shared prefix."""
+        skipped = len(self.prefix(min(self.full_width, _USUAL_WIDTH)))
+        widths = [skipped + self._heading_width if skipped else 0]
+        for name in self.index.sample:
+            family = KNOWN_NAMES.family_of(name)
+            widths.append(
+                family.needed_width(name, skipped) if family else _needed_width(self.index, name, skipped)
+            )
+        return max(widths)
 
     def label(self, name: str, width: int, prefix: str = "") -> str:
         """Return a name's label of at most `width` cells. It omits `prefix`, which the caller shows elsewhere."""
@@ -82,7 +121,7 @@ class Labels:
             return rest
         key = (name, width, prefix)
         if key not in self._labels:
-            candidates = _candidates(_Draft(name, self.index, len(name) - len(rest)), width)
+            candidates = _candidates(self.index, name, len(name) - len(rest), width)
             free = (label for label in candidates if (label, width, prefix) not in self._taken)
             self._labels[key] = next(free, None) or cut_middle(rest, width)
             self._taken.add((self._labels[key], width, prefix))
@@ -96,15 +135,37 @@ class Labels:
 
     def partition_label(self, name: str, width: int) -> str:
         """Return the label of a listed name, which a partition number may follow, as in `orders-3`."""
-        if len(name) > width and name not in self.index and (found := _PARTITION.fullmatch(name)):
+        found = _PARTITION.fullmatch(name) if len(name) > width and not KNOWN_NAMES.family_of(name) else None
+        if found and (name not in self.index or KNOWN_NAMES.family_of(found[1])):
             return self.suffixed_label(found[1], found[2], width)
         return self.label(name, width)
 
 
-def _candidates(draft: _Draft, width: int) -> Iterator[str]:
-    """Yield the best label, and then last resorts that end in a checksum of the name."""
+def _cut_name(name: str, width: int) -> str:
+    """Truncate a lone name to `width` cells. Most cells go to its end, because names tend to start alike."""
+    if text_width(name) <= width:
+        return name
+    start = head(name, width // 4)
+    return start + cut_start(name, width - text_width(start))
+
+
+def _best_label(index: NameIndex, name: str, skipped: int, width: int) -> str | None:
+    """Return a label that differs from the other names, or None if there are none or the width is too small."""
+    draft = _Draft(name, index, skipped)
+    return draft.text() if not draft.is_alone and draft.fill(width) else None
+
+
+def _needed_width(index: NameIndex, name: str, skipped: int) -> int:
+    return _Draft(name, index, skipped).needed_width()
+
+
+def _candidates(index: NameIndex, name: str, skipped: int, width: int) -> Iterator[str]:
+    """Yield the best label among all known names, the best within the list, and last resorts with a checksum."""
+    if (family := KNOWN_NAMES.family_of(name)) and (label := family.label(name, skipped, width)):
+        yield label
+    draft = _Draft(name, index, skipped)
     if draft.is_alone:
-        yield cut_name(draft.name, width)
+        yield _cut_name(draft.name, width)
     elif draft.fill(width):
         yield draft.text()
     base = len(_CHECKSUM_LETTERS)
@@ -124,6 +185,7 @@ class _Draft:
 
     def __init__(self, name: str, index: NameIndex, skipped: int) -> None:
         self.name = rest = name[skipped:]
+        self._index, self._skipped = index, skipped
         self._all = _bits(0, len(rest))
         self._wide = (
             0 if rest.isascii() else sum(1 << at for at, each in enumerate(rest) if text_width(each) > 1)
@@ -192,7 +254,7 @@ class _Draft:
 
     def fill(self, width: int) -> bool:
         """Choose the characters for `width` cells, and return whether they tell the name from all others."""
-        if not self._add(self._all_forks(_WORD_WIDTH), width):
+        if not self._add(self._all_forks(_WORD_WIDTH), width) and not self._add_later_forks(width):
             if not self._add(self._all_forks(1), width):
                 return False
             self._grow_forks(range(2, _WORD_WIDTH), width)
@@ -208,6 +270,26 @@ class _Draft:
             if word & ~self._kept and (word << 2 | word >> 2) & self._kept:
                 self._add(word, width)
         return True
+
+    def _add_later_forks(self, width: int) -> bool:
+        """Keep whole words by omitting the first forks, if a later word implies them. Return whether that fits."""
+        forks = self._forks
+        for count in range(1, len(forks)):
+            self._forks = forks[count:]
+            kept = self._all_forks(_WORD_WIDTH)
+            if self._width(kept) > width:
+                continue
+            words = (
+                self.name[start:end][:_WORD_WIDTH]
+                for at, start, end in self._forks
+                if at - start < _WORD_WIDTH
+            )
+            omitted = forks[count - 1][0] + self._skipped
+            if any(word.isalpha() and self._index.implied_length(word) > omitted for word in words):
+                return self._add(kept, width)
+            break
+        self._forks = forks
+        return False
 
     def _grow_forks(self, sizes: range, width: int) -> None:
         for size in sizes:

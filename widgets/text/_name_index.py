@@ -28,6 +28,7 @@ class NameIndex:
         self.parts = tuple(parts)
         self._ranges: dict[str, tuple[int, int]] = {}
         self._shared: dict[tuple[int, int], str] = {}
+        self._implied: dict[str, int] = {}
 
     @cached_property
     def names(self) -> Sequence[str]:
@@ -74,6 +75,19 @@ class NameIndex:
                 break
             low, high = self._starting_with(name[: fork + 1], low, high)
         return forks
+
+    def implied_length(self, word: str) -> int:
+        """Return the length of the start that all names with this word in them share."""
+        if word not in self._implied:
+            text = self._text
+            first, last = (text.rfind("\n", 0, at) + 1 for at in (text.find(word), text.rfind(word)))
+            shared = _common_start(text[first : first + self.longest], text[last : last + self.longest])
+            self._implied[word] = len(shared.partition("\n")[0])
+        return self._implied[word]
+
+    @cached_property
+    def _text(self) -> str:
+        return "\n".join(("", *self.names, ""))
 
     def _starting_with(self, start: str, low: int, high: int) -> tuple[int, int]:
         """Return the range of the names that start with this text, which lies within the given range."""

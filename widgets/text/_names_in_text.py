@@ -7,23 +7,22 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
 
+from ktui.widgets.text._labels import Labels
+from ktui.widgets.text._name_index import NameIndex
 from ktui.widgets.text.cells import Line, TextRun, plain
-from ktui.widgets.text.fitting import cut, cut_start, head, text_width
+from ktui.widgets.text.fitting import cut, text_width
 
 LONG_NAME: Final = re.compile(r"[A-Za-z_][\w.-]{22,}\w", re.ASCII)
 """Matches a word that is too long to be English, and has only the characters of a topic name."""
 _MIN_NAME_WIDTH: Final = 16
 
 
-def cut_name(name: str, width: int) -> str:
-    """Truncate a lone name to `width` cells. Most cells go to its end, because names tend to start alike."""
-    if text_width(name) <= width:
-        return name
-    start = head(name, width // 4)
-    return start + cut_start(name, width - text_width(start))
+def label_name(name: str, width: int) -> str:
+    """Shorten a name that is shown outside a list. A partition number may follow it."""
+    return Labels(NameIndex(())).partition_label(name, width)
 
 
-def shorten_names(line: Line, width: int, clip: Callable[[str, int], str] = cut_name) -> Line:
+def shorten_names(line: Line, width: int, clip: Callable[[str, int], str] = label_name) -> Line:
     """Shorten the longest names in a line until all but its spare runs fit `width`. It may still be too wide."""
     needed = [run.text for run in line if not run.is_spare]
     excess = sum(map(text_width, needed)) - width

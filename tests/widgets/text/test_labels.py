@@ -6,9 +6,9 @@ from itertools import product, takewhile
 
 import pytest
 
-from ktui.widgets.text._labels import Labels
+from ktui.widgets.text._labels import KNOWN_NAMES, Labels
 from ktui.widgets.text._name_index import NameIndex
-from ktui.widgets.text._names_in_text import fit_text
+from ktui.widgets.text._names_in_text import fit_text, label_name
 from ktui.widgets.text.fitting import text_width
 from tests.support.naming import LONG_NAMINGS, Naming
 
@@ -57,7 +57,7 @@ def test_labels_show_every_word_that_differs_at_the_needed_width() -> None:
     names = {"prod.payments.{}.settlement.{}.shard.{}.events.{}".format(*words): words for words in choices}
     prefix, shown = labels_of(list(names), Labels(NameIndex([list(names)])).needed_width)
     assert prefix == "prod.payments."
-    assert shown == {name: "…".join(words) for name, words in names.items()}
+    assert all(set(words) <= set(re.split("[.…]", shown[name])) for name, words in names.items())
 
 
 def test_names_that_fit_stay_whole() -> None:
@@ -71,3 +71,41 @@ def test_names_that_fit_stay_whole() -> None:
 def test_a_sentence_loses_part_of_its_name_before_its_fact(naming: Naming) -> None:
     for width in range(40, 80):
         assert re.fullmatch(r"topic \S+ is offline", fit_text(f"topic {naming('orders')} is offline", width))
+
+
+STREAMS = (
+    "payments.card-authorization",
+    "payments.card-settlement",
+    "orders.checkout-completed",
+    "orders.checkout-abandoned",
+)
+CLUSTER = [
+    *(
+        f"prod.eu-west-1.commerce.{stream}-events.{end}"
+        for stream in STREAMS
+        for end in ("v1", "v2", "v2.dlq")
+    ),
+    *(f"fraud-scoring-KSTREAM-AGGREGATE-STATE-STORE-00000000{store}-changelog" for store in (13, 17, 23)),
+    "prod.gateway.reply-queue.e4d80b30-151e",
+]
+
+
+@pytest.mark.parametrize("width", [26, 30, 36])
+def test_a_label_fits_only_one_known_name_whatever_is_listed_beside_it(width: int) -> None:
+    KNOWN_NAMES.update("topic", [CLUSTER])
+    for name, other in product(CLUSTER, repeat=2):
+        label = Labels(NameIndex([[name, other]])).label(name, width)
+        pattern = ".+".join(map(re.escape, label.split("…")))
+        assert [each for each in CLUSTER if re.fullmatch(pattern, each)] == [name]
+        assert label == label_name(name, width)
+
+
+def test_a_narrow_label_omits_implied_words_to_keep_the_others_whole() -> None:
+    name = "prod.eu-west-1.commerce.orders.checkout-abandoned-events.v2.dlq"
+    assert labels_of(CLUSTER, 24)[1][name] == "…orders…abandoned…v2.dlq"
+
+
+def test_only_a_prefix_that_the_heading_can_show_is_moved() -> None:
+    for width in range(8, 70):
+        assert len(f"TOPIC↓ {labels_of(CLUSTER[:3], width)[0]}…") <= width
+        assert labels_of(CLUSTER[:1], width)[0] == ""

@@ -34,7 +34,7 @@ from ktui.widgets.tables._names import title_with_prefix
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.columns import GAP
 from ktui.widgets.tables.table_lines import GUTTER
-from ktui.widgets.text._names_in_text import cut_name
+from ktui.widgets.text._names_in_text import label_name
 from ktui.widgets.text.cells import Line, TextRun, Tone, plain
 from ktui.widgets.text.fitting import cell_width, cut, fit
 
@@ -231,7 +231,7 @@ class PlacementMap(Vertical):
         if not self.is_active or model is None or key is None:
             return ()
         topic = model.source.topics.get(key) if isinstance(key, str) else None
-        name = cut_name(safe(topic.name), self._width // 3) if topic else "All topics"
+        name = label_name(safe(topic.name), self._width // 3) if topic else "All topics"
         runs = [TextRun(name, Tone.TITLE)]
         if column:
             runs.append(TextRun(f" on {column.names[-2]}"))
