@@ -131,9 +131,9 @@ class FailoverForecast:
             return _Outcome(Readiness.UNKNOWN)
         resumes_at = standby.offsets.get((self._flow.copies[key[0]], key[1]))
         if state is not None and state.count_dropped(committed):
-            uncopied = self._count_uncopied(key, committed) or 0
+            missing = _count_missing(state, committed, resumes_at)
             return _Outcome(
-                Readiness.INCOMPLETE, missed=_count_missing(state, committed, resumes_at) + uncopied
+                Readiness.INCOMPLETE, missed=_total([missing, self._count_uncopied(key, committed) or 0])
             )
         if state is not None and _needs_no_offset(state, committed):
             counts: tuple[int, int] | None = (0, 0)
@@ -180,10 +180,10 @@ class FailoverForecast:
         return 0 if backlog.age_s <= _IN_FLIGHT_S else unconsumed
 
 
-def _count_missing(state: PartitionState, committed: int, resumes_at: int | None) -> int:
+def _count_missing(state: PartitionState, committed: int, resumes_at: int | None) -> int | None:
     """Return the unconsumed offsets that an incomplete copy lacks, or that lie before the group's offset in it."""
-    if resumes_at is None or state.copy is None or resumes_at > state.copy.end:
-        return state.count_dropped(committed)
+    if resumes_at is None or state.copy is None or not state.copy.first <= resumes_at <= state.copy.end:
+        return None  # auto.offset.reset would decide.
     start = state.copied_from(committed).start
     origin = max(start, state.origin_of(resumes_at))
     return origin - start + state.count_dropped(origin)

@@ -60,7 +60,8 @@ class Clients:
             if transactions:
                 producer.begin_transaction()
             for _ in range(rng.randint(20, 90)):
-                producer.produce(topic, str(next(_NUMBERS)), str(rng.randrange(300)), partition=0)
+                key = str(rng.randrange(300))
+                producer.produce(topic, f"{key} {next(_NUMBERS)}", key, partition=0)
             assert producer.flush(SERVER_PATIENCE_S) == 0
             if transactions:
                 (producer.abort_transaction if batch % 3 == 1 else producer.commit_transaction)(
@@ -202,6 +203,9 @@ class Workload:
 
     def unconsumed(self) -> dict[str, set[bytes]]:
         logs = {kind: self.source.read(topic) for kind, topic in self.topics.items()}
+        # Either cluster may compact a superseded record at any time, so only the last of each key is due.
+        latest = {value.split()[0]: (at, value) for at, value in logs["compacted"].items()}
+        logs["compacted"] = dict(latest.values())
         return {
             name: {value for at, value in logs[kind].items() if at >= offset}
             for name, (kind, offset) in self.groups.items()
