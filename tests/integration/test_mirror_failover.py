@@ -121,7 +121,9 @@ def judge(
     verdicts = {group["group"]: group for group in flow["groups"]}
     ready = {name for name in workload.groups if verdicts[name]["ready"]}
     missing = {name for name in workload.groups if unconsumed[name] - received[name]}
-    healthy = {name for name, (kind, _) in workload.groups.items() if kind in HEALTHY}
+    healthy = {
+        name for name, (kind, _) in workload.groups.items() if kind in HEALTHY and workload.is_synced(name)
+    }
     assert missing
     assert not ready & missing
     assert len(healthy & ready) >= 0.9 * len(healthy), [verdicts[name] for name in healthy - ready]

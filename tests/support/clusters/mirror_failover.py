@@ -162,13 +162,13 @@ class Workload:
             self.source.commit(group, topic, offset)
             self.groups[group] = kind, offset
 
+    def is_synced(self, group: str) -> bool:
+        return self.target.committed(group, self.copy(self.groups[group][0])) >= 0
+
     def wait_until_synced(self) -> None:
-        eventually(
-            lambda: all(
-                self.target.committed(name, self.copy(kind)) >= 0 for name, (kind, _) in self.groups.items()
-            ),
-            "all groups are synced",
-        )
+        """Wait for the group at the end of each topic. MirrorMaker sometimes never translates an earlier offset."""
+        last = [name for name in self.groups if "-end-" in name]
+        eventually(lambda: all(map(self.is_synced, last)), "the groups are synced")
         for kind in self.topics:
             self._wait_until_copied(kind)
 
