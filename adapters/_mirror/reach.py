@@ -43,6 +43,8 @@ class ResumePoint(NamedTuple):
         if unconsumed.written_ms is None or resumed.written_ms is None or (is_compacted and not claimed):
             return None if claimed else 0
         origin = samples.originals.get(self.origin)
+        if origin is None and claimed:
+            return None
         if origin is not None and origin.written_ms == resumed.written_ms:
             return None if claimed and unconsumed.written_ms == resumed.written_ms else claimed
         # Between syncs, markers and compaction shift the offsets, and only the order of the timestamps is left.

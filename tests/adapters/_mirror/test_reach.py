@@ -11,10 +11,11 @@ from ktui.adapters._mirror.followers import SyncedPartition
 from ktui.adapters._mirror.groups import ClusterGroups, GroupOffsets
 from ktui.adapters._mirror.offset_map import OffsetMap
 from ktui.adapters._mirror.progress import PartitionState
-from ktui.adapters._mirror.reach import read_shortfalls
+from ktui.adapters._mirror.reach import ResumePoint, read_shortfalls
 from ktui.adapters._mirror.samples import Samples
 from ktui.adapters._mirror.topics import FlowProgress
 from ktui.adapters.client.types import OffsetRange
+from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.unread import FirstRecord
 from ktui.adapters.records.decoding._mirror_records import OffsetSync
 
@@ -63,3 +64,11 @@ async def test_group_has_no_shortfall_exactly_if_it_would_receive_its_next_recor
         progress = FlowProgress((), {("t", 0): state}, {}, True, Logs(source, copy))
         (shortfall,) = (await read_shortfalls({"t": "a.t"}, progress, *groups)).values()
         assert (shortfall != 0) == is_recreated, seed
+
+
+def test_failed_fetch_does_not_clear_a_shortfall_among_records_with_one_timestamp():
+    point = ResumePoint(
+        PartitionOffset("t", 0, 100), PartitionOffset("a.t", 0, 0), PartitionOffset("t", 0, 300), None
+    )
+    samples = Samples({point.unconsumed: FirstRecord(100, 7, 0)}, {point.resumed: FirstRecord(0, 7, 0)})
+    assert point.shortfall(samples) is None
