@@ -74,6 +74,7 @@ class MirrorCheck:
                     tuple(forecast.groups(on_source)),
                     has_source=source is not None,
                     failures=flow.incoming.failures,
+                    are_tasks_unreadable=flow.incoming.are_tasks_unreadable,
                 )
             )
         return MirrorReport(tuple(flows), unchecked.lines())

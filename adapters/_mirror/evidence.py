@@ -29,7 +29,7 @@ from ktui.adapters.cluster._mirror_topics import (
 )
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.concurrency import gather_all
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.records.decoding._mirror_records import (
     SOURCE_CONNECTOR,
     Checkpoint,
@@ -63,10 +63,10 @@ class IncomingFlow:
     are_tasks_unreadable: bool = False
 
     @property
-    def may_have_failed_copying(self) -> bool:
-        """Whether a task that copies records has failed, or the task states could not be read."""
+    def has_failed_copying(self) -> bool:
+        """Whether a task that copies records has failed."""
         copying = {SOURCE_CONNECTOR, *self.connectors}
-        return self.are_tasks_unreadable or any(failure.connector in copying for failure in self.failures)
+        return any(failure.connector in copying for failure in self.failures)
 
 
 @dataclass
@@ -175,9 +175,12 @@ class EvidenceReader:
             await self._read_positions(side, topic, found)
 
     async def _read_status(self, side: Side, topic: Topic, flow: IncomingFlow) -> None:
-        flow.are_tasks_unreadable = True
-        flow.failures = await read_failures(self._latest[topic.name], side.client, topic)
-        flow.are_tasks_unreadable = False
+        try:
+            flow.failures = await read_failures(self._latest[topic.name], side.client, topic)
+        except AdapterError as error:
+            flow.are_tasks_unreadable = True
+            if error.kind is not FailureKind.DENIED:  # Read on the status topic is optional.
+                raise
 
     async def _read_worker_status(self, side: Side, topic: Topic, found: ClusterEvidence) -> None:
         """Read a topic whose name suggests a Connect worker's task states, if a sample of its keys agrees."""

@@ -94,6 +94,7 @@ class Flow:
     has_source: bool = True
     """False if only the target was read. The groups are then judged by their last checkpoints."""
     failures: tuple[FailedTask, ...] = ()
+    are_tasks_unreadable: bool = False
 
     @property
     def has_failed(self) -> bool:

@@ -53,7 +53,7 @@ class FailoverForecast:
         self._progress = progress
         self._on_target = on_target
         self._shortfalls = shortfalls
-        self._is_copying = is_running and not flow.incoming.may_have_failed_copying
+        self._is_copying = is_running and not flow.incoming.has_failed_copying
         self._deleted = {topic.name for topic in progress.topics if topic.is_deleted}
         weaknesses = (weakness for topic in progress.topics for weakness in topic.weaknesses)
         self._without_copy = {one.topic for one in weaknesses if one.kind is DifferenceKind.MISSING}
@@ -177,7 +177,9 @@ class FailoverForecast:
             return unconsumed
         if backlog.age_s is None:
             return None
-        return 0 if backlog.age_s <= _IN_FLIGHT_S else unconsumed
+        if backlog.age_s > _IN_FLIGHT_S:
+            return unconsumed
+        return None if self._flow.incoming.are_tasks_unreadable else 0
 
 
 def _count_missing(state: PartitionState, committed: int, resumes_at: int | None) -> int | None:

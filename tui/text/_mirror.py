@@ -85,6 +85,8 @@ def describe_flow(flow: Flow) -> str:
     ]
     if flow.failures:
         parts.append(counted(len(flow.failures), "failed task"))
+    if flow.are_tasks_unreadable:
+        parts.append("task states unreadable")
     if not flow.topics:
         parts.append("no topic mirrored")
     if lossy := sum(topic.has_loss for topic in flow.topics):

@@ -282,3 +282,20 @@ def test_records_that_expired_ahead_of_the_position_are_lost_only_if_the_copy_la
     syncs, copy_end, lost
 ):
     assert count_lost([state(409, syncs, (460, 460), copy_end)], may_be_compacted=False) == lost
+
+
+@pytest.mark.parametrize(
+    ("backlog", "expected"),
+    [
+        (NO_BACKLOG, Readiness.READY),
+        (Backlog(range(100, 110), 1.0), Readiness.UNKNOWN),
+        (Backlog(range(100, 110), 600.0), Readiness.UNCOPIED),
+    ],
+)
+def test_unreadable_task_states_leave_only_recent_lag_undecided(backlog, expected):
+    flow = PairedFlow("a", "b", IncomingFlow(are_tasks_unreadable=True), {}, Naming({"t": "a.t"}))
+    partition = state(99, [(0, 0)], (0, 100 + len(backlog.offsets)), 100)
+    progress = FlowProgress((), {KEY: partition}, {KEY: backlog}, True)
+    on_source, on_target = (ClusterGroups({"g": GroupOffsets({key: 50}, False)}, True) for key in (KEY, COPY))
+    (group,) = FailoverForecast(flow, progress, on_target, {}, is_running=True).groups(on_source)
+    assert group.readiness is expected

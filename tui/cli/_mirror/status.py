@@ -63,7 +63,8 @@ def status_document(report: MirrorReport) -> dict[str, Any]:
             "running": flow.is_running,
             "heartbeat_age_s": _rounded(flow.heartbeat_age_s),
             "source_checked": flow.has_source,
-            "failed_tasks": [failure._asdict() for failure in flow.failures],
+            "failed_tasks": [one._asdict() for one in flow.failures]
+            or (None if flow.are_tasks_unreadable else []),
             "topics": list(map(_topic_document, flow.topics)),
             "groups": list(map(_group_document, flow.groups)),
         }
