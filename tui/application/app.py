@@ -163,9 +163,9 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         yield self.tab_bar
         yield self.pages
         yield self._pinned_tail
+        yield self._subject_line
         if self._demo_hint is not None:
             yield self._demo_hint
-        yield self._subject_line
         yield self.filter_bar
         yield self.command_bar
         yield self.key_bar

@@ -57,10 +57,10 @@ def header_segments(
 ) -> tuple[StatusSegment, ...]:
     """Build the header's segments, ranked by the order in which they give way on a narrow screen.
 
-    The cluster's name, its environment and its health are shortened but never dropped, whatever `keeps_name`
-    says. The lock and the data's age always stay.
+    The cluster's name, its environment and its health are shortened but never dropped. With `keeps_name`, the
+    name is shortened last. The lock and the data's age always stay.
     """
-    parts = [*_identity_segments(around), _verdict_segment(around.verdict)]
+    parts = [*_identity_segments(around, keeps_name=keeps_name), _verdict_segment(around.verdict)]
     lock = _lock_indicator(around)
     if lock is not None:
         parts.append(StatusSegment((lock,), grow_right=True))
@@ -80,7 +80,7 @@ def header_segments(
     return tuple(parts)
 
 
-def _identity_segments(context: HeaderContext) -> list[StatusSegment]:
+def _identity_segments(context: HeaderContext, *, keeps_name: bool) -> list[StatusSegment]:
     """Return the badges with the cluster's name and environment."""
     name, environment = safe(context.name), safe(context.environment or "")
 
@@ -92,7 +92,9 @@ def _identity_segments(context: HeaderContext) -> list[StatusSegment]:
         is_long_production = is_production(environment) and len(environment) > len("PROD")
         return (_badge("PROD" if is_long_production else cut(environment, _MIN_ENVIRONMENT_WIDTH), context),)
 
-    parts = [StatusSegment((_badge(name, context),), rank=3, shorten=short_name)]
+    # A short name has little to give, so the verdict goes first.
+    rank = 0 if keeps_name else 2 if text_width(name) <= 2 * _MIN_NAME_WIDTH else 3
+    parts = [StatusSegment((_badge(name, context),), rank=rank, shorten=short_name)]
     if environment:
         parts.append(StatusSegment((_badge(environment, context),), rank=3, shorten=short_environment))
     return parts

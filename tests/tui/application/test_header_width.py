@@ -14,7 +14,7 @@ async def test_header_truncates_a_long_topic_name_only_in_a_narrow_terminal() ->
     async with console(snapshot, size=(160, 45)) as ui:
         assert f"{name} is offline" in ui.header
         await ui.pilot.resize_terminal(80, 24)
-        await ui.until(lambda: "…" in ui.header and "is offline" in ui.header)
+        await ui.until(lambda: "…" in ui.header and "offline: " in ui.header)
 
 
 async def test_long_problem_message_does_not_push_the_cluster_name_out_of_the_header() -> None:
