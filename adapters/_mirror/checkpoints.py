@@ -60,8 +60,11 @@ def _by_group(
     found = {}
     for topic, entry in sorted(entries, key=lambda pair: pair[1].timestamp_ms):
         checkpoint, name = entry.value, entry.value.group
-        offsets[name][checkpoint.topic, checkpoint.partition] = (
-            checkpoint.downstream if entry.is_latest else inf
+        key = checkpoint.topic, checkpoint.partition
+        # After a rewind on the source, MirrorMaker lowers the checkpoint, but leaves the group where it was.
+        highest = known[name].offsets.get(key, 0) if name in known else 0
+        offsets[name][key] = (
+            max(checkpoint.downstream, 0 if highest == inf else highest) if entry.is_latest else inf
         )
         at = max(entry.timestamp_ms / 1000, known[name].at if name in known else 0.0)
         found[name] = Checkpointed(

@@ -61,6 +61,12 @@ class IncomingFlow:
     """The connectors that stored the positions."""
     failures: tuple[FailedTask, ...] = ()
     are_tasks_unreadable: bool = False
+    last_stored: tuple[int, bool] = (-1, False)
+    """The time of the newest position in ms, and whether a Connect cluster stored it."""
+
+    @property
+    def runs_on_connect(self) -> bool:
+        return self.last_stored[1]
 
     @property
     def has_failed_copying(self) -> bool:
@@ -110,6 +116,12 @@ class EvidenceReader:
             for topic in side.topics
         )
         await gather_all(attempt(topic, read) for topic, read in reads if read is not None)
+        known = (internal.get(topic.name) or parse_mirror_topic(topic.name) for topic in side.topics)
+        visible = {one.alias for one in known if one is not None and one.log is MirrorLog.STATUS}
+        for alias, flow in found.incoming.items():
+            # ACLs can hide a status topic, and the one that dedicated mode left behind is out of date.
+            if flow.runs_on_connect or alias not in visible:
+                flow.failures, flow.are_tasks_unreadable = (), True
         if found.on_connect:
             named = (
                 topic
@@ -160,10 +172,12 @@ class EvidenceReader:
         latest = await self._latest[topic.name].catch_up(side.client, topic)
         is_dedicated = parse_mirror_topic(topic.name) is not None
         for position, timestamp_ms in latest.decoded(decode_position):
-            found.incoming[position.cluster].connectors.add(position.connector)
+            flow = found.incoming[position.cluster]
+            flow.connectors.add(position.connector)
+            flow.last_stored = max(flow.last_stored, (timestamp_ms, not is_dedicated))
             if not is_dedicated:
                 found.on_connect.add(position.cluster)
-            known, key = found.incoming[position.cluster].positions, (position.topic, position.partition)
+            known, key = flow.positions, (position.topic, position.partition)
             if (
                 key not in known or known[key].timestamp_ms < timestamp_ms
             ):  # The flow may have moved to Connect.
@@ -186,8 +200,8 @@ class EvidenceReader:
         """Read a topic whose name suggests a Connect worker's task states, if a sample of its keys agrees."""
         if await _has_keys(side, topic, b"status-"):
             failures = await read_failures(self._latest[topic.name], side.client, topic)
-            for alias in found.on_connect:
-                flow = found.incoming[alias]
+            for flow in (each for each in found.incoming.values() if each.runs_on_connect):
+                flow.are_tasks_unreadable = False
                 flow.failures += tuple(one for one in failures if one.connector in flow.connectors)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from math import inf
 from typing import NamedTuple, TypeAlias
 
 from ktui.adapters._mirror.groups import ClusterGroups, GroupOffsets
@@ -48,7 +49,8 @@ class ResumePoint(NamedTuple):
         if origin is not None and origin.written_ms == resumed.written_ms:
             return None if claimed and unconsumed.written_ms == resumed.written_ms else claimed
         # Between syncs, markers and compaction shift the offsets, and only the order of the timestamps is left.
-        return 0 if resumed.written_ms <= unconsumed.written_ms else None
+        is_unordered = claimed and origin is not None and (origin.written_ms or inf) < unconsumed.written_ms
+        return 0 if resumed.written_ms <= unconsumed.written_ms and not is_unordered else None
 
 
 async def read_shortfalls(

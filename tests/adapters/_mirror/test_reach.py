@@ -72,3 +72,11 @@ def test_failed_fetch_does_not_clear_a_shortfall_among_records_with_one_timestam
     )
     samples = Samples({point.unconsumed: FirstRecord(100, 7, 0)}, {point.resumed: FirstRecord(0, 7, 0)})
     assert point.shortfall(samples) is None
+
+
+def test_timestamps_that_run_backwards_do_not_clear_a_shortfall():
+    point = ResumePoint(
+        PartitionOffset("t", 0, 100), PartitionOffset("a.t", 0, 0), PartitionOffset("t", 0, 300), None
+    )
+    originals = {point.unconsumed: FirstRecord(100, 9, 0), point.origin: FirstRecord(300, 5, 0)}
+    assert point.shortfall(Samples(originals, {point.resumed: FirstRecord(0, 6, 0)})) is None
