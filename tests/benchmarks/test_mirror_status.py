@@ -97,6 +97,7 @@ def fill(pair: TwoProfiles) -> None:
         (checkpoint_record(t, f"a.{t}", index, 5, 4) for t, index, _ in rounds(checkpoints)),
     )
     write(pair.target, "a.heartbeats", [heartbeat_record("b", "a", now_ms)])
+    pair.target.client.create("mm2-status.a.internal")
 
 
 def measure(

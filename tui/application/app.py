@@ -272,7 +272,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     def _dialog_title(self) -> tuple[StatusSegment, ...]:
         """Return the header for a dialog. It always names the cluster, because the user is about to change it."""
-        return header_segments(self.state.snapshot, self.state.surroundings(self.size.width))
+        return header_segments(self.state.snapshot, self.state.surroundings(self.size.width), keeps_name=True)
 
     def show_keys(self) -> None:
         """Update the key bar with the keys that currently apply."""

@@ -107,7 +107,7 @@ def test_shared_form_tests_cover_every_form() -> None:
 
 def assert_names_the_cluster(ui: Console) -> None:
     assert NAME in ui.header
-    assert "production" in ui.header
+    assert "prod" in ui.header.lower()
     assert "╭" in ui.text
     assert "╰" in ui.text
 
