@@ -49,6 +49,7 @@ from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.state import Clock, ConsoleState
 from ktui.tui.console.state_mailbox import StateMailbox, UpdateThrottle
 from ktui.tui.resources.topics import topic_location
+from ktui.tui.screen_names import ScreenName
 from ktui.tui.text.header import header_segments
 from ktui.tui.themes.saved_theme import save_theme
 from ktui.tui.themes.themed_app import ThemedApp
@@ -412,6 +413,12 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             borrower := self.pages.view.BORROWED_KEYS.get(name)
         ) and borrower in self.pages.view.offered_commands():
             name = borrower
+        if name == "filter" and self.page_stack.here.screen == ScreenName.OVERVIEW:
+            # The Overview has no list. What a user looks for there is in one of these.
+            has_problems = self.state.problems.counted_problems
+            await self.dispatch.go(Location(ScreenName.PROBLEMS if has_problems else ScreenName.TOPICS))
+            self.pages.view._start_over()
+            self.pages.view.set_filter("")
         if name == "filter" and not self._has_filter:
             # Open the bar anyway. Otherwise the letters typed next would run as commands.
             self.refuse("This screen has no filter.")

@@ -18,6 +18,7 @@ _FONTS: Final = re.compile(r"@font-face\s*\{.*?\}\s*", re.DOTALL)
 def save_screenshot(app: App[Any], name: str, now: float) -> str:
     """Save the screen as SVG and text files, and return a message with their location or the error."""
     svg = _FONTS.sub("", app.export_screenshot(title="ktui"))
+    svg = svg.replace("<svg ", '<svg xml:space="preserve" ', 1)  # Otherwise librsvg drops leading spaces.
     files: dict[str, Iterable[str]] = {"svg": [svg]}
     # A private Textual attribute that may be removed.
     compositor = getattr(app.screen, "_compositor", None)

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
 from ktui.tui._subject import Kind, Ref
 from ktui.tui.lists._matching import Matcher, has_state
 from ktui.tui.lists._query import PLAIN, STATE, Term
-from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists._relations import PROBLEM
 from ktui.tui.text.sanitise import safe
 
 _PARTITION_STATES: Final = (
@@ -20,12 +20,23 @@ _PARTITION_STATES: Final = (
     "stalled",
     "reassigning",
     "single-replica",
+    "ok",
 )
 _STATES: Final = {
-    Kind.BROKER: ("missing", "fenced", "not-responding"),
-    Kind.GROUP: ("stuck", "falling-behind", "no-consumers", "lagging", "keeping-up", "empty", "offline"),
+    Kind.BROKER: ("missing", "fenced", "not-responding", "up"),
+    Kind.GROUP: (
+        "stuck",
+        "falling-behind",
+        "no-consumers",
+        "lagging",
+        "keeping-up",
+        "empty",
+        "stable",
+        "offline",
+    ),
     Kind.CONNECTOR: ("failed", "paused", "stopped", "running"),
 }
+_MAX_STATE_WORDS: Final = 3
 _MIN_STATE_LENGTH: Final = 3
 
 
@@ -34,51 +45,55 @@ def explain_empty_result(matcher: Matcher, searched: str, kind: Kind | None) -> 
     terms = matcher.query.terms
     if kind is None:
         return f"Searched {searched}."
-    states = f"States include problem, {', '.join(_STATES.get(kind, _PARTITION_STATES))}."
-    if all(term.qualifier == PLAIN for term in terms):
-        if better := " or ".join(f"/{safe(text)}" for text in _rewrites(matcher, kind)):
-            return f"Searched {searched}. Try {better}"
-        return (
-            f"Searched {searched}. Try fewer words, topic:NAME, group:NAME, broker:ID or is:STATE.\n{states}"
-        )
-    for term in terms:
-        if term.qualifier not in (PLAIN, STATE) and not term.is_negated and not _exists(term, matcher):
+    states = (PROBLEM, *_STATES.get(kind, _PARTITION_STATES))
+    listed = f"States include {', '.join(states)}."
+    for term in (each for each in terms if each.qualifier and not each.is_negated):
+        if term.qualifier == STATE and not has_state(term.value, states):
+            return f"Check the spelling of is:{safe(term.value)}. {listed}"
+        if term.qualifier != STATE and not _exists(term, matcher):
             return f"No known {term.qualifier} matches {safe(term.value)}."
-    if matcher.query.uses(STATE):
-        return states
-    return (
-        f"Searched each row's {' and '.join(dict.fromkeys(f'{t.qualifier}s' for t in terms if t.qualifier))}."
+    better = () if kind is Kind.CLUSTER else _with_state(matcher, states) or [*_with_object(matcher, kind)]
+    if better:
+        return f"Searched {searched}. Try {' or '.join(f'/{safe(text)}' for text in better)}"
+    if any(term.qualifier for term in terms):
+        return "The filter is valid, and no row here meets all of it."
+    return f"Searched {searched}. Try fewer words, topic:NAME, group:NAME, broker:ID or is:STATE.\n{listed}"
+
+
+def _plain_words(matcher: Matcher) -> list[Term]:
+    return [term for term in matcher.query.terms if term.qualifier == PLAIN and not term.is_negated]
+
+
+def _with_state(matcher: Matcher, states: Sequence[str]) -> list[str]:
+    """Return the filter with `is:` before the longest run of words that is a state, if there is one."""
+    words = [term.value for term in _plain_words(matcher)]
+    runs = (
+        words[start : start + count]
+        for count in range(_MAX_STATE_WORDS, 0, -1)
+        for start in range(len(words))
     )
+    phrases = (phrase for phrase in map(" ".join, runs) if len(phrase) >= _MIN_STATE_LENGTH)
+    state = next((phrase for phrase in phrases if has_state(phrase, states)), None)
+    return [] if state is None else [_replaced(matcher, state, f"{STATE}:{state.replace(' ', '-')}")]
 
 
-def _rewrites(matcher: Matcher, kind: Kind) -> Iterator[str]:
-    """Yield the filter with a qualifier before the whole text, or else before one of its words."""
-    text, terms = matcher.query.name_filter.text.strip(), matcher.query.terms
-    whole = (
-        [*_alternatives(Term(PLAIN, NameFilter(text)), matcher, kind)]
-        if len(terms) > 1 and not terms[0].is_negated
-        else []
-    )
-    yield from whole or (
-        text.replace(term.value, better, 1) for term in terms for better in _alternatives(term, matcher, kind)
-    )
+def _with_object(matcher: Matcher, kind: Kind) -> Iterator[str]:
+    """Yield the filter with a qualifier before each word that names another type of object than the rows."""
+    own, terms = Kind.TOPIC if kind is Kind.PARTITION else kind, _plain_words(matcher)
+    for term in terms:
+        named = [each for each in (Kind.TOPIC, Kind.GROUP) if _exists(replace(term, qualifier=each), matcher)]
+        if own in named and len(matcher.query.terms) > 1:
+            continue
+        quoted = f'"{term.value}"' if " " in term.value else term.value
+        yield from (_replaced(matcher, term.value, f"{each}:{quoted}") for each in named if each is not own)
+        broker = term.value.lower().removeprefix("broker").strip(" -")
+        if any(str(each.id) == broker for each in matcher.relations.state.snapshot.brokers):
+            yield _replaced(matcher, term.value, f"{Kind.BROKER}:{broker}")
 
 
-def _alternatives(term: Term, matcher: Matcher, kind: Kind) -> Iterator[str]:
-    if term.is_negated or kind is Kind.CLUSTER:
-        return
-    value = term.value
-    if len(value) >= _MIN_STATE_LENGTH and has_state(
-        value, ("problem", *_STATES.get(kind, _PARTITION_STATES))
-    ):
-        yield f"{STATE}:{value.replace(' ', '-')}"
-    own = Kind.TOPIC if kind is Kind.PARTITION else kind
-    for other in (Kind.TOPIC, Kind.GROUP):
-        if other is not own and _exists(replace(term, qualifier=other), matcher):
-            yield f'{other}:"{value}"' if " " in value else f"{other}:{value}"
-    broker = value.lower().removeprefix("broker").strip(" -")
-    if any(str(each.id) == broker for each in matcher.relations.state.snapshot.brokers):
-        yield f"{Kind.BROKER}:{broker}"
+def _replaced(matcher: Matcher, words: str, term: str) -> str:
+    text = " ".join(matcher.query.name_filter.text.split())
+    return f" {text} ".replace(f" {words} ", f" {term} ", 1).strip()
 
 
 def _exists(term: Term, matcher: Matcher) -> bool:

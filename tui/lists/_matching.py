@@ -224,5 +224,5 @@ def has_state(wanted: str, states: Iterable[str]) -> bool:
 
 @lru_cache(maxsize=1_024)
 def _letters(state: str) -> str:
-    """Return a state without its case, punctuation and counts. Text without letters stays, and so matches little."""
-    return re.sub("[^a-z]", "", state.lower()) or state
+    """Return a state without its case, its separators and a leading count. Text without letters stays, and so matches little."""
+    return re.sub(r"^[\W\d]+|[ _-]", "", state.lower()) or state

@@ -194,6 +194,8 @@ class TableScreen(View):
         if (error := self._query.error) is not None:
             return (TextRun(safe(error), Tone.BAD),)
         note = (TextRun(" (some groups unknown)", Tone.WARN),) if self._lacks_groups else ()
+        if self._row_kind is Kind.GROUP and self._query.uses(Kind.BROKER):
+            return (*self._query.name_filter.remark, *note, TextRun(" (replica or coordinator)", Tone.MUTED))
         return (*self._query.name_filter.remark, *note)
 
     @property

@@ -64,6 +64,7 @@ async def test_plain_text_matches_only_names_and_suggests_a_qualifier():
             ("topics", "offline", "is:offline", {"eu.ledger"}),
             ("topics", "other", "group:other", {"eu.safe"}),
             ("partitions", "offline", "is:offline", {("eu.ledger", 1)}),
+            ("topics", "eu at min isr", "eu is:at-min-isr", {"eu.refunds"}),
             ("brokers", "safe", "topic:safe", {1, 3}),
         ):
             assert await listed(ui, screen, text) == set()
@@ -164,3 +165,14 @@ async def test_words_combine_and_a_group_shares_the_fate_of_its_partitions():
             ("groups", "broker:2", {"half after first"}),
         ):
             assert await listed(ui, screen, text) == rows, text
+        await listed(ui, "groups", "")
+        assert ui.app.pages.view.table.listed_rows.row(0).key == "half after first"
+
+
+async def test_an_empty_result_tells_a_typo_from_good_news():
+    async with console(OUTAGE) as ui:
+        await ui.press("slash", *"ledger", "enter")
+        assert (ui.app.page_stack.here.screen, ui.app.pages.view.filter_text) == ("problems", "ledger")
+        for text, hint in (("safe is:offline", "is valid"), ("is:offline>3", "spelling")):
+            assert await listed(ui, "topics", text) == set()
+            await ui.until(lambda hint=hint: hint in ui.text)

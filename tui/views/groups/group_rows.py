@@ -52,7 +52,7 @@ PARTITION_COLUMNS: Final = (
     ColumnSpec("host", "HOST", 16, min_width=9, rank=3),
 )
 MEMBER_COLUMNS: Final = (
-    ColumnSpec("client", "CLIENT", 20, min_width=10),
+    ColumnSpec("client", "CLIENT", 20, min_width=10, holds_names=True),
     ColumnSpec("host", "HOST", 16, min_width=12),
     ColumnSpec("count", "PARTS", 5, Align.RIGHT, label="partitions"),
     ColumnSpec("assigned", "ASSIGNED", 24, grow=True, min_width=14),

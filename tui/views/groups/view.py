@@ -111,12 +111,23 @@ class GroupListView(DetailedTableView):
             groups = yield from rows.filter_and_sort_groups(
                 snapshot, matches, column, is_reversed=is_reversed
             )
+            if self.sort == (self.SORTS[0], False) and self.state.snapshot.topics.health.offline:
+                groups = yield from self._blocked_first(groups)
             self._cache_key, self._cached_rows, self._ordered_at = (
                 cache_key,
                 rows.GroupRows(groups, snapshot),
                 now,
             )
         return self._cached_rows.over(snapshot, self.spark_width, self.state.snapshot.topics)
+
+    def _blocked_first(self, groups: Sequence[GroupListing]) -> Steps[Sequence[GroupListing]]:
+        """Put the groups that read an offline partition first. Their unknown time lag would put them last."""
+        details, topics = self.state.groups.details, self.state.snapshot.topics
+        blocked, others = list[GroupListing](), list[GroupListing]()
+        for group in groups:
+            (blocked if offline_in(details.get(group.name), topics) else others).append(group)
+            yield
+        return blocked + others
 
     def _qualified_groups(self) -> Steps[frozenset[str]]:
         """Incrementally find the groups that pass a filter with qualifiers."""

@@ -310,7 +310,9 @@ class TopicsView(DetailedTableView):
             return ()
         if self._has_user_sort or self.sort[0] != RATE:
             return super().sort_remark()
-        return (TextRun("busiest first", Tone.MUTED),) if self.state.rates.revision else ()
+        health = self.state.snapshot.topics.health
+        order = "unwritable first" if health.offline or health.under_min_isr else "busiest first"
+        return (TextRun(order, Tone.MUTED),) if self.state.rates.revision else ()
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         return rows.columns(spark_width, rows.TopicColumnWidths.from_snapshot(self.state.snapshot))
