@@ -224,5 +224,5 @@ def has_state(wanted: str, states: Iterable[str]) -> bool:
 
 @lru_cache(maxsize=1_024)
 def _letters(state: str) -> str:
-    """Return a state without its case, its separators and a leading count. Text without letters stays, and so matches little."""
+    """Return a state without its case, its separators and a leading count. A bare number stays."""
     return re.sub(r"^[\W\d]+|[ _-]", "", state.lower()) or state

@@ -19,7 +19,6 @@ from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.tables.big_table import BigTable
-from ktui.widgets.tables.rows import EMPTY_MODEL
 from ktui.widgets.text.cells import Line
 
 TAB_STEPS: Final = {"next-tab": 1, "previous-tab": -1}
@@ -61,9 +60,7 @@ class TabbedView(TableScreen):
         """Switch to another resource, and reset the active tab, the filter and all tables."""
         self.subject, self.tab, self.name_filter = subject, next(iter(self.tables)), NameFilter()
         for table in self.tables.values():
-            table.marks = frozenset()
-            table.show(EMPTY_MODEL)
-            table.move_to_index(0)
+            table._clear()
 
     def show_location(self, place: Location) -> None:
         """Show the location's resource, and activate the tab named by its `aspect` if there is one."""

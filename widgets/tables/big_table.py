@@ -253,6 +253,12 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """Keep a cursor that is on the first row there when the next model is shown, instead of following its row."""
         self._stays_on_top = True
 
+    def _clear(self) -> None:
+        """Remove the rows and the marks, and forget the cursor, which otherwise returns to a row with its key."""
+        self.marks = frozenset()
+        self.show(EMPTY_MODEL)
+        self._key = None
+
     def show_arranged(self, model: RowModel) -> None:
         """Display rows as they are, without passing them to the arranger."""
         anchor = self._scroll_anchor()

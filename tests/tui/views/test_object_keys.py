@@ -87,3 +87,13 @@ async def test_a_subclass_still_decides_the_selected_topic(monkeypatch, tmp_path
         await ui.press("3")
         assert target(ui, "delete").topics == ("custom",)
         assert ui.app.pages.view.location_for_command("tail-here") == Location("tail", "custom")
+
+
+async def test_another_group_opens_on_its_first_row_and_part_of_a_name_gets_a_hint(monkeypatch, tmp_path):
+    async with filled_console(monkeypatch, tmp_path) as ui:
+        await ui.command("group billing")
+        await ui.press("G")
+        await ui.command("group connect-orders-to-s3")
+        assert ui.app.pages.view.table.cursor_index == 0
+        await ui.command("group bill")
+        assert ":groups bill" in ui.text

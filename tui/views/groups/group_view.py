@@ -170,7 +170,14 @@ class GroupView(PageTabView, TabbedView):
                 return GROUPS_UNSUPPORTED
             if no_groups_reason(self.state.snapshot) is not None:
                 return no_groups_hint(self.state.key("problems"))
-            return f"Group {safe(self.subject)} does not exist, or you are not authorized to describe it."
+            name, is_part = (
+                safe(self.subject),
+                any(self.subject in each for each in self.state.groups.by_name),
+            )
+            hint = (
+                f"\nTo list the groups with that text in their name, type :groups {name}" if is_part else ""
+            )
+            return f"Group {name} does not exist, or you are not authorized to describe it.{hint}"
         is_replay = self.state.player is not None
         if detail is None or (detail.seen is None and detail.parts is None and not detail.reason):
             return "The recording has no data for this group yet." if is_replay else "Loading…"
