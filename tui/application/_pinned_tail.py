@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.names import short_name
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import TextRun, Tone
@@ -38,7 +39,11 @@ def tail_segments(state: ConsoleState, width: int) -> tuple[StatusSegment, ...]:
     topics = () if state._tail is None else state._tail.background_topics()
     if not topics:
         return ()
-    text = f"tailing {cut_start(topics[0], 20)}" if width >= _NAMES_TOPIC_FROM_WIDTH else "tailing"
+    text = (
+        f"tailing {short_name(topics[0], (), 20, cut_start)}"
+        if width >= _NAMES_TOPIC_FROM_WIDTH
+        else "tailing"
+    )
     if len(topics) > 1:
         text = f"{len(topics)} tails"
     return (StatusSegment((TextRun(text, Tone.ACCENT),), grow_right=True),)

@@ -10,6 +10,8 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
 from ktui.adapters.problems.model import ProblemKind, Severity
+from ktui.tui.cells._offline_lag import offline_in
+from ktui.tui.cells.lag_cells import is_behind
 from ktui.tui.clusters.day_bar import day_bar
 from ktui.tui.clusters.status_text import HEALTH_SYMBOLS, status_detail, status_line
 from ktui.tui.clusters.summary import GROUP_PROBLEM_KINDS, ClusterSummary
@@ -162,6 +164,11 @@ def _groups_cell(summary: ClusterSummary) -> TextRun:
     """Return the cell with the consumer group count, and with the number of groups that have problems."""
     groups, problems = summary.picture.groups, summary.problems.of(*GROUP_PROBLEM_KINDS)
     count = number(len(groups.by_name))
+    topics = summary.picture.snapshot.topics
+    if blocked := {name for name, detail in groups.details.items() if offline_in(detail, topics)}:
+        return _affected_count_cell(
+            len(blocked | {each.about.group for each in problems}), Severity.RED, count
+        )
     if problems:
         severity = (
             Severity.RED if any(problem.severity is Severity.RED for problem in problems) else Severity.AMBER
@@ -171,6 +178,8 @@ def _groups_cell(summary: ClusterSummary) -> TextRun:
         return _UNKNOWN_CELL
     if "groups" in summary.problems.not_known:
         return TextRun(f"{UNKNOWN} of {count}", Tone.MUTED) if groups.by_name else _UNKNOWN_CELL
+    if any(map(is_behind, groups.details.values())):  # Not a problem yet, but not evidence for "ok" either.
+        return TextRun(count, Tone.MUTED)
     return TextRun(f"{count} ok" if groups.by_name else "none", Tone.MUTED)
 
 

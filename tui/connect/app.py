@@ -64,7 +64,9 @@ class ConnectApp(ThemedApp[Choice]):
         self._file = file
         self._profile_names = taken
         self._via = via
-        self._list = OptionList(*(Option(_format_entry(entry)) for entry in entries), compact=True)
+        # Profiles often differ only at the end of their names, so none is shortened.
+        width = max([TITLE_WIDTH, *(len(entry.title) + 2 for entry in entries)])
+        self._list = OptionList(*(Option(_format_entry(entry, width)) for entry in entries), compact=True)
 
     def compose(self) -> ComposeResult:
         yield LinesPanel((line(TextRun("ktui", Tone.TITLE), TextRun("  Choose a cluster")),), id="heading")
@@ -140,9 +142,8 @@ def _check_server_config(path: str) -> None:
         server.controller_security()
 
 
-def _format_entry(entry: ChoiceLine) -> Text:
+def _format_entry(entry: ChoiceLine, width: int) -> Text:
     """Format a list entry as a bold, fixed-width title followed by its dimmed detail."""
-    title = entry.title if len(entry.title) < TITLE_WIDTH else entry.title[: TITLE_WIDTH - 2] + "…"
     return Text.assemble(
-        (title.ljust(TITLE_WIDTH), "bold"), (entry.detail, "dim"), no_wrap=True, overflow="ellipsis"
+        (entry.title.ljust(width), "bold"), (entry.detail, "dim"), no_wrap=True, overflow="ellipsis"
     )

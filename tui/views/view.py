@@ -27,6 +27,7 @@ from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.actions.selection import Resource, Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.formats import age
+from ktui.tui.text.names import short_name
 from ktui.tui.text.read_failures import DEFAULT_FAILURE_LINES, read_failure_lines
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views import _object_keys
@@ -454,7 +455,7 @@ def breadcrumb_line(places: Sequence[Location]) -> Line:
     labels = [_breadcrumb_label(location) for location in places[-MAX_BREADCRUMBS:]]
     # Avoid `Records › records`.
     if labels[-1].lower() == labels[-2].lower() and places[-1].subject is not None:
-        labels[-1] = cut_start(safe(str(places[-1].subject)), MAX_NAME_WIDTH)
+        labels[-1] = short_name(str(places[-1].subject), (), MAX_NAME_WIDTH, cut_start)
     return (TextRun(" › ".join(["…", *labels] if len(places) > MAX_BREADCRUMBS else labels), Tone.MUTED),)
 
 
@@ -466,5 +467,5 @@ def _breadcrumb_label(location: Location) -> str:
         prefix = (
             f"{location.screen} " if isinstance(location.subject, int) else ""
         )  # A bare ID would be unclear.
-        return prefix + cut_start(safe(str(location.subject)), MAX_NAME_WIDTH)
+        return prefix + short_name(str(location.subject), (), MAX_NAME_WIDTH, cut_start)
     return SCREENS[location.screen].short or location.screen

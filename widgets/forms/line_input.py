@@ -5,13 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from rich.cells import cell_len
+from rich.segment import Segment
 from rich.text import Text
 from textual import events
 from textual.actions import SkipAction
+from textual.strip import Strip
 from textual.suggester import Suggester
 from textual.widgets import Input
 
 from ktui.widgets.forms._exact_text import mask, masked_text, take_invisible_character, take_paste
+from ktui.widgets.text.fitting import ELLIPSIS
 
 
 def printable(text: str) -> str:
@@ -79,6 +82,14 @@ class LineInput(Input):
     def _value(self) -> Text:
         """Return the text to display. A highlighter would get it only after Rich has removed some characters."""
         return super()._value if self.password else masked_text(self.value)
+
+    def render_line(self, y: int) -> Strip:
+        """End text that does not fit with an ellipsis, so that a prefilled name cannot pass for a shorter one."""
+        strip, width = super().render_line(y), self.scrollable_content_region.width
+        hidden = self._position_to_cell(len(self.value)) - self.scroll_offset.x - width
+        if y or self.has_focus or hidden <= 0 or width < 2:
+            return strip
+        return Strip.join((strip.crop(0, width - 1), Strip([Segment(ELLIPSIS, self.rich_style)])))
 
     def _position_to_cell(self, position: int) -> int:
         return position if self.password else cell_len(mask(self.value[:position]))

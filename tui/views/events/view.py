@@ -58,7 +58,7 @@ class EventsView(DetailedTableView):
     COLUMNS = events.COLUMNS
     KEEPS_DETAILS = True
     _ROWS = Kind.CLUSTER
-    _SEARCHED = "events and all that they affected"
+    _SEARCHED = "events and their topics, partitions and brokers"
     _APPLIES_QUALIFIERS = True
 
     def __init__(self, state: ConsoleState) -> None:

@@ -106,6 +106,9 @@ def _lag_line(detail: GroupDetail | None, offline: Offline, *, is_stale: bool) -
     if detail is not None and detail.parts == () and not detail.is_partial and not is_stale:
         return (TextRun("no committed offsets", Tone.MUTED),)
     lag = None if detail is None or not detail.parts else detail.lag
+    if offline and not is_stale:  # The other figures would describe only the remaining partitions.
+        lag_runs = TextRun("lag ", Tone.MUTED), total_lag_cell(detail, offline)
+        return (*lag_runs, TextRun("   status ", Tone.MUTED), offline_count_cell(offline))
     return (
         TextRun("time lag ", Tone.MUTED),
         time_lag_cell(detail),

@@ -57,7 +57,9 @@ def affected_client_lines(problem: Problem, damage: PartitionImpact, users: Know
         yield from _connector_impact_lines(problem, users)
     elif about.waiting_groups:
         more = (problem.effect.groups_waiting or 0) - len(about.waiting_groups)
-        names = [cut_start(safe(name), MAX_NAME_WIDTH) for name in about.waiting_groups]
+        names = [
+            short_name(name, about.waiting_groups, MAX_NAME_WIDTH, cut_start) for name in about.waiting_groups
+        ]
         yield _affects_line(join_with_conjunction([*names, f"{more:,} more"] if more > 0 else names, "and"))
     elif stopped:
         yield _affects_line(_describe_clients(problem, stopped, users.readers))

@@ -10,6 +10,7 @@ from ktui.adapters.records.search.topics import is_multi_topic
 from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.formats import number
+from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.tail import lines as tail_lines
 from ktui.tui.views.tail.json_columns import JsonColumns
@@ -54,7 +55,7 @@ class TailSummary:
         topic, hints = safe(run.spec.topic), self._key_hints(keys)
         if text_width(topic) + cell_width(hints) > room:
             hints = self._key_hints({"pin-tail": keys["pin-tail"]})
-        name = cut_start(topic, max(_MIN_NAME_WIDTH, room - cell_width(hints)))
+        name = short_name(run.spec.topic, (), max(_MIN_NAME_WIDTH, room - cell_width(hints)), cut_start)
         segments = (
             StatusSegment((TextRun("──", Tone.RULE),)),
             StatusSegment((TextRun(name, Tone.TITLE),)),

@@ -15,6 +15,7 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.events import describe_entry, entry_tone
 from ktui.tui.text.formats import UNKNOWN, rate
+from ktui.tui.text.names import short_partition
 from ktui.tui.text.node_states import node_label, node_symbol
 from ktui.tui.text.past_traffic import backfilled_history
 from ktui.tui.text.sanitise import safe
@@ -22,7 +23,6 @@ from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.topic.history_rows import BATCH_SIZE, HistorySearch, describe_entry_cause
 from ktui.widgets.charts.area_chart import AreaData, area_chart
 from ktui.widgets.text.cells import Line, TextRun, Tone
-from ktui.widgets.text.fitting import cut_start
 
 MIN_HEIGHT: Final = 4
 _MAX_EVENTS: Final = 5
@@ -43,7 +43,7 @@ class PartitionDetails:
     ) -> Steps[Sequence[Line]]:
         """Build at most `height` lines, most important first."""
         state, partition = self._state, partition_at(topic.table, index)
-        name = TextRun(cut_start(f"{safe(topic.name)}-{index}", width // 2), Tone.TITLE)
+        name = TextRun(short_partition(topic.name, index, (topic.name,), width // 2), Tone.TITLE)
         replicas = [
             run for broker in partition.replicas for run in _replica(state.snapshot, partition, broker)
         ]
