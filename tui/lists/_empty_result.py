@@ -44,7 +44,8 @@ def explain_empty_result(matcher: Matcher, searched: str, kind: Kind | None) -> 
     """Return the explanation. `kind` is the type of the rows, or None if qualifiers do not apply to them."""
     terms = matcher.query.terms
     if kind is None:
-        return f"Searched {searched}."
+        words = matcher.query.name_filter.text.split()
+        return f"Searched {searched}." + (f" Try /{safe('*'.join(words))}" if len(terms) > 1 else "")
     states = (PROBLEM, *_STATES.get(kind, _PARTITION_STATES))
     listed = f"States include {', '.join(states)}."
     for term in (each for each in terms if each.qualifier and not each.is_negated):
@@ -55,8 +56,11 @@ def explain_empty_result(matcher: Matcher, searched: str, kind: Kind | None) -> 
     better = () if kind is Kind.CLUSTER else _with_state(matcher, states) or [*_with_object(matcher, kind)]
     if better:
         return f"Searched {searched}. Try {' or '.join(f'/{safe(text)}' for text in better)}"
-    if any(term.qualifier for term in terms):
+    if all(term.qualifier for term in terms):
         return "The filter is valid, and no row here meets all of it."
+    if any(term.qualifier for term in terms):
+        text = safe(" ".join(term.value for term in terms if not term.qualifier))
+        return f'Searched {searched} for "{text}". A state is one word, and a ~regex comes last.\n{listed}'
     return f"Searched {searched}. Try fewer words, topic:NAME, group:NAME, broker:ID or is:STATE.\n{listed}"
 
 
@@ -82,7 +86,7 @@ def _with_object(matcher: Matcher, kind: Kind) -> Iterator[str]:
     own, terms = Kind.TOPIC if kind is Kind.PARTITION else kind, _plain_words(matcher)
     for term in terms:
         named = [each for each in (Kind.TOPIC, Kind.GROUP) if _exists(replace(term, qualifier=each), matcher)]
-        if own in named and len(matcher.query.terms) > 1:
+        if own in named and (len(terms) > 1 or (own is Kind.TOPIC and matcher.query.is_compound)):
             continue
         quoted = f'"{term.value}"' if " " in term.value else term.value
         yield from (_replaced(matcher, term.value, f"{each}:{quoted}") for each in named if each is not own)

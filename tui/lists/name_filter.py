@@ -98,9 +98,13 @@ class NameFilter:
         return self._text_without_negation.startswith("~")
 
     @property
+    def _no_match_summary(self) -> str:
+        return f"No matches for /{safe(self.text)}. Press esc to clear the filter."
+
+    @property
     def no_match_message(self) -> str:
         """Return the message for an empty result, with a hint if the pattern looks like a regular expression."""
-        text = f"No matches for /{safe(self.text)}. Press esc to clear the filter."
+        text = self._no_match_summary
         if self._is_regex or _REGEX_CHARACTERS.search(self._pattern) is None:
             return text
         return f"{text} For a regular expression, use /~{safe(self._pattern)}"

@@ -242,6 +242,8 @@ class TableScreen(View):
         """Add what was searched and what to try, if the text says that the filter matches nothing."""
         if self._active_filter.is_empty or empty_text != self._active_filter.no_match_message:
             return empty_text
+        if any(term.qualifier for term in self._query.terms):  # A leading ~ would swallow the qualifiers.
+            empty_text = self._active_filter._no_match_summary
         searched = "all columns except measurements" if self._searches_cells else self._SEARCHED
         return f"{empty_text}\n{explain_empty_result(self._matcher(), searched, self._row_kind)}"
 

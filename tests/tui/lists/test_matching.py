@@ -173,6 +173,10 @@ async def test_an_empty_result_tells_a_typo_from_good_news():
     async with console(OUTAGE) as ui:
         await ui.press("slash", *"ledger", "enter")
         assert (ui.app.page_stack.here.screen, ui.app.pages.view.filter_text) == ("problems", "ledger")
-        for text, hint in (("safe is:offline", "is valid"), ("is:offline>3", "spelling")):
+        for text, hint in (
+            ("topic:safe is:offline", "is valid"),
+            ("is:at min isr", 'for "min isr"'),
+            ("is:offline>3", "spelling"),
+        ):
             assert await listed(ui, "topics", text) == set()
             await ui.until(lambda hint=hint: hint in ui.text)

@@ -250,7 +250,7 @@ def _member_row(member: Member) -> Row:
             sorted(assigned or ()),
             "topic",
         ),
-        TextRun(_subscription_text(member), Tone.MUTED),
+        names_or_count(TextRun(_subscription_text(member), Tone.MUTED), member.subscribed or (), "topic"),
         TextRun(safe(member.instance_id or NONE), Tone.MUTED),
         text_cell(member.id, Tone.MUTED),
     )
