@@ -27,6 +27,7 @@ from ktui.adapters.changes.evidence import ChangeEvidence, with_message
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, PlanDraft
+from ktui.adapters.changes.reassignments._replacement import replacement_warnings
 from ktui.adapters.changes.reassignments.batched._unclean_cancellation import check_replacement
 from ktui.adapters.changes.reassignments.batched.disks import read_disks, require_room
 from ktui.adapters.changes.reassignments.batched.drain import describe_remaining, replicas_on, require_empty
@@ -74,6 +75,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common._request_errors import PreconditionError, kafka_error
 from ktui.adapters.common.errors import (
@@ -250,7 +252,7 @@ class ReassignOperation(Operation[Reassign]):
                     context.snapshot.sizes.by_broker,
                 ),
                 *(() if change.placement is None else change.placement.notes),
-                *_plan_warnings(change, current, running),
+                *_plan_warnings(change, current, running, context.identity.mode),
                 *min_isr_warnings,
                 *_offline_warnings(change, context.snapshot.topics),
                 *_down_broker_warnings(change, down),
@@ -560,7 +562,8 @@ def _plan_lines(change: Reassign, current: Mapping[TopicPartition, Replicas]) ->
 def _plan_warnings(
     change: Reassign,
     current: Mapping[TopicPartition, Replicas],
-    running: Mapping[TopicPartition, object] | Unknown,
+    running: Mapping[TopicPartition, Reassignment] | Unknown,
+    mode: Mode | None,
 ) -> Iterator[str]:
     """Warn about unthrottled copying, fewer replicas and running reassignments that will be replaced."""
     copies = sum(len(set(new) - set(current[key])) for key, new in change.moves.items())
@@ -588,8 +591,8 @@ def _plan_warnings(
             "It is unknown whether these partitions are already being reassigned. If so, this reassignment "
             "replaces the running one."
         )
-    elif already:
-        yield f"This replaces the running reassignment of {counted(already, 'partition')}."
+    else:
+        yield from replacement_warnings(change.moves, running, mode)
 
 
 def _kept_replicas(change: Reassign) -> dict[TopicPartition, set[int]]:

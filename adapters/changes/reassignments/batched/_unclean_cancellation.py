@@ -52,7 +52,8 @@ async def check_cancellation(
     guarded = await _guarded_topics(admin, {topic for topic, _ in unclean})
     if not (exposed := [key for key in unclean if key[0] not in guarded]):
         return (
-            f"Kafka will refuse to cancel {name_partitions(unclean)}: no original replica is in sync.",
+            f"Kafka will refuse to cancel {name_partitions(unclean)}: no original replica is in sync. "
+            "First start the brokers that `ktui status` names, and let them catch up.",
         ), ()
     harm = (
         f"No original replica of {name_partitions(exposed)} is in sync, so cancelling can leave only stale replicas "

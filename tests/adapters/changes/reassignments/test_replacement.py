@@ -1,0 +1,29 @@
+"""Replacing a running reassignment. The KRaft outcomes were observed on Kafka 4.4."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.changes.reassignments._replacement import replacement_warnings
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.cluster.model import Mode
+
+KEY = ("orders", 0)
+RUNNING = {KEY: Reassignment(adding=(1,), removing=(3,), replicas=(2, 1, 3))}
+
+
+@pytest.mark.parametrize(
+    ("target", "outcome"),
+    [
+        ((2, 3), "never complete"),
+        ((2,), "never complete"),
+        ((3, 2, 1), "fewer replicas"),
+        ((1, 2), "replaces"),
+        ((3, 1), "replaces"),
+    ],
+)
+def test_only_kraft_keeps_part_of_a_replaced_reassignment(target: tuple[int, ...], outcome: str) -> None:
+    (kraft,) = replacement_warnings({KEY: target}, RUNNING, Mode.KRAFT)
+    (zookeeper,) = replacement_warnings({KEY: target}, RUNNING, Mode.ZOOKEEPER)
+    assert outcome in kraft
+    assert "replaces" in zookeeper
