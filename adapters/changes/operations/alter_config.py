@@ -24,6 +24,7 @@ from ktui.adapters.changes.change import (
 from ktui.adapters.changes.elections._config_effects import (
     IGNORE_ELR,
     check_min_isr_write,
+    rejected_write_warnings,
     unclean_election_warnings,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
@@ -240,7 +241,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
         warnings=(
             *elr_warnings,
             *(await unclean_election_warnings(context.admin, owner) if enables_unclean else ()),
-            *_min_isr_warnings(context, change, inherited, factor),
+            *await _min_isr_warnings(context, change, inherited, factor),
             *_plan_warnings(change, current, risks, context.target.protected_topics),
             *(await group_config_warnings(context.admin, owner.name, change.sets) if is_group else ()),
         ),
@@ -451,15 +452,20 @@ def _undo_removes_records(change: AlterConfig, current: Mapping[str, ConfigValue
     return any(risk.removes_records for risk in config_warnings(before | after, restored))
 
 
-def _min_isr_warnings(
+async def _min_isr_warnings(
     context: PlanContext, change: AlterConfig, inherited: Mapping[str, ConfigValue], factor: int
-) -> Iterator[str]:
-    """Warn if the new min ISR leaves no replica to spare. `factor` is 0 unless the change is for a topic."""
+) -> list[str]:
+    """Warn if the new min ISR stops writes or leaves no replica to spare. `factor` is 0 except for a topic."""
     text = _new_value(change, inherited, _MIN_ISR)
-    if factor and text and re.fullmatch(r"\+?[0-9]{1,10}", text.strip()):
-        is_strict = min_isr_strictness([context.identity.release])
-        if warning := min_isr_warning(factor, int(text), is_strict=is_strict):
-            yield warning
+    if not text or not re.fullmatch(r"\+?[0-9]{1,10}", text.strip()):
+        return []
+    min_isr, warnings = int(text), list[str]()
+    if min_isr > 1 and (factor or change.owner == ConfigOwner.all_brokers()):
+        warnings += await rejected_write_warnings(context.admin, change.owner, min_isr)
+    is_strict = min_isr_strictness([context.identity.release])
+    if factor and (warning := min_isr_warning(factor, min_isr, is_strict=is_strict)):
+        warnings.append(warning)
+    return warnings
 
 
 def _plan_warnings(

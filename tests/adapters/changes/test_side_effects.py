@@ -270,3 +270,22 @@ def test_acl_change_warns_if_brokers_can_lose_access(
     before: list[AclEntry], after: list[AclEntry], warnings: int
 ) -> None:
     assert len([*broker_access_warnings(before, after)]) == warnings
+
+
+@pytest.mark.parametrize(
+    ("owner", "value", "inherits", "warns"),
+    [
+        (ORDERS, "3", False, True),
+        (ORDERS, "1", False, False),
+        (ConfigOwner.all_brokers(), "2", True, True),
+        (ConfigOwner.all_brokers(), "2", False, False),
+    ],
+)
+async def test_plan_names_the_partitions_whose_isr_is_below_the_new_min_isr(
+    admin: FakeAdmin, executor: ChangeExecutor, owner: ConfigOwner, value: str, inherits: bool, warns: bool
+) -> None:
+    if inherits:
+        await executor.apply(await executor.plan(AlterConfig(ORDERS, deletes=(MIN_ISR,))), typed="yes")
+    degrade(admin, 2, (2,))
+    plan = await executor.plan(AlterConfig(owner, {MIN_ISR: value}))
+    assert any("orders-0 will reject" in warning for warning in plan.warnings) is warns
