@@ -99,7 +99,14 @@ def is_behind(detail: GroupDetail) -> bool:
 def is_keeping_up(detail: GroupDetail) -> bool:
     """Return whether there is evidence that the group has members and is not late."""
     is_fresh = not detail.lag or (detail.behind_s is not None and not is_late(detail))
-    return detail.status is LagStatus.OK and is_fresh and not detail.lost and has_members(detail)
+    is_ok = detail.status is LagStatus.OK and not detail.lost and not _owns_uncommitted(detail)
+    return is_ok and is_fresh and has_members(detail)
+
+
+def _owns_uncommitted(detail: GroupDetail) -> bool:
+    """Return whether a member is assigned a non-empty partition without an offset, on which it may be stuck."""
+    keys = set(detail.uncommitted)
+    return bool(keys) and any(part.member and (part.topic, part.index) in keys for part in detail.parts or ())
 
 
 def time_lag_cell(seen: GroupDetail | GroupPartition | None) -> TextRun:
@@ -186,6 +193,8 @@ def status_cell(seen: GroupDetail | GroupPartition | None, *, is_empty: bool = F
             return TextRun("RECORDS LOST", Tone.BAD)
         if is_empty or (isinstance(seen, GroupDetail) and not has_members(seen)):
             return TextRun(NO_MEMBERS, Tone.MUTED)
+        if isinstance(seen, GroupDetail) and _owns_uncommitted(seen):
+            return TextRun("lag unknown", Tone.MUTED)
         if seen.lag and seen.behind_s is None:
             # The lag dipped, but the group may still be hours behind.
             return TextRun(CATCHES_UP if _is_catching_up(seen) else READING, Tone.MUTED)

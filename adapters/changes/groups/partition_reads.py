@@ -88,7 +88,7 @@ async def record_to_skip(
     """Return the record that the group would consume next. Raises RequestError if there is none."""
     undone, where = f"{group} was not changed", format_group_partition((topic.name, index))
     if offset is None:
-        text = f"{undone}: it has no committed offset for {where}."
+        text = f"{undone}: it has no committed offset for {where}. Reset to an offset, a time or either end."
     elif offset >= end:
         text = f"{undone}: it is already at the end of {where}."
     else:

@@ -34,6 +34,7 @@ from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.adapters.common.formats import counted, first_few
+from ktui.adapters.groups._uncommitted import may_hold_records
 from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import Member
 from ktui.adapters.groups.reading import (
@@ -59,6 +60,8 @@ class ReadingGroup:
     """The age of a recent commit that no member made, or None if there is none. See `with_recent_commits`."""
     offsets: Mapping[int, int] = field(default_factory=dict, compare=False)
     """The committed offset of each partition."""
+    has_uncommitted: bool = field(default=False, compare=False)
+    """Whether a partition that may hold records has no offset, which makes `lag` a lower bound."""
 
     @property
     def is_active(self) -> bool:
@@ -175,7 +178,18 @@ async def read_unread_warnings(
     losses = (
         (f"Groups that will lose unread records: {first_few(groups, _MAX_NAMED_GROUPS)}.",) if groups else ()
     )
-    return (*record_deletion_warnings(search.result(topic.name), deleted, ranges), *losses, *gaps)
+    users = record_deletion_warnings(search.result(topic.name), deleted, ranges)
+    return (*users, *losses, *_uncommitted_warnings(found, deleted), *gaps)
+
+
+def _uncommitted_warnings(readers: Iterable[ReadingGroup], deleted: Mapping[int, range]) -> Iterator[str]:
+    """Name the groups whose position is unknown in a partition that loses records."""
+    affected = {index for index, offsets in deleted.items() if offsets}
+    if names := [reader.group for reader in readers if not affected.issubset(reader.offsets)]:
+        yield (
+            "Groups that may lose unread records in partitions without a committed offset: "
+            f"{first_few(names, _MAX_NAMED_GROUPS)}."
+        )
 
 
 def _count_unread(reader: ReadingGroup, deleted: Mapping[int, range]) -> int:
@@ -210,18 +224,23 @@ def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
     if active := [_describe_group(reader) for reader in readers if reader.is_active]:
         yield f"This topic is being consumed by {first_few(active, _MAX_NAMED_GROUPS)}."
     stopped = sorted((one for one in readers if not one.is_active), key=lambda one: -(one.lag or 0))
-    if behind := [f"{one.group} (lag {one.lag:,})" for one in stopped if one.lag]:
+    if behind := [f"{one.group} (lag {_format_lag(one)})" for one in stopped if one.lag]:
         subject = "Other groups" if active else "Groups"
         yield f"{subject} that will lose unread records: {first_few(behind, _MAX_NAMED_GROUPS)}."
-    if unmeasured := [f"{one.group} (lag unknown)" for one in stopped if one.lag is None]:
+    doubtful = (one for one in stopped if one.lag is None or (one.has_uncommitted and not one.lag))
+    if unmeasured := [f"{one.group} (lag unknown)" for one in doubtful]:
         yield f"Groups that may lose unread records: {first_few(unmeasured, _MAX_NAMED_GROUPS)}."
     if unknown := [reader.group for reader in readers if reader.commit_age_s is UNKNOWN]:
         yield unknown_commits_text(first_few(unknown, _MAX_NAMED_GROUPS))
 
 
+def _format_lag(reader: ReadingGroup) -> str:
+    return f"{'≥' if reader.has_uncommitted else ''}{reader.lag:,}"
+
+
 def _describe_group(reader: ReadingGroup) -> str:
     """Return a group's name with its member count and lag."""
-    lag = "" if reader.lag is None else f", lag {reader.lag:,}"
+    lag = "" if reader.lag is None else f", lag {_format_lag(reader)}"
     if isinstance(reader.commit_age_s, float):
         return f"{reader.group} (no members, but {format_commit_age(reader.commit_age_s)}{lag})"
     return f"{reader.group} ({counted(reader.members, 'member')}{lag})"
@@ -247,7 +266,13 @@ def _summarize_group(
         if is_known
     )
     positions = {index: committed.offset for index, committed in offsets.items()}
-    return ReadingGroup(name, reading, sum(lags) if is_known else None, offsets=positions)
+    has_uncommitted = any(
+        index not in ranges or may_hold_records(ranges[index].first, ranges[index].end)
+        for index in range(len(topic.partitions))
+        if index not in offsets
+    )
+    lag = sum(lags) if is_known else None
+    return ReadingGroup(name, reading, lag, offsets=positions, has_uncommitted=has_uncommitted)
 
 
 def _is_assigned_to(member: Member, topic: TopicDescription) -> bool:

@@ -1,9 +1,11 @@
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from ktui.adapters.groups.model import LagStatus
-from ktui.tui.cells.lag_cells import NONE, catch_up_cell, status_cell
+from ktui.tui.cells.lag_cells import NONE, catch_up_cell, is_keeping_up, status_cell
 from tests.tui.group_builders import detail, part
 
 
@@ -28,3 +30,12 @@ def test_group_status_is_an_ellipsis_while_the_time_lag_is_unknown() -> None:
 def test_group_status_reports_lost_records_if_they_were_deleted_before_being_consumed() -> None:
     overtaken = part(0, 5, 1_000, status=LagStatus.OK, lag=0, lost=995, behind_s=0.0)
     assert status_cell(detail("billing", overtaken)).text == "RECORDS LOST"
+
+
+@pytest.mark.parametrize("is_assigned", [True, False])
+def test_group_is_not_keeping_up_while_an_assigned_partition_has_no_offset(is_assigned: bool) -> None:
+    assigned = [part(1, None, 500)] if is_assigned else []
+    group = detail("billing", part(0, 9, 9, status=LagStatus.OK), *assigned)
+    group = replace(group, uncommitted=(("orders", 1),))
+    assert status_cell(group).text == ("lag unknown" if is_assigned else "keeping up")
+    assert is_keeping_up(group) is not is_assigned

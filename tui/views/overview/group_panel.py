@@ -205,6 +205,8 @@ def _no_lag_reason(groups: GroupsSnapshot) -> str:
     )
     if has_committed and not any(has_members(detail) for detail in details if detail):
         return "no members"
+    if has_committed and any(detail.uncommitted for detail in details if detail):
+        return "lag unknown: missing offsets"
     return "loading…" if has_committed else "no committed offsets"
 
 

@@ -21,6 +21,7 @@ from ktui.adapters.changes.groups.reset_change import (
 )
 from ktui.adapters.changes.operations.delete_group import DeleteGroup
 from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.topic_spec import DeleteTopic
@@ -455,3 +456,16 @@ async def test_group_changes_name_the_missing_describe_permission_if_acls_hide_t
         (f"Cannot list all the offsets that will be deleted: {message}",),
         "not possible. The offsets could not be read, so they cannot be restored.",
     )
+
+
+@pytest.mark.parametrize(("committed", "lag"), [(10, "unknown"), (3, "≥7")])
+async def test_deletion_plans_do_not_take_a_partition_without_an_offset_for_consumed(
+    stage: Stage, committed: int, lag: str
+) -> None:
+    stage.admin.brokers = {1: "one:9092"}
+    stage.groups.offsets["billing"] = {("orders", 0): committed}
+    plan = await stage.plan(DeleteTopic("orders"))
+    assert any(f"billing (lag {lag})" in warning for warning in plan.warnings)
+    for index in (0, 1):
+        plan = await stage.plan(DeleteRecords("orders", offset=2, partitions=(index,)))
+        assert any("billing" in warning for warning in plan.warnings) is (index == 1)
