@@ -7,5 +7,6 @@
 
 `check.py` checks the flows between two clusters: `evidence.py` reads their internal topics, `pairing.py` decides which
 flows connect them, `naming.py` names their copies, and `topics.py` and `progress.py` find the lag and losses.
-`samples.py` and `reach.py` check MirrorMaker's offsets against the records, and `readiness.py` forecasts a failover.
+`samples.py`, `reach.py` and `refills.py` check MirrorMaker's offsets against the records.
+`readiness.py` forecasts a failover.
 """

@@ -71,6 +71,13 @@ class PartitionState(NamedTuple):
             return False
         return self.synced.offsets.has_one_run and self.origin_of(self.copy.end) <= self.source.end
 
+    @property
+    def oldest_synced(self) -> tuple[int, int] | None:
+        """The source and target offsets of the oldest synced record that both logs have, if the copy is contiguous."""
+        if self.synced is None or self.source is None or self.copy is None or not self.is_contiguous:
+            return None
+        return self.synced.offsets.first_synced(max(self.source.first, self.origin_of(self.copy.first)))
+
     def copied_from(self, offset: int) -> range:
         """Return the offsets from this one on that the source still has, and that MirrorMaker will not copy again."""
         if self.source is None or (stop := self.next_offset or 0) > self.source.end:
@@ -141,5 +148,5 @@ def count_lost(partitions: Collection[PartitionState], *, may_be_compacted: bool
             skipped += len(gap)
     expired = [state for state in partitions if state.expired > has_holes]  # A single offset may be a marker.
     # A position trails the copy, so only a sync and the copy's end prove that the records did not arrive.
-    proven = sum(state.expired for state in expired if state.synced and state.copy)
+    proven = sum(state.expired for state in expired if state.expired > 1 and state.synced and state.copy)
     return (proven if has_holes else proven + skipped) or (None if expired else 0)

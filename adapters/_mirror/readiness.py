@@ -6,7 +6,7 @@ The prediction starts from the offsets that the group has on the target. Checkpo
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import Final, NamedTuple
 
 from ktui.adapters._mirror.groups import ClusterGroups, GroupOffsets
@@ -63,6 +63,10 @@ class FailoverForecast:
             if checkpoint.topic in originals:
                 key = originals[checkpoint.topic], checkpoint.partition
                 self._checkpoints[checkpoint.group][key] = checkpoint
+        self._stalled: defaultdict[str, dict[TopicPartition, int | None]] = defaultdict(dict)
+        for key in progress.partitions:
+            if (uncopied := self._count_uncopied(key, 0)) != 0:
+                self._stalled[key[0]][key] = uncopied
 
     def groups(self, on_source: ClusterGroups | None) -> Iterator[StandbyGroup]:
         """Yield the groups that consume a mirrored topic. Without the source, their checkpoints stand in for it."""
@@ -92,6 +96,7 @@ class FailoverForecast:
             for key, offset in committed.items()
             if not self._flow.naming.is_internal(key[0])
         ]
+        outcomes += self._judge_uncommitted(committed)
         states = {outcome.readiness for _, outcome in outcomes}
         worst = (
             Readiness.ACTIVE
@@ -106,6 +111,13 @@ class FailoverForecast:
         if not self._progress.has_source:  # Only the source can show that no record is uncopied.
             worst, missed = Readiness.SYNCED if worst is Readiness.READY else worst, missed or None
         return StandbyGroup(name, worst, duplicates, missed, tuple(topics))
+
+    def _judge_uncommitted(self, committed: Collection[TopicPartition]) -> Iterator[tuple[str, _Outcome]]:
+        """Judge the other partitions of a group's topics. Some clients commit only after their first record."""
+        for topic in {topic for topic, _ in committed}:
+            for key, uncopied in self._stalled.get(topic, {}).items():
+                if key not in committed:
+                    yield topic, _Outcome(Readiness.UNCOPIED if uncopied else Readiness.UNKNOWN, 0, uncopied)
 
     def _judge_unmirrored(self, key: TopicPartition, standby: GroupOffsets) -> _Outcome:
         """Judge a topic that the flow does not copy. If it came from the target, the group moves to the original."""

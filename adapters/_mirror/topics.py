@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from ktui.adapters._mirror.model import MirroredTopic
 from ktui.adapters._mirror.pairing import PairedFlow
 from ktui.adapters._mirror.progress import PartitionState, count_lost
+from ktui.adapters._mirror.refills import find_refilled
 from ktui.adapters._mirror.samples import Sampler, restamped_topics
 from ktui.adapters._topic_diff.compare import Comparison, Difference, compare_topics
 from ktui.adapters._topic_diff.safety import is_weaker
@@ -62,11 +63,12 @@ async def read_progress(
         differences[difference.topic].append(difference)
     states = {name: _partition_states(source, target, flow, name, originals, copies) for name in flow.copies}
     partitions = {(name, index): state for name in states for index, state in enumerate(states[name])}
-    sampler, backlogs = None, {}
+    sampler, backlogs, refilled = None, {}, set[str]()
     if source is not None:
         sampler = Sampler(source, target, restamped_topics(comparison.target_configs), unchecked)
         partitions |= await _find_unconfirmed(sampler, flow, partitions)
         states = {name: [partitions[name, index] for index in range(len(states[name]))] for name in states}
+        refilled = await find_refilled(sampler, flow.copies, partitions)
         backlogs = await _read_backlogs(source, partitions, unchecked)
     topics = []
     for name, copy in flow.copies.items():
@@ -74,6 +76,7 @@ async def read_progress(
             name,
             copy,
             is_deleted=name in comparison.absent_on_source,
+            is_recreated=name in refilled,
             is_incomplete=any(state.count_dropped(0) for state in states[name]),
             is_contradicted=any(state.is_contradicted for state in states[name]),
             last_copy_age_s=_last_copy_age_s(states[name]),
@@ -190,7 +193,7 @@ def _with_lag(
     if not known or (all(state.copy is None for state in states) and not any(one.offsets for one in known)):
         return topic
     ages = [backlog.age_s for backlog in known if backlog.age_s is not None]
-    is_recreated = any(state.is_recreated for state in states)
+    is_recreated = topic.is_recreated or any(state.is_recreated for state in states)
     return replace(
         topic,
         lag=sum(len(backlog.offsets) for backlog in known),

@@ -25,7 +25,8 @@ _GROUP_TEXTS: Final = {
     ),
     Readiness.NO_CHECKPOINT: (
         "no checkpoint",
-        "MirrorMaker has not translated the group's offsets. Check its groups and groups.exclude settings.",
+        "MirrorMaker has not translated the group's offsets. Check its groups and groups.exclude settings. "
+        "By default, it looks for new groups every 10 minutes.",
     ),
     Readiness.NOT_SYNCED: (
         "offsets not synced",
@@ -37,8 +38,8 @@ _GROUP_TEXTS: Final = {
     ),
     Readiness.AHEAD: (
         "ahead on target",
-        "The group would skip records, because MirrorMaker does not sync a rewind. "
-        "Unless it has already consumed them on the target, reset its offsets there.",
+        "This is expected if the group has already failed over. Otherwise, it would skip records, "
+        "because MirrorMaker does not sync a rewind: reset its offsets on the target.",
     ),
     Readiness.OUT_OF_RANGE: (
         "offset out of range",
@@ -56,7 +57,8 @@ _GROUP_TEXTS: Final = {
     ),
     Readiness.UNCOPIED: (
         "records not copied",
-        "The target lacks records that the group has not consumed. Let MirrorMaker catch up.",
+        "Records that the group has not consumed are not known to be on the target. "
+        "Restart a stopped flow or a failed task, and let MirrorMaker catch up.",
     ),
     Readiness.UNMIRRORED: (
         "topic not mirrored",

@@ -15,6 +15,8 @@ from ktui.adapters._mirror.naming import Naming
 from ktui.adapters._mirror.pairing import PairedFlow
 from ktui.adapters._mirror.progress import PartitionState, count_lost
 from ktui.adapters._mirror.readiness import FailoverForecast, count_overlap
+from ktui.adapters._mirror.refills import find_refilled
+from ktui.adapters._mirror.samples import Samples
 from ktui.adapters._mirror.topics import Backlog, FlowProgress
 from ktui.adapters._topic_diff.compare import Difference, DifferenceKind
 from ktui.adapters.client.types import OffsetRange, TopicPartition
@@ -299,3 +301,43 @@ def test_unreadable_task_states_leave_only_recent_lag_undecided(backlog, expecte
     on_source, on_target = (ClusterGroups({"g": GroupOffsets({key: 50}, False)}, True) for key in (KEY, COPY))
     (group,) = FailoverForecast(flow, progress, on_target, {}, is_running=True).groups(on_source)
     assert group.readiness is expected
+
+
+@pytest.mark.parametrize(("log_start", "lost"), [(10, 0), (11, None), (12, 6)])
+def test_single_expired_offset_is_no_proof_of_loss_because_it_may_be_a_transaction_marker(log_start, lost):
+    partition = state(9, [(0, 0), (9, 9)], (log_start, log_start), 10)
+    assert count_lost([partition] * 3, may_be_compacted=False) == lost
+
+
+@pytest.mark.parametrize(
+    ("other", "age_s", "expected"),
+    [
+        (("t", 1), 600.0, (Readiness.UNCOPIED, 10)),
+        (("t", 1), None, (Readiness.UNKNOWN, None)),
+        (("t", 1), 1.0, (Readiness.READY, 0)),
+        (("unrelated", 0), 600.0, (Readiness.READY, 0)),
+    ],
+)
+def test_uncopied_records_count_in_partitions_without_a_committed_offset(other, age_s, expected):
+    partitions = dict.fromkeys((KEY, other), state(99, [(0, 0)], (0, 110), 100))
+    assert (
+        judge(partitions, {KEY: 110}, {COPY: 100}, backlog=Backlog(range(100, 110), age_s))[::3] == expected
+    )
+
+
+@pytest.mark.parametrize(
+    ("log_start", "replaced", "expected"),
+    [(0, 310, {"t"}), (250, 310, {"t"}), (310, 310, set()), (0, 0, set())],
+)
+async def test_refilled_source_topic_is_detected_by_its_oldest_synced_record(log_start, replaced, expected):
+    async def read(originals, copies):
+        return Samples(
+            {
+                at: SimpleNamespace(offset=at.offset, written_ms=at.offset + (at.offset < replaced))
+                for at in originals
+            },
+            {at: SimpleNamespace(offset=at.offset, written_ms=at.offset + 200) for at in copies},
+        )
+
+    partition = state(499, [(200, 0), (309, 109), (310, 110), (499, 299)], (log_start, 500), 300)
+    assert await find_refilled(SimpleNamespace(read=read), {"t": "a.t"}, {KEY: partition}) == expected
