@@ -30,7 +30,7 @@ _DATE_PREFIX: Final = re.compile(r"\d{4}-\d\d")
 """The start of an ISO date."""
 _RESERVED_CHARACTERS: Final = re.compile(r"[=<>~!^*|,;()\[\]{}\"'“”„\u2018\u2019«»]")
 _CONSTANTS: Final[dict[str, Literal]] = {"true": True, "false": False, "null": None}
-_EXPECTED: Final = "expected a number, true, false, null or a quoted string"
+_EXPECTED: Final = "expected a number, a date such as 2026-01-31, true, false, null or a quoted string"
 
 
 def parse_field_path(text: str, position: int) -> tuple[FieldPath, int]:

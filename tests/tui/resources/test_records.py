@@ -45,6 +45,7 @@ async def test_filter_on_an_existing_field_gets_no_key_search_suggestion() -> No
         ("offset>100", "--from"),
         ("timestamp>1h", "time>="),
         ("size>1MB", "expected a number"),
+        ("at>-1h", "a date"),
         ("status=PAID,NEW", "quoted string"),
         ("name~(a", "regular expression"),
     ],
