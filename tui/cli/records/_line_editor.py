@@ -34,6 +34,7 @@ class LineEditor:
         self._decode = getincrementaldecoder("utf-8")("surrogateescape").decode
         self._pastes = PasteSplitter()
         self._marker = ""
+        self._is_mid_line = False
         self._is_literal = False
         self.line: list[str] = []
         """The characters of the unfinished line."""
@@ -68,6 +69,8 @@ class LineEditor:
             case None:
                 self.insert("\n" if character == "\r" else character)
             case termios.VEOF:
+                if self._is_mid_line and not self.line:
+                    self._echo("\n")  # The command's result needs a line of its own.
                 self._finish("")
             case termios.VERASE:
                 self._erase_from(-1)
@@ -82,6 +85,7 @@ class LineEditor:
 
     def _finish(self, ending: str) -> None:
         text, self.line = "".join(self.line) + ending, []
+        self._is_mid_line = bool(text) and not ending
         self._deliver(text.encode("utf-8", "surrogateescape"))
 
     def _erase_from(self, start: int) -> None:

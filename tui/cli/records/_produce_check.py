@@ -58,6 +58,11 @@ class ProduceCheck:
                 f"--key-separator cuts the JSON in line {record.number} in two. Put a key before the JSON, "
                 "or use --key instead."
             )
+        elif self.lines.separator is not None and _is_split_json_key(record, self.lines.separator):
+            yield (
+                f"--key-separator cuts the JSON key in line {record.number} in two. Use a separator that the keys "
+                "do not contain, such as a tab."
+            )
         elif not self.is_single_record and _is_unfinished_json(record.value or b""):
             yield (
                 "The input looks like indented JSON, but each line becomes a separate record. Use --single-record "
@@ -83,3 +88,16 @@ def _is_split_json(record: NewRecord, separator: bytes) -> bool:
     line = (record.key or b"") + separator + (record.value or b"")
     is_json = isinstance(try_parse_json(line), dict | list) or _is_unfinished_json(line)
     return is_json and bool(record.key and record.value)
+
+
+def _is_split_json_key(record: NewRecord, separator: bytes) -> bool:
+    """Return whether the line starts with a JSON object or array that continues past the first separator."""
+    key = (record.key or b"").lstrip()
+    if key[:1] not in (b"{", b"["):
+        return False
+    try:
+        # In Latin-1, positions in the text are positions in the bytes.
+        _, end = json.JSONDecoder().raw_decode((key + separator + (record.value or b"")).decode("latin-1"))
+    except (ValueError, RecursionError):
+        return False
+    return end > len(key)

@@ -45,6 +45,9 @@ def test_editor_edits_typed_text_and_keeps_pasted_text_wherever_reads_end(size: 
         (b'{\n "a": 1\n}', PLAIN, (), "--single-record"),
         (b'[{"a": 1},\r\n{}]', PLAIN, (), "--single-record"),
         (b'{"id":1,"q":1}', KEYED, (), "--key-separator"),
+        (b'{"id":1}:{"q":1}', KEYED, (), "JSON key"),
+        (b"[1,2],x", TextLineParser(separator=b","), (), "JSON key"),
+        (b"[12:30] started", KEYED, (), None),
         (b"{}\n{}", PLAIN, VALUE, "--schema-registry"),
         (b"a:null\nb:null", KEYED, (RecordPart.KEY,), "--schema-registry"),
         (b'{"a": 1}\n{', PLAIN, (), None),
@@ -67,6 +70,13 @@ async def test_likely_mistake_is_reported_once_before_the_first_record(
     first, *later = [capsys.readouterr().err async for record in records if record]
     assert option in first if option else not first
     assert not any(later)
+
+
+@pytest.mark.parametrize("data", [b"a\x04\x04", b"a\r\x04"])
+def test_echo_ends_with_one_line_break(data: bytes) -> None:
+    echoed: list[str] = []
+    LineEditor(KEYS, echo=echoed.append, deliver=Mock(), interrupt=Mock()).feed(data)
+    assert "".join(echoed) == "a\n"
 
 
 def test_keyless_records_can_start_at_any_partition_with_a_leader() -> None:
