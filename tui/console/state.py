@@ -20,6 +20,7 @@ from ktui.adapters.rates.keys import RateKey
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.adapters.timeline.event_group import TimelineSnapshot
 from ktui.aliases import method_aliases
+from ktui.tui._subject import Kind
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.cells.rates import RateRenderer, shared_scale_max
 from ktui.tui.console._saved.memory import ConsoleMemory
@@ -109,10 +110,10 @@ class ConsoleState:
 
     def _show(self, state: ClusterState) -> None:
         """Display a cluster state, and make its topics and groups the names from which labels must differ."""
-        KNOWN_NAMES.update("topic", [chunk.names for chunk in state.snapshot.topics.chunks])
+        KNOWN_NAMES.update(Kind.TOPIC, [chunk.names for chunk in state.snapshot.topics.chunks])
         listed = state.groups.listed
         if not listed or listed is not self._shown.groups.listed:
-            KNOWN_NAMES.update("group", [[group.name for group in listed]])
+            KNOWN_NAMES.update(Kind.GROUP, [[group.name for group in listed]])
         self._shown = state
 
     @property
