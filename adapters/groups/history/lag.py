@@ -16,6 +16,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.log_reader import read_group_log
 from ktui.adapters.groups.history.model import GroupLog
@@ -112,6 +113,10 @@ async def compute_history(
     lags.lookup_limit = lags.ends.asked + MAX_SEARCH_LOOKUPS
     behind = await _find_lag_periods(lags, points)
     newest, doubts = await _check_newest(lags, past, points[-1])
+    if uncommitted := await lags.ends._may_have_records(_without_commit(past, topics)):
+        doubts.append(
+            f"the lag leaves out {counted(len(uncommitted), 'partition')} without a committed offset"
+        )
     if past.read_at - first < grace_ms:
         seconds = max(0, past.read_at - first) // 1000
         doubts.append(
@@ -119,6 +124,14 @@ async def compute_history(
         )
     errors = (*lags.ends.errors, *_hidden_topic_errors(past, topics))
     return GroupHistory(past, since_ms, (*points[:-1], newest), behind, errors, tuple(doubts))
+
+
+def _without_commit(past: GroupLog, topics: TopicMap) -> list[TopicPartition]:
+    committed = {key for key, commits in past.commits.items() if commits[-1].offset is not None}
+    read = filter(None, map(topics.get, {name for name, _ in committed}))
+    return sorted(
+        {(topic.name, index) for topic in read for index in range(topic.partition_count)} - committed
+    )
 
 
 async def _check_newest(lags: _LagCalculator, past: GroupLog, point: LagPoint) -> tuple[LagPoint, list[str]]:

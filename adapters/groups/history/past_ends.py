@@ -88,6 +88,13 @@ class PastEnds:
             }
             partitions = [key for key in partitions if key not in failed]
 
+    async def _may_have_records(self, keys: Sequence[TopicPartition]) -> list[TopicPartition]:
+        """Return those of some other partitions of the same topics that are not known to be empty."""
+        ranges = await self._client.offset_ranges(keys, self._leaders) if keys else {}
+        return [
+            key for key, found in ranges.items() if isinstance(found, AdapterError) or found.end > found.first
+        ]
+
     async def _look_up(self, keys: Sequence[TopicPartition], at_ms: int) -> set[TopicPartition]:
         """Add the first record at or after a time to each partition's index, and return the partitions that failed."""
         self.asked += len(keys)

@@ -35,6 +35,7 @@ async def verdict(
     *,
     start: int = 0,
     has_members: bool = True,
+    uncommitted: int = 0,
 ) -> str:
     """Return the text of `group history`. `records`: their ages in seconds; None: the leader returns an error."""
     now_ms = round(1000 * time.time())
@@ -48,9 +49,12 @@ async def verdict(
         return {"offset": next(young, -1)}
 
     def list_offsets(_broker: int, request: Any) -> Mapping[str, Any]:
-        return {
-            "topics": [{"name": TOPIC, "partitions": [result(request.topics[0].partitions[0].timestamp)]}]
-        }
+        found = []
+        for each in request.topics[0].partitions:
+            other = {"offset": uncommitted if each.timestamp == OffsetSpec.LATEST else 0}
+            own = result(each.timestamp) if each.partition_index == KEY[1] else other
+            found.append({"partition_index": each.partition_index, **own})
+        return {"topics": [{"name": TOPIC, "partitions": found}]}
 
     pool: Any = FakeCluster(handlers={ApiKey.LIST_OFFSETS: list_offsets})
     patch.setattr(module, "NextRecords", Following)
@@ -104,3 +108,11 @@ async def test_history_says_that_the_group_has_no_members_even_if_its_lag_is_low
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     assert (await verdict(monkeypatch, [*READ, 1], has_members=False)).startswith("No members, lag 1 ")
+
+
+async def test_history_does_not_vouch_for_partitions_without_a_commit(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    text = await verdict(monkeypatch, [*READ, 1], uncommitted=500)
+    assert text.startswith("Current status unknown")
+    assert "2 partitions" in text
