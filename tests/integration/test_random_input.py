@@ -6,15 +6,15 @@ import json
 import os
 import subprocess
 import sys
-from contextlib import closing
+from contextlib import closing, suppress
 
 import pytest
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from ktui.tui.actions.screens import SCREENS
-from tests.support.clients.independent import Librdkafka
+from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import PROCESS_PATIENCE_S, SERVER_PATIENCE_S
 from tests.support.programs.random_input import Run
 from tests.support.shards import TESTS
@@ -32,8 +32,16 @@ def fill(address, topic):
         producer.produce(topic, json.dumps({"n": number}), f"k{number % 7}", number % 3)
     assert producer.flush(SERVER_PATIENCE_S) == 0
     with closing(Consumer({"bootstrap.servers": address, "group.id": group})) as consumer:
-        consumer.committed([TopicPartition(topic, 0)], SERVER_PATIENCE_S)  # Waits for the coordinator.
-        consumer.commit(offsets=[TopicPartition(topic, 0, 5)], asynchronous=False)
+
+        def commit():
+            with suppress(KafkaException):  # On a new cluster, the coordinator is still loading.
+                return (
+                    consumer.commit(offsets=[TopicPartition(topic, 0, 5)], asynchronous=False)[0].error
+                    is None
+                )
+            return False
+
+        wait_until(commit, SERVER_PATIENCE_S, "the group can commit")
     return group
 
 
