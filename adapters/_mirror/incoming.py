@@ -4,14 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters._mirror.standby import CheckpointedGroups
 from ktui.adapters.cluster._mirror_topics import DEFAULT_SEPARATOR, MirrorLog
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
-from ktui.adapters.records.decoding._mirror_records import FailedTask
 from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.records.decoding._mirror_records import FailedTask
 
 MIRROR_FLOWS: Final = "mirror flows"
 """The name of the gap in `not_known` while a flow's heartbeats cannot be judged."""
