@@ -10,7 +10,8 @@ import time
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.connections.aiokafka_imports import calc_crc32c
+from crc32c import crc32c
+
 from ktui.adapters.client.protocol.compression import GZIP, ZSTD, compress
 from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
 
@@ -20,6 +21,20 @@ _TRANSACTIONAL: Final = 0x10
 _NO_LEADER_EPOCH: Final = -1
 _NULL: Final = b"\x01"
 """The length -1 as a varint."""
+_CACHED_VARINTS: Final = 1 << 14
+
+
+class _Varints(dict[int, bytes]):
+    """The zigzag varint of any integer. Small ones are cached, because each record needs five."""
+
+    def __missing__(self, number: int) -> bytes:
+        encoded = uvarint_bytes(number << 1 ^ number >> 63)
+        if 0 <= number < _CACHED_VARINTS:
+            self[number] = encoded
+        return encoded
+
+
+_VARINTS: Final = _Varints()
 
 
 class ProducerId(NamedTuple):
@@ -56,29 +71,28 @@ class BatchBuilder:
         """Add a record, or return False if the batch is full. The default timestamp is the current time."""
         if timestamp_ms is None:
             timestamp_ms = time.time_ns() // 1_000_000
-        if not self.count:
+        count = self.count
+        if not count:
             self._first_timestamp = timestamp_ms
-        parts = [
+        record = b"".join((
             b"\0",
-            _encode_varint(timestamp_ms - self._first_timestamp),
-            uvarint_bytes(self.count << 1),
-            _length_prefixed(key),
-            _length_prefixed(value),
-            uvarint_bytes(len(headers) << 1),
-        ]
-        for name, header_value in headers:
-            parts += (
-                _length_prefixed(name.encode("utf-8", "surrogateescape")),
-                _length_prefixed(header_value),
-            )
-        record = _length_prefixed(b"".join(parts))
+            _VARINTS[timestamp_ms - self._first_timestamp],
+            _VARINTS[count],
+            _NULL if key is None else _VARINTS[len(key)],
+            key or b"",
+            _NULL if value is None else _VARINTS[len(value)],
+            value or b"",
+            _encode_headers(headers) if headers else b"\0",
+        ))  # fmt: skip
+        record = _VARINTS[len(record)] + record
         size = self.size + len(record)
-        if self.count and self._capacity is not None and size > self._capacity:
+        if count and self._capacity is not None and size > self._capacity:
             return False
         self._records += record
         self.size = size
-        self._max_timestamp = max(self._max_timestamp, timestamp_ms)
-        self.count += 1
+        if timestamp_ms > self._max_timestamp:
+            self._max_timestamp = timestamp_ms
+        self.count = count + 1
         return True
 
     def compress(self, limit: int | None = None) -> None:
@@ -108,16 +122,18 @@ class BatchBuilder:
             sequence,
             self.count,
         )
-        checked = header + self._records
-        counted = struct.pack(">ibI", _NO_LEADER_EPOCH, _MAGIC, calc_crc32c(checked)) + checked
-        return struct.pack(">qi", 0, len(counted)) + counted
+        checksum = crc32c(self._records, crc32c(header))
+        counted = struct.pack(">ibI", _NO_LEADER_EPOCH, _MAGIC, checksum) + header
+        return struct.pack(">qi", 0, len(counted) + len(self._records)) + counted + self._records
+
+
+def _encode_headers(headers: Sequence[tuple[str, bytes | None]]) -> bytes:
+    parts = [_VARINTS[len(headers)]]
+    for name, value in headers:
+        parts += (_length_prefixed(name.encode("utf-8", "surrogateescape")), _length_prefixed(value))
+    return b"".join(parts)
 
 
 def _length_prefixed(data: bytes | None) -> bytes:
     """Prefix the bytes with their length as a zigzag varint, or encode None as null."""
-    return _NULL if data is None else uvarint_bytes(len(data) << 1) + data
-
-
-def _encode_varint(number: int) -> bytes:
-    """Encode a signed integer as a zigzag varint."""
-    return uvarint_bytes(number << 1 ^ number >> 63)
+    return _NULL if data is None else _VARINTS[len(data)] + data

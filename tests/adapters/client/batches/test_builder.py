@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 
 import pytest
-from aiokafka.record.default_records import DefaultRecordBatch
+from aiokafka.record.default_records import DefaultRecordBatch, DefaultRecordBatchBuilder
 
 from ktui.adapters.client.batches.builder import BatchBuilder, ProducerId
 from ktui.adapters.client.batches.python_reader import read_plain_records
@@ -81,3 +81,20 @@ def test_oversized_batch_is_compressed_with_gzip_or_with_zstd_if_gzip_is_not_eno
     batch = DefaultRecordBatch(data)
     assert (batch.compression_type, batch.is_transactional) == (codec, True)
     assert [one.value for one in batch] == [value]
+
+
+def test_built_batch_has_the_same_bytes_as_that_of_aiokafka() -> None:
+    chance = random.Random(2)
+
+    def some() -> bytes | None:
+        size = chance.choice((None, 0, 1, 63, 64, 8_191, 8_192, 16_383, 16_384))
+        return None if size is None else chance.randbytes(size)
+
+    for _ in range(20):
+        ours, theirs = BatchBuilder(), DefaultRecordBatchBuilder(2, 0, False, 7, 2, 40, 1 << 30)
+        for offset in range(chance.randint(1, 100)):
+            key, value, timestamp = some(), some(), chance.choice((0, NOW + chance.randint(-20_000, 20_000)))
+            headers = [(name, some()) for name in chance.choices(("", "h", "\0ü😀"), k=chance.randrange(3))]
+            ours.append(key, value, headers, timestamp)
+            theirs.append(offset, timestamp, key, value, headers)
+        assert ours.build(ProducerId(7, 2), 40, is_transactional=False) == theirs.build()
