@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import hashlib
 import os
-import zlib
 from pathlib import Path
 
 from msgspec import json
 
+from ktui.adapters.backups._gzip_writer import GzipState
 from ktui.adapters.backups.file_format import MAX_LINE_BYTES, TRAILER_END, LastLine, Trailer
 from ktui.adapters.common.errors import NotSupportedError
 from ktui.adapters.common.formats import format_limit
@@ -17,15 +17,15 @@ from ktui.frozen import frozen
 
 @frozen(eq=False)
 class FileEnd:
-    """A backup file's size, compressor and checksum just after its last record."""
+    """A backup file's size and checksums just after its last record."""
 
     position: int
-    gzip: zlib._Compress
+    gzip: GzipState
     checksum: hashlib._Hash
 
     def encode(self, trailer: Trailer) -> bytes:
         """Return the bytes that finish the file. Raises NotSupportedError if a restore would refuse them."""
-        gzip, checksum = self.gzip.copy(), self.checksum.copy()
+        checksum = self.checksum.copy()
         checked = (json.encode(LastLine(trailer, "")) + b"\n").removesuffix(TRAILER_END)
         checksum.update(checked)
         line = checked + checksum.hexdigest().encode() + TRAILER_END
@@ -34,7 +34,7 @@ class FileEnd:
             raise NotSupportedError(
                 f"the list of gaps and group offsets exceeds the limit of {limit} per line"
             )
-        return gzip.compress(line) + gzip.flush()
+        return self.gzip.end_with(line)
 
     def rewrite(self, path: Path, trailer: Trailer) -> None:
         """Replace the trailer of the finished file. This blocks, and raises OSError."""

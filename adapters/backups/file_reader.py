@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import codecs
-import gzip
 import io
 import stat
 import zlib
@@ -13,6 +12,7 @@ from typing import Final, NamedTuple
 
 from msgspec import json
 
+from ktui.adapters.backups._gzip_reader import open_gzip
 from ktui.adapters.backups._resaved_files import with_original_line_ends
 from ktui.adapters.backups.file_format import MAX_LINE_BYTES, TRAILER_START, StoredRecord
 from ktui.adapters.common.errors import ConfigError
@@ -70,8 +70,10 @@ def read_blocks(path: Path) -> Iterator[Block]:
     The same content always gives the same blocks. A file that was decompressed, or saved by an editor, is accepted too.
     """
     try:
-        with path.open("rb") as file:
-            stream = gzip.GzipFile(fileobj=file) if file.peek(2).startswith(_GZIP_MAGIC) else file
+        with (
+            path.open("rb") as file,
+            open_gzip(file) if file.peek(2).startswith(_GZIP_MAGIC) else file as stream,
+        ):
             first_line = _complete_line(path, stream, b"").removeprefix(codecs.BOM_UTF8)
             yield Block(with_original_line_ends(first_line), file.tell())
             while data := stream.read(_BLOCK_BYTES):
@@ -79,7 +81,7 @@ def read_blocks(path: Path) -> Iterator[Block]:
                     yield Block(lines, file.tell())
     except EOFError:
         raise DamagedBackupError(path, "it is truncated") from None
-    except (gzip.BadGzipFile, zlib.error) as error:
+    except zlib.error as error:
         raise DamagedBackupError(path, f"it cannot be decompressed ({error})") from None
     except OSError as error:
         raise _unreadable(path, error) from None

@@ -7,7 +7,6 @@ import hashlib
 import os
 import shutil
 import tempfile
-import zlib
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -16,6 +15,7 @@ from typing import Final
 from msgspec import json, structs
 
 from ktui.adapters.backups._file_end import FileEnd
+from ktui.adapters.backups._gzip_writer import GzipWriter
 from ktui.adapters.backups.file_format import (
     MAX_LINE_BYTES,
     NO_TIMESTAMP,
@@ -33,7 +33,6 @@ from ktui.adapters.common.formats import format_limit
 
 RESERVED_BYTES: Final = 64 << 20
 """The space that a backup leaves free, because a broker may share the disk."""
-_GZIP_BITS: Final = zlib.MAX_WBITS | 16
 _FLUSH_BYTES: Final = 1 << 20
 _MAX_NAME_LENGTH: Final = 50
 
@@ -48,7 +47,7 @@ class BackupWriter:
             _within_limit(self._encoder.encode(header), "the list of group offsets") + b"\n"
         )
         self._checksum = hashlib.sha256()
-        self._gzip = zlib.compressobj(zlib.Z_BEST_SPEED, wbits=_GZIP_BITS)
+        self._gzip = GzipWriter(self._write_compressed)
         self._reserved_bytes = reserved_bytes
         self._file_end: FileEnd | None = None
         """The means to replace the trailer, once the file is finished."""
@@ -84,8 +83,8 @@ class BackupWriter:
         """Write the last line, give the file its name and return its size. An existing file is never replaced."""
         self._flush()
         # The compressor must hold back no records, so that replacing the trailer never rewrites any.
-        self._file.write(self._gzip.flush(zlib.Z_SYNC_FLUSH))
-        self._file_end = FileEnd(self._file.tell(), self._gzip, self._checksum)
+        gzip_state = self._gzip.flush()
+        self._file_end = FileEnd(self._file.tell(), gzip_state, self._checksum)
         self._file.write(self._file_end.encode(trailer))
         self._file.flush()
         os.fsync(self._file.fileno())
@@ -97,17 +96,21 @@ class BackupWriter:
     def close(self) -> None:
         """Delete the file unless it was finished."""
         self._partial.remove()
+        self._gzip.close()
         with suppress(OSError):
             self._file.close()
 
     def _flush(self) -> None:
+        self._checksum.update(self._buffer)
+        self._gzip.write(self._buffer)
+        self._buffer.clear()
+
+    def _write_compressed(self, data: bytes) -> None:
         if shutil.disk_usage(self._temporary).free < self._reserved_bytes:
             raise OSError(
                 errno.ENOSPC, f"less than {format_limit(self._reserved_bytes)} of disk space is left"
             )
-        self._checksum.update(self._buffer)
-        self._file.write(self._gzip.compress(self._buffer))
-        self._buffer.clear()
+        self._file.write(data)
 
 
 def _stored_header(name: str, value: bytes | None) -> tuple[str | Binary, str | Binary | None]:

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
-import zlib
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import zip_longest
 from pathlib import Path
 from typing import Final, TypeAlias
 
+from crc32c import crc32c
 from msgspec import DecodeError, json, structs
 
 from ktui.adapters.backups._resaved_files import repair_advice
@@ -27,7 +27,7 @@ from ktui.adapters.backups.file_format import (
 from ktui.adapters.backups.file_reader import Block, DamagedBackupError, FileStamp, file_stamp, read_blocks
 from ktui.adapters.backups.retention import retention_limit
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.schema_ids import ID_HEADERS, has_schema_prefix
+from ktui.adapters.common.schema_ids import ID_HEADERS, MAGIC, has_schema_prefix
 from ktui.adapters.records.decoding.formats import read_scalar
 from ktui.frozen import frozen
 
@@ -76,7 +76,7 @@ class VerifiedBackup:
         """Read the records again. Raises ConfigError instead of yielding any that differ from the verified ones."""
         pairs = zip_longest(read_blocks(self.path), self.block_checksums)
         for number, (block, checksum) in enumerate(pairs):
-            if block is None or zlib.crc32(block.lines) != checksum:
+            if block is None or crc32c(block.lines) != checksum:
                 raise DamagedBackupError(self.path, "it has changed since it was verified")
             if number:
                 yield block.split()[0]
@@ -100,7 +100,7 @@ class _Verifier:
         first_line = next(self._blocks).lines
         self._header = header = _parse_header(path, first_line)
         self._sha256 = hashlib.sha256(first_line)
-        self._block_checksums = [zlib.crc32(first_line)]
+        self._block_checksums = [crc32c(first_line)]
         self._next_offsets = [partition.start for partition in header.partitions]
         self._counts = [0] * len(header.partitions)
         self._stats = RecordStats([0] * len(header.partitions))
@@ -151,7 +151,7 @@ class _Verifier:
             raise DamagedBackupError(self._path, reason) from None
         unchecked = b"" if self._last_line is None else self._last_line.sha256.encode() + TRAILER_END
         self._sha256.update(block.lines.removesuffix(unchecked))
-        self._block_checksums.append(zlib.crc32(block.lines))
+        self._block_checksums.append(crc32c(block.lines))
         return records
 
     def _check_offsets(self, records: Sequence[StoredRecord]) -> None:
@@ -177,8 +177,8 @@ class _Verifier:
                 stats.largest_bytes = size
             if record.key is None:
                 stats.null_keys += 1
-            if not stats.has_schema_ids and (_has_schema_id(value) or _has_schema_id(key)):
-                stats.has_schema_ids = True
+            if (value and value[0] == MAGIC) or (key and key[0] == MAGIC):
+                stats.has_schema_ids = stats.has_schema_ids or _has_schema_id(value) or _has_schema_id(key)
 
     def _measure_timestamps(self, records: Sequence[StoredRecord]) -> None:
         stats = self._stats

@@ -89,9 +89,7 @@ def round_trip(real: Real, topic: str, file: Path, count: int) -> tuple[Run, Run
     return backup, restore
 
 
-def test_backup_and_restore_take_at_most_three_times_as_long_as_kcat_and_a_plain_producer(
-    real: Real, report: Report
-) -> None:
+def test_backup_and_restore_are_faster_than_kcat_and_a_plain_producer(real: Real, report: Report) -> None:
     topic, servers, rounds = filled_topic(real, RECORDS), real.cluster.bootstrap_servers, []
     for number in range(RUNS):
         file, loaded = real.state / f"copy-{number}.gz", create(real, PARTITIONS)
@@ -103,12 +101,12 @@ def test_backup_and_restore_take_at_most_three_times_as_long_as_kcat_and_a_plain
         assert record_count(real, loaded) == RECORDS
         rounds.append((*ours, kcat, script))
     backup, restore, kcat, script = map(min, zip(*rounds, strict=True))
-    report("ktui topic backup", str(backup), "at most twice as long as kcat, < 200 MB")
+    report("ktui topic backup", str(backup), "at most 0.9 times as long as kcat, < 200 MB")
     report("kcat -C -J | gzip -1", str(kcat))
-    report("ktui topic restore", str(restore), "at most three times as long as the script, < 200 MB")
+    report("ktui topic restore", str(restore), "at most as long as the script, < 200 MB")
     report("confluent-kafka script", str(script))
-    assert backup.seconds <= 2 * kcat.seconds
-    assert restore.seconds <= 3 * script.seconds
+    assert backup.seconds <= 0.9 * kcat.seconds
+    assert restore.seconds <= script.seconds
     assert max(run.resident_mb for runs in rounds for run in runs[:2]) < MAX_MB
 
 
