@@ -1,113 +1,107 @@
-"""The registry of all operations. Only a registered operation can run, and each one goes through `ChangeExecutor`."""
+"""The registry of all operations. Only a registered operation can run, and each one goes through `ChangeExecutor`.
+
+An operation is imported on first use, because all of them together take 10 MB and a fifth of a second.
+"""
 
 from __future__ import annotations
 
-from typing import Any, Final
+from collections.abc import Iterator, Mapping
+from importlib import import_module
+from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operation import Operation
-from ktui.adapters.changes.operations._add_voter import AddVoterOperation
-from ktui.adapters.changes.operations._remove_voter import RemoveVoterOperation
-from ktui.adapters.changes.operations.abort_transaction import AbortTransactionOperation
-from ktui.adapters.changes.operations.add_partitions import AddPartitionsOperation
-from ktui.adapters.changes.operations.alter_config import AlterConfigOperation
-from ktui.adapters.changes.operations.alter_configs import AlterConfigsOperation
-from ktui.adapters.changes.operations.balance import BalanceDisksOperation
-from ktui.adapters.changes.operations.cancel_balance import CancelBalanceOperation
-from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignmentOperation
-from ktui.adapters.changes.operations.clear_throttle import ClearThrottleOperation
-from ktui.adapters.changes.operations.create_acls import CreateAclsOperation
-from ktui.adapters.changes.operations.create_connector import CreateConnectorOperation
-from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
-from ktui.adapters.changes.operations.delete_acls import DeleteAclsOperation
-from ktui.adapters.changes.operations.delete_connector import DeleteConnectorOperation
-from ktui.adapters.changes.operations.delete_group import DeleteGroupOperation
-from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsetsOperation
-from ktui.adapters.changes.operations.delete_groups import DeleteGroupsOperation
-from ktui.adapters.changes.operations.delete_quota import DeleteQuotaOperation
-from ktui.adapters.changes.operations.delete_records import DeleteRecordsOperation
-from ktui.adapters.changes.operations.delete_schema import DeleteSchemaOperation
-from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation
-from ktui.adapters.changes.operations.delete_topics import DeleteTopicsOperation
-from ktui.adapters.changes.operations.delete_user import DeleteUserOperation
-from ktui.adapters.changes.operations.edit_connector import EditConnectorOperation
-from ktui.adapters.changes.operations.elect_leaders import ElectLeadersOperation
-from ktui.adapters.changes.operations.elect_unclean import ElectUncleanOperation
-from ktui.adapters.changes.operations.fence_producer import FenceProducerOperation
-from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgradeOperation
-from ktui.adapters.changes.operations.pause_connector import PauseConnectorOperation
-from ktui.adapters.changes.operations.produce import ProduceOperation
-from ktui.adapters.changes.operations.reassign import ReassignOperation
-from ktui.adapters.changes.operations.register_schema import RegisterSchemaOperation
-from ktui.adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsetsOperation
-from ktui.adapters.changes.operations.reset_offsets import ResetOffsetsOperation
-from ktui.adapters.changes.operations.restart_connector import RestartConnectorOperation
-from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
-from ktui.adapters.changes.operations.resume_balance import ResumeBalanceOperation
-from ktui.adapters.changes.operations.resume_connector import ResumeConnectorOperation
-from ktui.adapters.changes.operations.send_back import SendBackOperation
-from ktui.adapters.changes.operations.set_compatibility import SetCompatibilityOperation
-from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsetsOperation
-from ktui.adapters.changes.operations.set_log_level import SetLogLevelOperation
-from ktui.adapters.changes.operations.set_quota import SetQuotaOperation
-from ktui.adapters.changes.operations.set_user import SetUserOperation
-from ktui.adapters.changes.operations.stop_connector import StopConnectorOperation
-from ktui.adapters.changes.operations.unregister_broker import UnregisterBrokerOperation
+from ktui.aliases import old_names_of
 
-OPERATIONS: Final[tuple[Operation[Any], ...]] = (
-    CreateTopicOperation(),
-    DeleteTopicOperation(),
-    DeleteTopicsOperation(),
-    RestoreTopicOperation(),
-    ProduceOperation(),
-    SendBackOperation(),
-    AddPartitionsOperation(),
-    AlterConfigOperation(),
-    AlterConfigsOperation(),
-    DeleteRecordsOperation(),
-    ElectLeadersOperation(),
-    ElectUncleanOperation(),
-    ReassignOperation(),
-    CancelReassignmentOperation(),
-    ClearThrottleOperation(),
-    BalanceDisksOperation(),
-    ResumeBalanceOperation(),
-    CancelBalanceOperation(),
-    UnregisterBrokerOperation(),
-    AddVoterOperation(),
-    RemoveVoterOperation(),
-    SetLogLevelOperation(),
-    FinalizeUpgradeOperation(),
-    ResetOffsetsOperation(),
-    DeleteGroupOperation(),
-    DeleteGroupsOperation(),
-    DeleteGroupOffsetsOperation(),
-    AbortTransactionOperation(),
-    FenceProducerOperation(),
-    CreateAclsOperation(),
-    DeleteAclsOperation(),
-    SetQuotaOperation(),
-    DeleteQuotaOperation(),
-    SetUserOperation(),
-    DeleteUserOperation(),
-    RegisterSchemaOperation(),
-    SetCompatibilityOperation(),
-    DeleteSchemaOperation(),
-    RestartConnectorOperation(),
-    PauseConnectorOperation(),
-    ResumeConnectorOperation(),
-    StopConnectorOperation(),
-    DeleteConnectorOperation(),
-    CreateConnectorOperation(),
-    EditConnectorOperation(),
-    SetConnectorOffsetsOperation(),
-    ResetConnectorOffsetsOperation(),
-)
+_CLASSES: Final = {
+    "create-topic": "create_topic.CreateTopicOperation",
+    "delete-topic": "delete_topic.DeleteTopicOperation",
+    "delete-topics": "delete_topics.DeleteTopicsOperation",
+    "restore-topic": "restore_topic.RestoreTopicOperation",
+    "produce": "produce.ProduceOperation",
+    "send-back": "send_back.SendBackOperation",
+    "add-partitions": "add_partitions.AddPartitionsOperation",
+    "alter-config": "alter_config.AlterConfigOperation",
+    "alter-configs": "alter_configs.AlterConfigsOperation",
+    "delete-records": "delete_records.DeleteRecordsOperation",
+    "elect-leaders": "elect_leaders.ElectLeadersOperation",
+    "elect-unclean": "elect_unclean.ElectUncleanOperation",
+    "reassign": "reassign.ReassignOperation",
+    "cancel-reassignment": "cancel_reassignment.CancelReassignmentOperation",
+    "clear-throttle": "clear_throttle.ClearThrottleOperation",
+    "balance-disks": "balance.BalanceDisksOperation",
+    "resume-balance": "resume_balance.ResumeBalanceOperation",
+    "cancel-balance": "cancel_balance.CancelBalanceOperation",
+    "unregister-broker": "unregister_broker.UnregisterBrokerOperation",
+    "add-voter": "_add_voter.AddVoterOperation",
+    "remove-voter": "_remove_voter.RemoveVoterOperation",
+    "set-log-level": "set_log_level.SetLogLevelOperation",
+    "finalize-upgrade": "finalize_upgrade.FinalizeUpgradeOperation",
+    "reset-offsets": "reset_offsets.ResetOffsetsOperation",
+    "delete-group": "delete_group.DeleteGroupOperation",
+    "delete-groups": "delete_groups.DeleteGroupsOperation",
+    "delete-group-offsets": "delete_group_offsets.DeleteGroupOffsetsOperation",
+    "abort-transaction": "abort_transaction.AbortTransactionOperation",
+    "fence-producer": "fence_producer.FenceProducerOperation",
+    "create-acls": "create_acls.CreateAclsOperation",
+    "delete-acls": "delete_acls.DeleteAclsOperation",
+    "set-quota": "set_quota.SetQuotaOperation",
+    "delete-quota": "delete_quota.DeleteQuotaOperation",
+    "set-user": "set_user.SetUserOperation",
+    "delete-user": "delete_user.DeleteUserOperation",
+    "register-schema": "register_schema.RegisterSchemaOperation",
+    "set-compatibility": "set_compatibility.SetCompatibilityOperation",
+    "delete-schema": "delete_schema.DeleteSchemaOperation",
+    "restart-connector": "restart_connector.RestartConnectorOperation",
+    "pause-connector": "pause_connector.PauseConnectorOperation",
+    "resume-connector": "resume_connector.ResumeConnectorOperation",
+    "stop-connector": "stop_connector.StopConnectorOperation",
+    "delete-connector": "delete_connector.DeleteConnectorOperation",
+    "create-connector": "create_connector.CreateConnectorOperation",
+    "edit-connector": "edit_connector.EditConnectorOperation",
+    "set-connector-offsets": "set_connector_offsets.SetConnectorOffsetsOperation",
+    "reset-connector-offsets": "reset_connector_offsets.ResetConnectorOffsetsOperation",
+}
+"""The module in `operations/` and the class of each operation. The class for the change `X` is `XOperation`."""
+_NAMES_BY_CLASS: Final = {path.partition(".")[2]: name for name, path in _CLASSES.items()}
 
-OPERATIONS_BY_NAME: Final = {operation.name: operation for operation in OPERATIONS}
-_BY_CHANGE: Final = {operation.change: operation for operation in OPERATIONS}
+
+class _LazyOperations(Mapping[str, Operation[Any]]):
+    """The single instance of each operation, by name."""
+
+    def __init__(self) -> None:
+        self._loaded: dict[str, Operation[Any]] = {}
+
+    def __getitem__(self, name: str) -> Operation[Any]:
+        if name not in self._loaded:
+            module, _, class_name = _CLASSES[name].partition(".")
+            create = getattr(import_module(f"ktui.adapters.changes.operations.{module}"), class_name)
+            self._loaded.setdefault(name, create())  # Another thread may have been faster.
+        return self._loaded[name]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(_CLASSES)
+
+    def __len__(self) -> int:
+        return len(_CLASSES)
+
+
+OPERATIONS_BY_NAME: Final[Mapping[str, Operation[Any]]] = _LazyOperations()
+OPERATIONS: tuple[Operation[Any], ...]
+"""Every operation. Reading this attribute imports them all."""
 
 
 def operation_for(change: Change) -> Operation[Any]:
-    """Return the operation that handles this type of change."""
-    return _BY_CHANGE[type(change)]
+    """Return the operation that handles this type of change. Raises KeyError if none does."""
+    operation = OPERATIONS_BY_NAME[_NAMES_BY_CLASS[f"{type(change).__name__}Operation"]]
+    if operation.change is not type(change):
+        raise KeyError(type(change))
+    return operation
+
+
+if not TYPE_CHECKING:  # Type checkers would accept any attribute.
+
+    def __getattr__(name: str) -> object:
+        if name == "OPERATIONS":
+            return tuple(OPERATIONS_BY_NAME.values())
+        return old_names_of(__name__)(name)

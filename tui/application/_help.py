@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import threading
 from inspect import isawaitable
 from typing import Any
 
 from textual.app import App
 
+from ktui.tui.actions.permissions import documented_changes
 from ktui.tui.application.bindings import palette_entry
 from ktui.tui.application.dispatch import CommandDispatcher
 from ktui.tui.views.help._actions import other_actions, screen_actions
@@ -39,3 +41,5 @@ def open_help(app: App[Any], dispatch: CommandDispatcher, view: View, screen: st
             await result
 
     app.push_screen(ActionMenu(screen, view.ABOUT.answers, actions, others, reference), run)
+    # The reference lists the permissions of all operations, which take a fifth of a second to import.
+    app.call_after_refresh(threading.Thread(target=documented_changes, name="ktui-load", daemon=True).start)
