@@ -69,6 +69,9 @@ class LiveCluster(Generic[Maker]):
     def __post_init__(self) -> None:
         self.lock = WriteLock.from_config(self.target)
         self.pictures.on_lost = self._report_all
+        self._checks_may_start = asyncio.Event()
+        """Cleared to postpone the checks that `with_groups` adds."""
+        self._checks_may_start.set()
 
     def _report_all(self) -> None:
         """Make all sources report their full state again after an event was lost, since they report only changes."""
@@ -205,16 +208,17 @@ class LiveCluster(Generic[Maker]):
         async with asyncio.TaskGroup() as tasks:
             for source in self.sources:
                 tasks.create_task(_run_source(self, source), name=f"source {source.name}")
+            if with_connectors and self.connectors is not None:
+                watch = supervise_watch("connectors", self.connectors.run, self.pictures)
+                tasks.create_task(watch, name="connectors")
             if with_groups:
+                await self._checks_may_start.wait()
                 tasks.create_task(supervise_watch("groups", self.groups.run, self.pictures), name="groups")
                 watch = supervise_watch("transactions", self.transactions.run, self.pictures)
                 tasks.create_task(watch, name="transactions")
                 measure = partial(self._create_latency_poller().run, self.pictures.take_latency)
                 tasks.create_task(supervise_watch("latency", measure, self.pictures), name="latency")
                 tasks.create_task(supervise_watch("mirror", self._watch_flows, self.pictures), name="mirror")
-            if with_connectors and self.connectors is not None:
-                watch = supervise_watch("connectors", self.connectors.run, self.pictures)
-                tasks.create_task(watch, name="connectors")
 
     def set_pace(self, pace: float) -> None:
         """Multiply every polling period by `pace`. A value of 1 restores the defaults."""

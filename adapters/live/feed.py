@@ -10,7 +10,8 @@ import asyncio
 import concurrent.futures
 import logging
 import threading
-from collections.abc import Awaitable, Callable, Collection, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterator, Sequence
+from contextlib import contextmanager
 from math import inf
 from typing import TypeVar
 
@@ -62,7 +63,22 @@ class Feed:
     def begin(self) -> None:
         """Start polling early, while the UI is still loading and has priority. `start` then delivers the results."""
         self.screen.is_taken = True
+        if self._thread is None:
+            self._start_thread()
+
+    @contextmanager
+    def _metadata_first(self) -> Iterator[None]:
+        """Read metadata at full priority during the block, and start the other checks after it.
+
+        Importing those checks takes longer than reading a nearby cluster, and it blocks the event loop.
+        """
+        self.cluster._checks_may_start.clear()
         self._start_thread()
+        try:
+            yield
+        finally:
+            self._call_on_loop(self.cluster._checks_may_start.set)
+            self.begin()
 
     def _start_thread(self) -> None:
         """Start the feed's thread, wait for its event loop, and run the calls submitted so far."""

@@ -1,11 +1,12 @@
 """A preview of the cluster, drawn with raw escape codes while the console is still loading.
 
-Importing Textual and the screens takes two thirds of startup, so this module does not import Textual. The
+Importing Textual and the screens takes half of startup, so this module does not import Textual. The
 preview uses the same layout as the console that replaces it.
 """
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
@@ -42,6 +43,8 @@ TOP: Final = 2
 """The number of lines above a view: the header and the tab bar."""
 BOTTOM: Final = 1
 SCROLLBAR: Final = 1
+_TOPICS_WAIT_S: Final = 0.15
+"""Enough for a nearby cluster. The topics of any other are drawn when they arrive, while Textual loads."""
 
 
 class StartupPreview:
@@ -57,14 +60,21 @@ class StartupPreview:
         self._columns, self._rows = size
         self._has_topics = has_topics
         self._has_colours = has_colours
-        self._is_drawn = False
+        self._is_drawn = threading.Event()
 
     def take(self, picture: ClusterState) -> None:
         """Draw the first cluster state that has both topics and brokers. This runs on the feed's thread."""
         is_complete = picture.snapshot.is_loaded and picture.snapshot.brokers_loaded
-        if is_complete and not self._is_drawn:
-            self._is_drawn = True
-            draw(self._render_ansi(picture))
+        if is_complete and not self._is_drawn.is_set():
+            try:
+                draw(self._render_ansi(picture))
+            finally:
+                self._is_drawn.set()
+
+    def _wait_for_topics(self) -> None:
+        """Wait briefly for the topic list, if there is one. Importing Textual meanwhile would compete for the GIL."""
+        if self._has_topics:
+            self._is_drawn.wait(_TOPICS_WAIT_S)
 
     def _render_ansi(self, state: ClusterState) -> str:
         """Render the preview as text with ANSI positioning and color codes."""

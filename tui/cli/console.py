@@ -152,16 +152,16 @@ def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topi
     from ktui.adapters.live.feed import Feed
 
     feed = Feed(target)
-    feed.begin()
+    with feed._metadata_first():
+        from ktui.tui.application.startup_preview import create_startup_preview
 
-    from ktui.tui.application.startup_preview import create_startup_preview
-
-    charset = detect_charset(config.wants_ascii)
-    preview = create_startup_preview(
-        target, name, charset, is_locked=feed.lock.is_locked, has_topics=has_topics
-    )
-    if preview is not None:
-        feed.start(preview.take)
+        charset = detect_charset(config.wants_ascii)
+        preview = create_startup_preview(
+            target, name, charset, is_locked=feed.lock.is_locked, has_topics=has_topics
+        )
+        if preview is not None:
+            feed.start(preview.take)
+            preview._wait_for_topics()
     return feed
 
 
