@@ -17,7 +17,7 @@ from tests.benchmarks.peers.clusters import BENCH_CLUSTERS, READY_S, BenchCluste
 from tests.benchmarks.peers.curves import CURVES, chart_svg
 from tests.benchmarks.peers.figures import Figures
 from tests.benchmarks.peers.table import lines, with_figures
-from tests.benchmarks.peers.tools import PEERS_DIR, Tool, find_tools
+from tests.benchmarks.peers.tools import KTUI, PEERS_DIR, Tool, find_tools, kaskade
 from tests.support.clients.independent import wait_until
 from tests.support.programs.terminal import ROOT
 
@@ -34,6 +34,9 @@ def main() -> None:
         sys.stderr.write(f"{time.monotonic() - began:6.0f} s  {text}\n")
         sys.stderr.flush()
 
+    if options.startup:
+        compare_startup(log)
+        return
     tools, versions = find_tools(log)
     figures = Figures(options.json, versions, keeps_others=bool(options.only))
     failed = []
@@ -51,6 +54,18 @@ def main() -> None:
     print("\n".join(lines(figures.document)))
     if failed:
         sys.exit(f"Some clusters failed, so the manual is unchanged. To retry them, add: {' '.join(failed)}")
+
+
+def compare_startup(log: Callable[[str], None]) -> None:
+    """Print the start-up times and memory of ktui and kaskade on the small KRaft cluster."""
+    tools = (KTUI, kaskade(log))
+    figures = Figures(
+        PEERS_DIR / "startup.json", {tool.name: tool.version for tool in tools}, keeps_others=False
+    )
+    with BENCH_CLUSTERS["kraft"]() as cluster:
+        figures.begin(cluster)
+        consoles.measure_startup(tools, cluster, figures, 9)
+    print("\n".join(lines(figures.document)))
 
 
 def measure(
@@ -104,7 +119,11 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument(
         "--json", type=Path, default=PEERS_DIR / "figures.json", help="write the results to this file"
     )
-    parser.add_argument("--write", action="store_true", help="also update the manual")
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--write", action="store_true", help="also update the manual")
+    mode.add_argument(
+        "--startup", action="store_true", help="compare only start-up and memory, with kaskade on 200 topics"
+    )
     return parser.parse_args()
 
 

@@ -129,9 +129,7 @@ def measure(tools: Sequence[Tool], cluster: BenchCluster, figures: Figures, runs
         figures.note("first_row", tool.name, "not tried")
     able = _first_rows([tool for tool in tools if tool not in spared], cluster, figures, runs)
     for tool in able:
-        with open_console(tool, cluster) as terminal:
-            until_first_row(tool, cluster, terminal)
-            time.sleep(SETTLED_S)
+        with _settled_console(tool, cluster) as terminal:
             figures.note("memory", tool.name, _memory_mb(terminal.pid))
             figures.note("idle", tool.name, _idle_percent(terminal.pid))
             keys = _key_latencies(terminal)
@@ -139,6 +137,21 @@ def measure(tools: Sequence[Tool], cluster: BenchCluster, figures: Figures, runs
             figures.note("slowest_key", tool.name, 1000 * max(keys))
     if cluster.is_small:
         _measure_broker_failure(able, cluster, figures)
+
+
+def measure_startup(tools: Sequence[Tool], cluster: BenchCluster, figures: Figures, runs: int) -> None:
+    """Measure only the start-up times and the memory."""
+    for tool in _first_rows(tools, cluster, figures, runs):
+        with _settled_console(tool, cluster) as terminal:
+            figures.note("memory", tool.name, _memory_mb(terminal.pid))
+
+
+@contextmanager
+def _settled_console(tool: Tool, cluster: BenchCluster) -> Iterator[Terminal]:
+    with open_console(tool, cluster) as terminal:
+        until_first_row(tool, cluster, terminal)
+        time.sleep(SETTLED_S)
+        yield terminal
 
 
 def _first_rows(tools: Sequence[Tool], cluster: BenchCluster, figures: Figures, runs: int) -> list[Tool]:

@@ -46,9 +46,12 @@ class Tool:
     words: tuple[str, ...]
 
 
+KTUI: Final = Tool("ktui", __version__, (sys.executable, "-m", "ktui"))
+
+
 def find_tools(log: Callable[[str], None]) -> tuple[dict[str, Tool], dict[str, str]]:
     """Return the available tools by name, and each tool's version or the reason why it is unavailable."""
-    tools = {"ktui": Tool("ktui", __version__, (sys.executable, "-m", "ktui"))}
+    tools = {"ktui": KTUI}
     versions = {"ktui": __version__}
     for name, find in _OTHERS.items():
         try:
@@ -60,7 +63,7 @@ def find_tools(log: Callable[[str], None]) -> tuple[dict[str, Tool], dict[str, s
     return tools, versions
 
 
-def _kaskade(log: Callable[[str], None]) -> Tool:
+def kaskade(log: Callable[[str], None]) -> Tool:
     directory = PEERS_DIR / f"kaskade-{KASKADE}"
     program = directory / "bin" / "kaskade"
     if not program.exists():
@@ -122,7 +125,7 @@ def kafka_tools(log: Callable[[str], None]) -> Tool:
 
 
 _OTHERS: Final[dict[str, Callable[[Callable[[str], None]], Tool]]] = {
-    "kaskade": _kaskade,
+    "kaskade": kaskade,
     "kafui": _kafui,
     "kcat": _kcat,
     "Kafka's tools": kafka_tools,
