@@ -2,8 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from pkgutil import resolve_name
+
 import pytest
 
+from ktui.tui.actions.commands import COMMANDS
+from ktui.tui.actions.screens import NUMBERED, SCREENS
+from ktui.tui.views.pages import load_view_class
 from tests.support.loaded_modules import REPORT, ROOT, loaded_by
 from tests.support.network.non_kafka_servers import closed_port
 
@@ -29,7 +35,30 @@ UNUSED_BY_ONE_SHOT_COMMANDS = (
     "adapters.common.masking",
     "adapters.authentication.client_properties", "tui.actions", "tui.resources", "tui.views.groups",
 )  # fmt: skip
+START_FEED = """
+import asyncio, os, sys
+import ktui.tui.cli.root, ktui.tui.application.startup_preview
+from ktui.adapters.live.feed import Feed
+from ktui.tui.cli.console import target_from_addresses
+sys.stdout.reconfigure(line_buffering=True)
+def let_tasks_start():
+    for _ in range(5):
+        feed.submit(lambda cluster: asyncio.sleep(0)).result()
+feed = Feed(target_from_addresses(sys.argv[1], None, None))
+with feed._metadata_first():
+    let_tasks_start()
+"""
+OTHER_CHECKS = tuple(
+    f"ktui.adapters.{name}.poller" for name in ("groups", "transactions", "latency", "_mirror")
+)
 HELP_MODULES = 120
+# Each of ktui's modules costs about 0.6 ms and 30 kB.
+FIRST_ROW_MODULES = 510
+PRELOADED_MODULES = 920
+
+
+def count_own(loaded: Iterable[str]) -> int:
+    return sum(name.startswith("ktui.") for name in loaded)
 
 
 def modules(directory: str) -> list[str]:
@@ -75,13 +104,42 @@ def test_overview_screen_imports_no_code_for_tailing_or_for_changing_the_cluster
     )
 
 
-def test_background_preloading_imports_the_modules_of_every_screen() -> None:
+def test_preloading_imports_the_numbered_screens_but_no_rare_screen_or_operation() -> None:
     _, loaded = loaded_by(
         "import ktui.tui.application.app\nfrom ktui.adapters.common.ui_priority import ScreenPriority\n"
         f"from ktui.tui.application import preload; preload._import_modules(ScreenPriority())\n{REPORT}"
     )
-    screens = {name for name in modules("tui") if name.startswith("ktui.tui.views.")}
-    assert screens <= loaded
+    assert {load_view_class(screen.name).__module__ for screen in NUMBERED} <= loaded
+    assert "ktui.tui.dialogs.change_dialog" in loaded
+    assert loaded.isdisjoint(f"ktui.tui.views.{name}.view" for name in ("review", "upgrade", "schemas"))
+    assert loaded.isdisjoint(("ktui.adapters.changes.operations", "msgspec", "plotext", "kazoo", "kio"))
+    assert count_own(loaded) < PRELOADED_MODULES
+
+
+def test_every_screen_and_dialog_that_loads_on_first_use_exists() -> None:
+    views = [f"views.{view}" for screen in SCREENS for view in (screen.view, screen.choice) if view]
+    for path in (*views, *(command.opens for command in COMMANDS if command.opens)):
+        assert callable(resolve_name(f"ktui.tui.{path}")), path
+
+
+def test_looking_up_an_operation_imports_no_other() -> None:
+    _, loaded = loaded_by(
+        "import ktui.adapters.changes.executor\nfrom ktui.adapters.changes.registry import OPERATIONS_BY_NAME\n"
+        f"OPERATIONS_BY_NAME['create-topic']\n{REPORT}"
+    )
+    package = "ktui.adapters.changes.operations."
+    assert {name for name in loaded if name.startswith(package)} == {f"{package}create_topic"}
+
+
+def test_the_first_topic_row_does_not_wait_for_the_imports_of_other_checks() -> None:
+    _, loaded = loaded_by(f"{START_FEED}    exec({REPORT!r}); os._exit(0)", closed_port())
+    assert loaded.isdisjoint(("textual", *OTHER_CHECKS, "ktui.adapters.records", "kazoo", "kio"))
+    assert count_own(loaded) < FIRST_ROW_MODULES
+
+
+def test_the_other_checks_start_after_the_first_topic_row() -> None:
+    _, loaded = loaded_by(f"{START_FEED}let_tasks_start()\n{REPORT}", closed_port())
+    assert loaded.issuperset(OTHER_CHECKS)
 
 
 def test_importing_the_chart_screen_does_not_import_plotext() -> None:

@@ -35,6 +35,8 @@ from ktui.tui.resources._page_tabs import page_at
 from ktui.tui.screen_names import ScreenName
 from ktui.tui.text.formats import size_with_unit
 from ktui.tui.themes.palettes import OWN_THEMES
+from ktui.tui.tty.unexpected_errors import log_unexpected_error
+from ktui.tui.views.pages import load_view_class
 from ktui.widgets.bars.command_bar import CommandBar
 
 _COPY_AGAIN_S = 5.0
@@ -349,6 +351,13 @@ class CommandDispatcher:
 
     async def go(self, place: Location) -> None:
         """Navigate to a location and keep the current one in the history, unless both are tabs of one page."""
+        try:
+            load_view_class(place.screen)
+        except (
+            ImportError
+        ) as error:  # For example, after an upgrade. A crash would interrupt running changes.
+            self._host.refuse(log_unexpected_error(error, f"the {SCREENS[place.screen].label} screen"))
+            return
         stack, page = self._host.page_stack, page_at(place)
         if page is not None and page == page_at(stack.here):
             stack._switch_tab(place)

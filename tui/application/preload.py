@@ -1,5 +1,6 @@
-"""Background import of the modules that the first frame does not need, so that they are ready for the first key
-press.
+"""Background import of the screens and dialog code that most sessions use, so that they are ready for their keys.
+
+Everything else is imported on first use. Each part takes a few hundredths of a second, and all take 15 MB.
 """
 
 from __future__ import annotations
@@ -9,27 +10,24 @@ import threading
 from typing import Final
 
 from ktui.adapters.common.ui_priority import ScreenPriority
-from ktui.tui.actions.commands import COMMANDS
-from ktui.tui.actions.screens import SCREENS
+from ktui.tui.actions.screens import BY_NAME, NUMBERED
+from ktui.tui.screen_names import ScreenName
 
 MODULES: Final = (
     *dict.fromkeys(
         f"ktui.tui.views.{view.rpartition('.')[0]}"
-        for screen in SCREENS
+        for screen in (*NUMBERED, BY_NAME[ScreenName.TOPIC])
         for view in (screen.view, screen.choice)
         if view
     ),
     "ktui.tui.dialogs._quitting",
     "ktui.tui.application._help",
-    "ktui.tui.views.tail.export_matches",
-    "ktui.tui.views.topics.choice",
     "ktui.tui.dialogs.opening",
-    *dict.fromkeys(f"ktui.tui.{command.opens.rpartition('.')[0]}" for command in COMMANDS if command.opens),
 )
 
 
 def preload_screens(screen: ScreenPriority) -> None:
-    """Import the view and dialog modules on a background thread.
+    """Import the common view and dialog modules on a background thread.
 
     Code that needs a module in the meantime imports it itself, or waits for that module's import to finish.
     """
