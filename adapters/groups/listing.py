@@ -8,14 +8,13 @@ from collections.abc import Awaitable
 from typing import TypeVar
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
-from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups._prefetch import GroupPrefetch
 from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.jobs import JobKind
 from ktui.adapters.groups.model import GroupListing
-from ktui.adapters.groups.requests.list_groups import list_groups
 
 T = TypeVar("T")
 
@@ -26,7 +25,15 @@ class GroupLister:
     A coordinator that does not respond affects only its own groups.
     """
 
-    def __init__(self, pool: LinkPool, snapshot: ClusterSnapshot, *, timeout_s: float) -> None:
+    def __init__(
+        self,
+        pool: LinkPool,
+        snapshot: ClusterSnapshot,
+        *,
+        timeout_s: float,
+        prefetch: GroupPrefetch | None = None,
+    ) -> None:
+        self._prefetch = prefetch or GroupPrefetch(pool, timeout_s=timeout_s)
         self._client = KafkaClient(pool, timeout_s=timeout_s, retry=RetryPolicy(timeout_s))
         self._snapshot = snapshot
         self._faults: dict[tuple[str, str], ReadFailure] = {}
@@ -42,15 +49,10 @@ class GroupLister:
             self._faults[OFFLINE_FAILURE_KEY] = fault
         brokers = [b.id for b in self._snapshot.brokers if b.state is not BrokerState.MISSING]
         responses = await asyncio.gather(
-            *(self._try_request(JobKind.LIST, broker, self._list_broker_groups(broker)) for broker in brokers)
+            *(self._try_request(JobKind.LIST, broker, self._prefetch.listing(broker)) for broker in brokers)
         )
         found = [group for groups in responses if groups is not None for group in groups]
         return {group.name: group for group in sorted(found, key=lambda group: group.name)}
-
-    async def _list_broker_groups(self, broker: int) -> tuple[GroupListing, ...]:
-        return await self._client.on_broker(
-            ApiKey.LIST_GROUPS, broker, lambda link: list_groups(link, broker)
-        )
 
     async def _try_request(self, kind: JobKind, broker: int, request: Awaitable[T]) -> T | None:
         """Await a request and return its result, or record the broker's failure and return None."""

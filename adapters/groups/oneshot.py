@@ -5,18 +5,21 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import defaultdict
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.client import LinkPool
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.concurrency import _in_background, gather_all, gather_pair
 from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError, RequestError
 from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups._early_records import EarlyRecords
+from ktui.adapters.groups._prefetch import GroupPrefetch
 from ktui.adapters.groups._uncommitted import consumed_topics
 from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.history.commit_patterns import CommitPatternQueue, ReadCommitPatterns
@@ -42,7 +45,6 @@ from ktui.adapters.groups.reading import (
     without_nonexistent_partitions,
 )
 from ktui.adapters.groups.store import GroupStore
-from ktui.adapters.groups.unread import read_first_records
 
 PERIOD_S: Final = 5.0
 """The maximum interval between polls while a trend is measured."""
@@ -63,15 +65,17 @@ class GroupReader(GroupLister):
         timeout_s: float,
         read_habits: ReadCommitPatterns | None = None,
         load_topics: Callable[[Iterable[str]], Awaitable[ClusterSnapshot]] | None = None,
+        prefetch: GroupPrefetch | None = None,
     ) -> None:
         """Pass `load_topics` if the snapshot lacks topics. It returns one that includes those that it is given."""
-        super().__init__(pool, snapshot, timeout_s=timeout_s)
+        super().__init__(pool, snapshot, timeout_s=timeout_s, prefetch=prefetch)
         self._pool = pool
         self._load_topics = load_topics
         self._timeout_s = timeout_s
         self._read_patterns = read_habits
         """Reads the commit log of groups that stall while they are observed."""
         self._pattern_queue = CommitPatternQueue()
+        self._early_settings: tuple[frozenset[str], Awaitable[Mapping[str, TopicSettings]]] | None = None
 
     async def find(self, name: str) -> GroupListing:
         """Return the listing of the named group.
@@ -95,21 +99,27 @@ class GroupReader(GroupLister):
         """
         store = GroupStore()
         store.in_sight = frozenset(group.name for group in groups)
-        await self._poll(groups, store)
-        if over_s is not None:
-            pause = min(PERIOD_S, over_s / MIN_TREND_POLLS)
-            self._pattern_queue, until = CommitPatternQueue(), time.monotonic() + over_s
-            while time.monotonic() < until:
-                due_at = time.monotonic() + pause
-                await self._load_commit_patterns(store, due_at)
-                await asyncio.sleep(due_at - time.monotonic())
-                await self._poll(groups, store)
-        unsure = [group for group in groups if _has_unconfirmed_loss(store.view.details.get(group.name))]
-        if unsure:
-            await self._poll(unsure, store)
-        await self._read_first_unread(store)
+        with EarlyRecords(self._pool, timeout_s=self._timeout_s) as records:
+            fetches_early = over_s is None and self._client._pipelines_reads
+            await self._poll(groups, store, records if fetches_early else None)
+            if over_s is not None:
+                await self._observe(groups, store, over_s)
+            unsure = [group for group in groups if _has_unconfirmed_loss(store.view.details.get(group.name))]
+            if unsure:
+                await self._poll(unsure, store)
+            await self._read_first_unread(store, records)
         self._report_hidden_offsets(store.view.details.values())
         return store.view.details
+
+    async def _observe(self, groups: Sequence[GroupListing], store: GroupStore, over_s: float) -> None:
+        """Poll the groups for this many seconds."""
+        pause = min(PERIOD_S, over_s / MIN_TREND_POLLS)
+        self._pattern_queue, until = CommitPatternQueue(), time.monotonic() + over_s
+        while time.monotonic() < until:
+            due_at = time.monotonic() + pause
+            await self._load_commit_patterns(store, due_at)
+            await asyncio.sleep(due_at - time.monotonic())
+            await self._poll(groups, store)
 
     async def committed_offsets(self, groups: Sequence[GroupListing]) -> Mapping[str, GroupDetail]:
         """Return the members, offsets and lag of the groups by name, without reading records for their time lag."""
@@ -139,19 +149,31 @@ class GroupReader(GroupLister):
     async def settings_of(self, details: Iterable[GroupDetail]) -> Mapping[str, TopicSettings]:
         """Return the settings of the topics on which these groups have lag, as far as they can be read."""
         names = {part.topic for detail in details for part in detail.parts or () if part.lag}
-        up = next((b.id for b in self._snapshot.brokers if b.state is BrokerState.UP), None)
-        if not names or up is None:
-            return {}
+        early, self._early_settings = self._early_settings, None
         try:
-            response = await self._client.on_broker(
-                ApiKey.DESCRIBE_CONFIGS,
-                up,
-                lambda link: fetch_topic_settings(link, sorted(names), TOPIC_NAMES),
-            )
+            if early is not None and names and names <= early[0]:
+                return {name: settings for name, settings in (await early[1]).items() if name in names}
+            return await self._read_settings(names)
         except AdapterError as error:
             fault = ReadFailure.from_error("retention", "topics", error, time.time())
             self._faults[fault.what, fault.where] = fault
             return {}
+
+    def _prefetch_settings(self) -> None:
+        """Start to read the settings of the prefetched topics, for the next call of `settings_of`."""
+        if names := frozenset(self._prefetch.topics):
+            self._early_settings = (
+                names,
+                self._prefetch.enter_context(_in_background(self._read_settings(names))),
+            )
+
+    async def _read_settings(self, names: Collection[str]) -> Mapping[str, TopicSettings]:
+        up = next((b.id for b in self._snapshot.brokers if b.state is BrokerState.UP), None)
+        if not names or up is None:
+            return {}
+        response = await self._client.on_broker(
+            ApiKey.DESCRIBE_CONFIGS, up, lambda link: fetch_topic_settings(link, sorted(names), TOPIC_NAMES)
+        )
         return response.settings
 
     async def readers_of(self, topic: str) -> list[GroupListing]:
@@ -180,14 +202,15 @@ class GroupReader(GroupLister):
         )
         return [group for name, group in groups.items() if name in found]
 
-    async def _poll(self, groups: Sequence[GroupListing], store: GroupStore) -> None:
+    async def _poll(
+        self, groups: Sequence[GroupListing], store: GroupStore, records: EarlyRecords | None = None
+    ) -> None:
         """Read the groups from their coordinators and the offset ranges from the leaders, and store both."""
-        by_coordinator = await asyncio.gather(
-            *(
-                self._try_request(JobKind.GROUPS, broker, self._read_coordinator(broker, coordinated))
-                for broker, coordinated in _group_by_coordinator(groups).items()
-            )
+        reads = gather_all(
+            self._try_request(JobKind.GROUPS, broker, self._read_coordinator(broker, coordinated))
+            for broker, coordinated in _group_by_coordinator(groups).items()
         )
+        by_coordinator, _ = await gather_pair(reads, self._load_prefetched_topics())
         reports = {name: report for found in by_coordinator for name, report in (found or {}).items()}
         if self._load_topics is not None:
             consumed = {
@@ -202,14 +225,27 @@ class GroupReader(GroupLister):
         names = [group.name for group in groups]
         keys = await store.write(store.keys_in_steps(names))
         leaders = await group_by_leader_async(self._snapshot.topics, keys)
-        responses = await asyncio.gather(
-            *(self._fetch_ranges(leader, parts) for leader, parts in leaders.items())
-        )
-        await store.write(store.ends_in_steps(store.committed(names), keys, *merge_ranges(responses)))
+        committed = store.committed(names)
 
-    async def _fetch_ranges(self, leader: int, parts: Parts) -> LeaderRanges:
+        def request(leader: int, parts: Parts) -> Awaitable[LeaderRanges]:
+            if records is None:
+                return fetch_ranges(self._pool, leader, parts)
+            return records.fetch_ranges(self._snapshot.topics, leader, parts, committed.values())
+
+        responses = await asyncio.gather(
+            *(self._fetch_ranges(leader, parts, request) for leader, parts in leaders.items())
+        )
+        await store.write(store.ends_in_steps(committed, keys, *merge_ranges(responses)))
+
+    async def _load_prefetched_topics(self) -> None:
+        if self._load_topics is not None and self._prefetch.topics:
+            await self._load_topics(self._prefetch.topics)
+
+    async def _fetch_ranges(
+        self, leader: int, parts: Parts, request: Callable[[int, Parts], Awaitable[LeaderRanges]]
+    ) -> LeaderRanges:
         """Fetch start and end offsets from the known leader, then follow the partitions that it no longer leads."""
-        found = await self._try_request(JobKind.ENDS, leader, fetch_ranges(self._pool, leader, parts))
+        found = await self._try_request(JobKind.ENDS, leader, request(leader, parts))
         found = found or LeaderRanges({}, {})
         if len(found.ends) == sum(map(len, parts.values())):
             return found
@@ -221,11 +257,15 @@ class GroupReader(GroupLister):
 
     async def _read_coordinator(self, broker: int, groups: Sequence[GroupListing]) -> dict[str, GroupReport]:
         """Read the members and offsets of one coordinator's groups."""
-        return await self._client.on_broker(
-            ApiKey.DESCRIBE_GROUPS, broker, lambda link: read_groups(link, groups)
+        shares = batches(groups, GROUPS_PER_REQUEST) if self._client._pipelines_reads else (groups,)
+        responses = await self._client.on_broker(
+            ApiKey.DESCRIBE_GROUPS,
+            broker,
+            lambda link: gather_all(read_groups(link, share) for share in shares),
         )
+        return {name: report for reports in responses for name, report in reports.items()}
 
-    async def _read_first_unread(self, store: GroupStore) -> None:
+    async def _read_first_unread(self, store: GroupStore, records: EarlyRecords) -> None:
         """Fetch and store the first unread records of the groups with the most lag."""
         lagging = [detail for detail in store.view.details.values() if detail.lag != 0]
         lagging.sort(key=lambda detail: detail.lag or 0, reverse=True)
@@ -233,16 +273,15 @@ class GroupReader(GroupLister):
         positions = await store.write(store.offsets_to_fetch_in_steps(names))
         leaders = await group_by_leader_async(self._snapshot.topics, (position[:2] for position in positions))
 
-        async def fetch_from_leader(parts: Parts) -> None:
+        async def fetch_from_leader(leader: int, parts: Parts) -> None:
             """Fetch and store the first unread records in one leader's partitions."""
             leader_positions = await offsets_in_partitions(parts, positions)
-            client = KafkaClient(self._pool, timeout_s=self._timeout_s)
-            found = await read_first_records(client, self._snapshot.topics, leader_positions)
+            found = await records.read(self._snapshot.topics, leader, leader_positions)
             await store.write(store.records_in_steps(names, found))
 
         await asyncio.gather(
             *(
-                self._try_request(JobKind.RECORDS, leader, fetch_from_leader(parts))
+                self._try_request(JobKind.RECORDS, leader, fetch_from_leader(leader, parts))
                 for leader, parts in leaders.items()
             )
         )

@@ -9,12 +9,13 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.batches.python_reader import read_plain_records
 from ktui.adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections._bursts import burst
 from ktui.adapters.client.protocol.compression import decompress
 from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.client.reader import BRIEF_THROTTLE_S, Fetcher, RecordSet
@@ -66,20 +67,28 @@ _RESPONSE_BYTES: Final = 1 << 20
 
 
 async def read_first_records(
-    client: KafkaClient, topics: TopicMap, places: Iterable[PartitionOffset]
+    client: KafkaClient, topics: TopicMap, places: Iterable[PartitionOffset], *, is_pipelined: bool = False
 ) -> FirstRecords:
     """Return the first record at each offset, and omit the partitions that cannot be read now.
 
+    With `is_pipelined`, a first request that covers all offsets does not wait for the responses to earlier requests.
     Raises AdapterError if a leader does not respond, or if a quota prevents reading anything.
     """
     pending, found = list(places), FirstRecords()
     try:
         for start in range(0, len(pending), _OFFSETS_PER_CHUNK):
-            await _read_into(found, client, topics, pending[start : start + _OFFSETS_PER_CHUNK])
+            await _read_into(
+                found, client, topics, pending[start : start + _OFFSETS_PER_CHUNK], is_pipelined=is_pipelined
+            )
     except ThrottledError:
         if not found:
             raise
     return found
+
+
+def fits_one_fetch(positions: Collection[PartitionOffset]) -> bool:
+    """Return whether the search at these offsets of one leader starts with exactly one request."""
+    return 0 < len(positions) == len({position[:2] for position in positions}) <= _PARTITIONS_PER_FETCH
 
 
 class _FetchMode(NamedTuple):
@@ -114,10 +123,18 @@ class _Search(NamedTuple):
 
 
 async def _read_into(
-    found: FirstRecords, client: KafkaClient, topics: TopicMap, positions: Sequence[PartitionOffset]
+    found: FirstRecords,
+    client: KafkaClient,
+    topics: TopicMap,
+    positions: Sequence[PartitionOffset],
+    *,
+    is_pipelined: bool,
 ) -> None:
     """Fetch the first record at each position, with any follow-up fetches, and add the results to `found`."""
     searches = [_Search(position, position.offset) for position in positions if topics.get(position.topic)]
+    if is_pipelined and searches and fits_one_fetch(positions):
+        with burst():
+            searches = await _fetch_first_records(client, topics, searches, found)
     while searches:
         requests, searches = _split_into_requests(searches), []
         for start in range(0, len(requests), _CONCURRENT_FETCHES):

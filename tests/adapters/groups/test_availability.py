@@ -23,7 +23,7 @@ from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import ProblemKind
-from ktui.tui.cli.groups import history, reading
+from ktui.tui.cli.groups import _opening, history, reading
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
 from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, pool_of, snapshot_of
@@ -109,7 +109,8 @@ async def test_describing_a_group_exits_2_if_its_offsets_partition_is_offline(
         pool = pool_of({1: broker.address})
         snapshot = AsyncMock(return_value=with_offsets(snapshot_of({1: broker.address}), -1))
         cluster = SimpleNamespace(pool=pool, snapshot=snapshot, load_topics=snapshot, newest=None)
-        monkeypatch.setattr(reading, "open_cluster", lambda target, **_: nullcontext(cluster))
+        cluster._preliminary_snapshot = snapshot
+        monkeypatch.setattr(_opening, "open_cluster", lambda target, **_: nullcontext(cluster))
         monkeypatch.setattr(reading, "require_topics", lambda snapshot: snapshot)
         try:
             found = await reading.describe_groups(Mock(timeout_s=30), names, over_s=None, as_json=True)

@@ -9,13 +9,15 @@ from ktui.adapters.client.client import LinkPool
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups._prefetch import GroupPrefetch
 from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import GroupDetail, GroupListing
-from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.live.oneshot import require_topics
 from ktui.adapters.polling.scope import ALL_TOPICS, COORDINATORS
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.groups._opening import open_for_groups
 from ktui.tui.cli.groups.json import list_document
 from ktui.tui.cli.groups.list_text import list_lines
 from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
@@ -29,14 +31,14 @@ async def list_groups(
     target: ConnectionConfig, *, with_lag: bool, as_json: bool, as_csv: bool = False
 ) -> int:
     """Fetch and print all consumer groups, optionally with their lag."""
-    async with open_cluster(target, scope=ALL_TOPICS if with_lag else COORDINATORS) as cluster:
-        snapshot = await cluster.snapshot()
+    scope = ALL_TOPICS if with_lag else COORDINATORS
+    async with open_for_groups(target, scope) as (cluster, snapshot, prefetch):
         if with_lag:
             groups, details, faults = await _fetch_groups_with_lag(
-                cluster.pool, require_topics(snapshot), target.timeout_s
+                cluster.pool, require_topics(snapshot), prefetch, target.timeout_s
             )
         else:
-            lister = GroupLister(cluster.pool, snapshot, timeout_s=target.timeout_s)
+            lister = GroupLister(cluster.pool, snapshot, timeout_s=target.timeout_s, prefetch=prefetch)
             groups, details, faults = await _fetch_groups(lister), None, lister.faults
         reason = None if groups else no_groups_reason(await cluster.with_internal_topics(snapshot))
     if as_json:
@@ -65,14 +67,14 @@ async def _fetch_groups(lister: GroupLister) -> list[GroupListing]:
 
 
 async def _fetch_groups_with_lag(
-    pool: LinkPool, snapshot: ClusterSnapshot, timeout_s: float
+    pool: LinkPool, snapshot: ClusterSnapshot, prefetch: GroupPrefetch, timeout_s: float
 ) -> tuple[list[GroupListing], Mapping[str, GroupDetail], Sequence[ReadFailure]]:
     """Return all groups, their details including lag, and the read failures."""
     from ktui.adapters._mirror.checkpoints import mark_standby_groups
     from ktui.adapters.client.client import KafkaClient
     from ktui.adapters.groups.oneshot import GroupReader
 
-    reader = GroupReader(pool, snapshot, timeout_s=timeout_s)
+    reader = GroupReader(pool, snapshot, timeout_s=timeout_s, prefetch=prefetch)
     groups = await _fetch_groups(reader)
     client, names = KafkaClient(pool, timeout_s=timeout_s), [group.name for group in groups]
     details = await mark_standby_groups(client, snapshot.topics, names, await reader.details(groups))

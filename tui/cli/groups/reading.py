@@ -11,10 +11,11 @@ from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.history.commit_patterns import CommitPatternReader
 from ktui.adapters.groups.oneshot import GroupReader, offline_group_message
-from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.live.oneshot import require_topics
 from ktui.adapters.polling.scope import COORDINATORS
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.groups._opening import open_for_groups
 from ktui.tui.cli.groups.json import describe_document
 from ktui.tui.cli.groups.listing import require_response
 from ktui.tui.cli.groups.text import describe_lines
@@ -32,15 +33,14 @@ async def describe_groups(
     part of its lag.
     """
     requested = list(dict.fromkeys(names))
-    async with open_cluster(target, scope=COORDINATORS) as cluster:
-        snapshot = require_topics(await cluster.snapshot())
-        habits = CommitPatternReader(cluster.pool, cluster.newest)
+    async with open_for_groups(target, COORDINATORS, requested) as (cluster, snapshot, prefetch):
         reader = GroupReader(
             cluster.pool,
-            snapshot,
+            require_topics(snapshot),
             timeout_s=target.timeout_s,
-            read_habits=habits,
+            read_habits=CommitPatternReader(cluster.pool, cluster.newest),
             load_topics=cluster.load_topics,
+            prefetch=prefetch,
         )
         known = await reader.list_all()
         groups = [known[name] for name in requested if name in known]
@@ -52,6 +52,8 @@ async def describe_groups(
         require_response(
             [fault for fault in reader.faults if (fault.what, fault.where) != OFFLINE_FAILURE_KEY], groups
         )
+        if not as_json:
+            reader._prefetch_settings()
         details = await reader.details(groups, over_s=over_s)
         client = KafkaClient(cluster.pool, timeout_s=target.timeout_s)
         details = await mark_standby_groups(client, snapshot.topics, known, details)

@@ -13,7 +13,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.model import GroupDetail, GroupListing
-from ktui.tui.cli.groups import listing
+from ktui.tui.cli.groups import _opening, listing
 from ktui.tui.cli.groups import reading as group_reading
 from ktui.tui.cli.groups.listing import list_groups
 from ktui.tui.cli.groups.reading import describe_groups
@@ -41,6 +41,9 @@ class Reader:
         Reader.watched_s = over_s
         return {"billing": BILLING, "archiver": ARCHIVER}
 
+    def _prefetch_settings(self) -> None:
+        pass
+
     async def settings_of(self, details: Iterable[GroupDetail]) -> dict[str, TopicSettings]:
         return {"orders": TopicSettings(retention_ms=45_000, cleanup_policy="delete")}
 
@@ -50,6 +53,9 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> None:
     class Cluster:
         pool = newest = load_topics = None
 
+        async def _preliminary_snapshot(self, complete: object) -> None:
+            return None
+
         async def snapshot(self) -> ClusterSnapshot:
             return ClusterSnapshot(is_loaded=True)
 
@@ -57,9 +63,8 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> None:
     async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[Cluster]:
         yield Cluster()
 
-    monkeypatch.setattr(group_reading, "open_cluster", open_cluster)
+    monkeypatch.setattr(_opening, "open_cluster", open_cluster)
     monkeypatch.setattr(group_reading, "GroupReader", Reader)
-    monkeypatch.setattr(listing, "open_cluster", open_cluster)
     monkeypatch.setattr(listing, "GroupLister", Reader)
     monkeypatch.setattr("ktui.adapters.groups.oneshot.GroupReader", Reader)
 
