@@ -210,8 +210,7 @@ class ChangeExecutor:
 
     async def _current_identity(self, change: Change) -> ClusterInfo:
         """Read the identity and look for stale brokers, so that the change is not planned or sent through one."""
-        # An operation that overlaps the checks confirms its topic at the same time, which has that effect too.
-        if isinstance(self.admin, BrokerAdmin) and not operation_for(change)._overlaps_checks:
+        if isinstance(self.admin, BrokerAdmin) and operation_for(change)._plans_from_brokers:
             return await self.admin.client._avoiding_stale_brokers(self.admin.identity)
         return await self.admin.identity()
 

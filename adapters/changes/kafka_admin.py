@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
-from typing import Final
+from typing import Final, TypeVar
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults, TopicWriter
 from ktui.adapters.changes.change import SubjectKind
@@ -37,7 +37,7 @@ from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.concurrency import _in_background, gather_pair
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -48,6 +48,8 @@ from ktui.adapters.common.steps import run_steps
 from ktui.adapters.groups.requests.describe_groups import group_operations
 from ktui.adapters.polling.releases import infer_release
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
+
+T = TypeVar("T")
 
 _MAX_BROKERS_CHECKED: Final = 8
 """The maximum number of brokers queried for whether a change has reached them. Brokers learn of it at different
@@ -117,15 +119,34 @@ class BrokerAdmin:
 
     async def describe_on_brokers(self, name: str) -> Sequence[TopicDescription | None]:
         """Describe the topic on several brokers concurrently, and return the result from each one that responds."""
-        header = await self.client.metadata()
-        current = (broker for broker in header.brokers if not self.client._is_stale(broker.id))
+        return await self._with_live_brokers(partial(self._describe_on, name))
+
+    async def _with_live_brokers(self, read: Callable[[Sequence[int], int | None], Awaitable[T]]) -> T:
+        """Call `read` with the live brokers and the controller, if known.
+
+        On a small, distant cluster, it starts with the last known brokers, and starts over if Metadata lists others.
+        """
+        known = self.client._known_brokers()
+        if self.client._pipelines_reads and 0 < len(known) <= _MAX_BROKERS_CHECKED:
+            with _in_background(read(known, None)) as early:
+                header = await self.client.metadata()
+                if {broker.id for broker in header.brokers} == set(known):
+                    return await early
+        else:
+            header = await self.client.metadata()
+        return await read([broker.id for broker in header.brokers], header.controller_id)
+
+    async def _describe_on(
+        self, name: str, live: Sequence[int], controller: int | None
+    ) -> Sequence[TopicDescription | None]:
+        current = (broker for broker in live if not self.client._is_stale(broker))
         # The controller propagates changes to the other brokers, so it knows of them first.
-        brokers = sorted(current, key=lambda broker: broker.id != header.controller_id)
+        brokers = sorted(current, key=lambda broker: broker != controller)
         describe = partial(
             self.client.describe_topic, name, timeout_s=min(_BROKER_CHECK_TIMEOUT_S, self._timeout_s)
         )
         results = await asyncio.gather(
-            *(describe(broker=broker.id) for broker in brokers[:_MAX_BROKERS_CHECKED]), return_exceptions=True
+            *(describe(broker=broker) for broker in brokers[:_MAX_BROKERS_CHECKED]), return_exceptions=True
         )
         views = [view for view in results if not isinstance(view, BaseException)]
         failed = [view for view in results if isinstance(view, BaseException)]
@@ -150,14 +171,14 @@ class BrokerAdmin:
 
     async def defaults(self) -> TopicDefaults:
         """Read the defaults for new topics from the first broker that responds. All are None without permission."""
-        header = await self.client.metadata()
+        return await self._with_live_brokers(lambda live, _: self._read_defaults(live))
+
+    async def _read_defaults(self, brokers: Sequence[int]) -> TopicDefaults:
         last_error: AdapterError = NoResponseError("No brokers are available.")
-        for broker in header.brokers:
-            describe = partial(describe_broker_configs, broker_id=broker.id, keys=_DEFAULT_KEYS)
+        for broker in brokers:
+            describe = partial(describe_broker_configs, broker_id=broker, keys=_DEFAULT_KEYS)
             try:
-                return _parse_defaults(
-                    await self.client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker.id, describe)
-                )
+                return _parse_defaults(await self.client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker, describe))
             except AuthorizationError:
                 return TopicDefaults()
             except AdapterError as error:

@@ -191,6 +191,11 @@ class Operation(ABC, Generic[C]):
 
     Both then share a round trip with other reads.
     """
+    _plans_from_brokers: ClassVar[bool] = True
+    """False if the plan ignores the list of brokers, and `plan` and `recheck` both confirm a topic's metadata.
+
+    That exposes stale brokers too, so the list needs no confirmation of its own.
+    """
     _has_journal: ClassVar[bool] = False
     """Whether the operation keeps its own record of an interrupted run, and explains it in the next plan."""
 

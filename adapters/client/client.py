@@ -114,6 +114,15 @@ class KafkaClient:
         self._retry = retry
         self._is_urgent = is_urgent
 
+    @property
+    def _pipelines_reads(self) -> bool:
+        """Whether concurrent reads share a round trip to a distant cluster, so that it pays to send them early."""
+        return isinstance(self._pool, BrokerPool) and self._pool._pipelines_reads
+
+    def _known_brokers(self) -> list[int]:
+        """Return the brokers that the latest metadata listed, if the pool keeps them."""
+        return list(self._pool.known()) if isinstance(self._pool, BrokerPool) else []
+
     async def metadata(self) -> MetadataHeader:
         """Return the live brokers, the cluster ID and the controller that Metadata names."""
         return (await self._request_metadata(self._any_link(Lane.READ), [])).header
@@ -416,6 +425,12 @@ class KafkaClient:
     async def on_any_broker(self, api: ApiKey, send: Send[T], *, is_large: bool = False) -> T:
         """Send a request to whichever broker responds. Set `is_large` if the response covers every topic."""
         return await send(self._any_link(lane_for(api, is_large=is_large)))
+
+    async def _alongside_reads(self, api: ApiKey, send: Send[T]) -> T:
+        """Send a change that is harmless to repeat to any broker, without waiting for pipelined reads to finish."""
+        if self._pipelines_reads:
+            return await send(self._any_link(Lane.FORWARD))
+        return await self.on_any_broker(api, send)
 
     async def on_broker(
         self, api: ApiKey, broker: int | Address, send: Send[T], *, is_large: bool = False

@@ -124,7 +124,7 @@ def compare(
     [
         ("topic list", "remote_topics", 2.5),
         ("topic describe", "remote_topic", 2.5),
-        ("produce", "remote_produce", 1.75),
+        ("produce", "remote_produce", 1.6),
         ("last five records", "remote_tail", 1.2),
     ],
     ids=["list", "describe", "produce", "tail"],

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from typing import Final
 
 from ktui.adapters.changes._broker_availability import read_cordoned, read_fenced
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
@@ -42,12 +43,14 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common._request_errors import kafka_error
-from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.concurrency import _in_background, gather_pair
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Values
 from ktui.adapters.polling.scope import CHANGE, Scope
+
+_USUAL_REPLICATION_FACTOR: Final = 3
 
 
 class CreateTopicOperation(Operation[CreateTopic]):
@@ -66,6 +69,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
     reads_snapshot = True
     fields = CREATE_FIELDS
     supports_validation = True
+    _overlaps_checks = True
 
     def build_change(self, values: Values) -> CreateTopic:
         return topic_from_values(values)
@@ -92,14 +96,13 @@ class CreateTopicOperation(Operation[CreateTopic]):
         return ("kafka-topics.sh", "--create", "--topic", change.name, *topic_spec_args(change))
 
     async def plan(self, context: PlanContext, change: CreateTopic) -> PlanDraft:
-        _, read_defaults = await gather_pair(
-            self.recheck(context.admin, change), best_effort(context.admin.defaults())
-        )
-        collision = find_name_collision(context.snapshot, change.name)
-        if collision is not None:
-            raise kafka_error(ErrorCode.INVALID_TOPIC_EXCEPTION, collision)
-        _check_assigned_brokers_are_up(change, context.identity)
-        defaults = unknown_to_none(read_defaults) or TopicDefaults()
+        with _in_background(_read_defaults_and_warnings(context, change)) as reading:
+            await self.recheck(context.admin, change)
+            collision = find_name_collision(context.snapshot, change.name)
+            if collision is not None:
+                raise kafka_error(ErrorCode.INVALID_TOPIC_EXCEPTION, collision)
+            _check_assigned_brokers_are_up(change, context.identity)
+            defaults, warnings = await reading
         partitions = len(change.assignment) if change.assignment is not None else change.partitions
         delete = format_ktui_command(
             ("topic", "delete", Positional(change.name), "--confirm", change.name), context.target
@@ -108,7 +111,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
             change,
             request=f"CreateTopics: {_describe_request(change, defaults)}",
             undo=f"Delete the topic: {delete}",
-            warnings=await _plan_warnings(context, change, defaults),
+            warnings=warnings,
             impact=TopicImpact(
                 partitions if partitions is not None else defaults.partitions,
                 effective_replication_factor(change, defaults),
@@ -168,20 +171,31 @@ class CreateTopicOperation(Operation[CreateTopic]):
         return _build_evidence(change, observed, lost, context.patience.wait_s)
 
 
-async def _plan_warnings(
-    context: PlanContext, change: CreateTopic, defaults: TopicDefaults
-) -> tuple[str, ...]:
-    """Return the warnings for a new topic, given the current state of the brokers."""
-    factor = effective_replication_factor(change, defaults)
-    sufficient = replica_brokers(change.assignment or ()) or list(context.identity.brokers)[:factor]
-    cordoned, fenced = await gather_pair(read_cordoned(context, sufficient), read_fenced(context))
+async def _read_defaults_and_warnings(
+    context: PlanContext, change: CreateTopic
+) -> tuple[TopicDefaults, tuple[str, ...]]:
+    """Return the brokers' defaults, and the warnings for a new topic given the current state of the brokers."""
+
+    def sufficient(defaults: TopicDefaults) -> set[int]:
+        factor = effective_replication_factor(change, defaults)
+        return set(replica_brokers(change.assignment or ()) or list(context.identity.brokers)[:factor])
+
+    # Assuming the default replication factor lets all three reads share a round trip.
+    assumed = sufficient(TopicDefaults(replication_factor=_USUAL_REPLICATION_FACTOR))
+    read_defaults, (cordoned, fenced) = await gather_pair(
+        best_effort(context.admin.defaults()),
+        gather_pair(read_cordoned(context, assumed), read_fenced(context)),
+    )
+    defaults = unknown_to_none(read_defaults) or TopicDefaults()
+    if remaining := sufficient(defaults) - assumed:
+        cordoned |= await read_cordoned(context, remaining)
     is_strict = min_isr_strictness([context.identity.release])
     warnings = create_warnings(
         change, defaults, context.identity.brokers, is_strict=is_strict, fenced=fenced, cordoned=cordoned
     )
     if defaults == TopicDefaults() and effective_new_min_isr(change, defaults) is None:
         warnings += ("The brokers' defaults could not be read, so min.insync.replicas was not checked.",)
-    return warnings
+    return defaults, warnings
 
 
 def _check_assigned_brokers_are_up(change: CreateTopic, identity: ClusterInfo) -> None:

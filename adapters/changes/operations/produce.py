@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterable, Callable, Mapping
+from collections.abc import AsyncIterable, Awaitable, Callable, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from typing import Final
 
@@ -30,6 +31,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common._request_errors import kafka_error
+from ktui.adapters.common.concurrency import _in_background
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -178,6 +180,8 @@ class Produce(Change):
     """The partitions of the topic's keys, if planning sampled them."""
     ignores_tiered_storage: bool = False
     """Whether the topic may be the index of tiered storage."""
+    _writer: Awaitable[TopicWriter] | None = field(compare=False, default=None, kw_only=True)
+    """The writer, if `starting_writer` has requested its producer ID ahead of time."""
 
 
 class ProduceOperation(Operation[Produce]):
@@ -192,6 +196,7 @@ class ProduceOperation(Operation[Produce]):
     )
     done = "written to"
     _overlaps_checks = True
+    _plans_from_brokers = False
     fields = (
         Field("topic", "Topic", metavar="TOPIC", is_needed=True, is_here=True),
         KEY,
@@ -264,10 +269,7 @@ class ProduceOperation(Operation[Produce]):
         return f"Interrupted. {_written_count_text(change.tally)} to {change.topic}{unknown}."
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: Produce) -> ChangeEvidence:
-        assert change.seen is not None
-        planned_limit = change.configs.get("max.message.bytes", "")
-        largest = int(planned_limit) if planned_limit.isdecimal() else None
-        writer = await context.admin.writer(replace(change.seen, _max_message_bytes=largest))
+        writer = await (change._writer or _create_writer(context.admin, change))
         try:
             await writer.start()
             context.report_sent(plan)
@@ -287,6 +289,34 @@ class ProduceOperation(Operation[Produce]):
             finally:  # The task may be cancelled here too.
                 change.tally.update_from(writer)
         return acknowledged_evidence(f"{_written_count_text(change.tally)} to {change.topic}.")
+
+
+@contextmanager
+def starting_writer(admin: AdminClient, plan: ChangePlan) -> Iterator[ChangePlan]:
+    """Yield the plan to apply, whose producer ID shares a round trip with the final checks on a distant cluster.
+
+    An ID that is never used leaves nothing behind. Even so, none is requested for a plan that a guard refuses.
+    """
+    change = plan.change
+    assert isinstance(change, Produce)
+
+    async def start() -> TopicWriter:
+        writer = await _create_writer(admin, change)
+        await writer.start()
+        return writer
+
+    if plan.refusals or not admin.client._pipelines_reads:
+        yield plan
+        return
+    with _in_background(start()) as started:
+        yield replace(plan, change=replace(change, _writer=started))
+
+
+async def _create_writer(admin: AdminClient, change: Produce) -> TopicWriter:
+    assert change.seen is not None
+    planned_limit = change.configs.get("max.message.bytes", "")
+    largest = int(planned_limit) if planned_limit.isdecimal() else None
+    return await admin.writer(replace(change.seen, _max_message_bytes=largest))
 
 
 async def _read_configs(admin: AdminClient, topic: str) -> dict[str, str]:

@@ -36,6 +36,7 @@ from tests.support.virtual_time import run_virtual
 
 T = TypeVar("T")
 Values = Mapping[str, Any]
+Handler = Callable[[Any, int], Values]
 
 HOST: Final = "127.0.0.1"
 BROKERS: Final = (1, 2, 3)
@@ -67,6 +68,9 @@ class SimulatedCluster:
     cluster_ids: dict[int, str] = field(default_factory=lambda: dict.fromkeys(BROKERS, "cluster-a"))
     held: set[tuple[int, ApiKey]] = field(default_factory=set)
     """The requests that a broker never responds to."""
+    topics: dict[str, tuple[int, ...]] = field(default_factory=TOPICS.copy)
+    overrides: dict[tuple[int, int], Values] = field(default_factory=dict)
+    """The fields to replace in the responses, by broker and API key."""
     requests: list[Request] = field(default_factory=list)
     connections: int = 0
     _tasks: set[asyncio.Task[None]] = field(default_factory=set)
@@ -128,9 +132,22 @@ class SimulatedCluster:
         key, version, _, name_bytes = struct.unpack_from(">hhih", frame)
         schema = load_request_schema(key, version)
         request, _ = entity_reader(schema)(frame, 10 + name_bytes + schema.__flexible__)
-        values = _HANDLERS[key](request, broker)
+        own: Mapping[int, Handler] = {
+            ApiKey.METADATA: self._metadata,
+            ApiKey.CREATE_TOPICS: self._create_topics,
+        }
+        values = {**{**_HANDLERS, **own}[key](request, broker), **self.overrides.get((broker, key), {})}
         tags = b"\0" * (schema.__flexible__ and key != ApiKey.API_VERSIONS)
         return frame[4:8] + tags + response(key, version, {"cluster_id": self.cluster_ids[broker], **values})
+
+    def _metadata(self, request: Any, broker: int) -> Values:
+        names = self.topics if request.topics is None else [topic.name for topic in request.topics]
+        topics = [_topic(name, self.topics) for name in names]
+        return {"brokers": _brokers(), "controller_id": broker, "topics": topics}
+
+    def _create_topics(self, request: Any, broker: int) -> Values:
+        self.topics |= {topic.name: (broker,) for topic in request.topics}
+        return {"topics": [_topic(topic.name, self.topics) for topic in request.topics]}
 
 
 def _api_versions(request: Any, broker: int) -> Values:
@@ -142,25 +159,20 @@ def _brokers() -> list[Values]:
     return [{"node_id": each, "broker_id": each, "host": HOST, "port": each} for each in BROKERS]
 
 
-def _topic(name: str) -> Values:
-    if name not in TOPICS:
+def _topic(name: str, topics: Mapping[str, tuple[int, ...]] = TOPICS) -> Values:
+    if name not in topics:
         return {"name": name, "error_code": 3}
     partitions = [
         {"partition_index": index, "leader_id": leader, "replica_nodes": BROKERS, "isr_nodes": BROKERS}
-        for index, leader in enumerate(TOPICS[name])
+        for index, leader in enumerate(topics[name])
     ]
-    topic_id = UUID(int=1 + list(TOPICS).index(name))
+    topic_id = UUID(int=1 + list(topics).index(name))
     return {
         "name": name,
         "topic_id": topic_id,
         "partitions": partitions,
         "topic_authorized_operations": _ALL_OPERATIONS,
     }
-
-
-def _metadata(request: Any, broker: int) -> Values:
-    names = TOPICS if request.topics is None else [topic.name for topic in request.topics]
-    return {"brokers": _brokers(), "controller_id": broker, "topics": [_topic(name) for name in names]}
 
 
 def _topic_partitions(request: Any, broker: int) -> Values:
@@ -260,11 +272,10 @@ def _offset_fetch(request: Any, broker: int) -> Values:
     return {"groups": [{"group_id": GROUP, "topics": [topic]}]}
 
 
-_HANDLERS: Final[Mapping[int, Callable[[Any, int], Values]]] = {
+_HANDLERS: Final[Mapping[int, Handler]] = {
     ApiKey.API_VERSIONS: _api_versions,
     ApiKey.SASL_HANDSHAKE: lambda *_: {"mechanisms": ("PLAIN",)},
     SASL_AUTHENTICATE: lambda *_: {},
-    ApiKey.METADATA: _metadata,
     ApiKey.DESCRIBE_CLUSTER: lambda *_: {
         "brokers": _brokers(),
         "cluster_authorized_operations": _ALL_OPERATIONS,

@@ -13,14 +13,20 @@ from typing import Any
 import pytest
 
 from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.common.errors import GuardError, WrongClusterError
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import CHANGE
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords
 from ktui.adapters.records.writing.lines import TextLineParser
+from ktui.tui.cli.changes.run_change import change_cluster
+from ktui.tui.cli.groups.listing import list_groups
+from ktui.tui.cli.groups.reading import describe_groups
 from ktui.tui.cli.records.produce_runner import produce_lines
 from ktui.tui.cli.records.tail_runner import tail_topic
 from ktui.tui.cli.topics.reading import TopicListOptions, describe_topics, list_topics
@@ -118,12 +124,12 @@ def test_topic_describe_takes_seven_round_trips_if_there_are_many_consumer_group
 
 
 @pytest.mark.usefixtures("one_input_line")
-def test_produce_takes_eight_round_trips(
+def test_produce_takes_seven_round_trips(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     result = cluster.run(produce(cluster), monkeypatch)
     assert json.loads(capfd.readouterr().out)["records"] == 1
-    assert (result, cluster.connections) == ((0, 8), 3)
+    assert (result, cluster.connections) == ((0, 7), 3)
     assert cluster.counts() == {
         "ApiVersions": 6,
         "DescribeCluster": 1,
@@ -132,6 +138,125 @@ def test_produce_takes_eight_round_trips(
         "Metadata": 12,
         "Produce": 1,
     }
+
+
+@pytest.mark.usefixtures("one_input_line")
+def test_refused_produce_requests_no_producer_id(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    target, lines = replace(cluster.target, is_read_only=True), TextLineParser(None, None, (), 0)
+    with pytest.raises(GuardError):
+        cluster.run(produce_lines(target, "orders", lines, largest_record=1_000, as_json=True), monkeypatch)
+    assert not cluster.counts().keys() & {"InitProducerId", "Produce"}
+
+
+def test_group_list_with_lag_takes_seven_round_trips(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    result = cluster.run(list_groups(cluster.target, with_lag=True, as_json=True), monkeypatch)
+    (group,) = json.loads(capfd.readouterr().out)["groups"]
+    assert (group["lag"], group["behind_s"] is not None) == (RECORDS - 1, True)
+    assert (result, cluster.connections) == ((0, 7), 3)
+    assert cluster.counts() == {
+        "ApiVersions": 4,
+        "DescribeCluster": 1,
+        "DescribeGroups": 1,
+        "Fetch": 1,
+        "ListGroups": 3,
+        "ListOffsets": 6,
+        "Metadata": 7,
+        "OffsetFetch": 1,
+    }
+
+
+def test_group_list_reads_all_batches_of_a_coordinator_in_one_round_trip(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    names = [GROUP, *map(str, range(200))]
+    groups = [{"group_id": name, "protocol_type": "consumer", "group_type": "classic"} for name in names]
+    cluster.overrides[3, ApiKey.LIST_GROUPS] = {"groups": groups}
+    cluster.run(list_groups(cluster.target, with_lag=True, as_json=True), monkeypatch)
+    assert [round(each.sent_at) for each in cluster.requests if each.api == "OffsetFetch"] == [5, 5, 5]
+
+
+def test_group_describe_takes_seven_round_trips_and_reads_commits_then_ends_then_records(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster.topics[OFFSETS_TOPIC] = (3,)
+    result = cluster.run(describe_groups(cluster.target, [GROUP], over_s=None, as_json=False), monkeypatch)
+    assert (result, cluster.connections) == ((0, 7), 3)
+    assert cluster.counts() == {
+        "ApiVersions": 4,
+        "DescribeCluster": 1,
+        "DescribeConfigs": 1,
+        "DescribeGroups": 1,
+        "Fetch": 1,
+        "ListGroups": 3,
+        "ListOffsets": 6,
+        "Metadata": 8,
+        "OffsetFetch": 2,
+    }
+    commits, ends = (
+        {round(each.sent_at) for each in cluster.requests if each.api == api}
+        for api in ("OffsetFetch", "ListOffsets")
+    )
+    assert max(commits) < min(ends)
+    assert [each.api for each in cluster.requests if each.broker == 2][-3:] == [
+        "ListOffsets",
+        "ListOffsets",
+        "Fetch",
+    ]
+
+
+def test_group_describe_does_not_wait_for_a_wrongly_presumed_coordinator(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    cluster.topics[OFFSETS_TOPIC] = (1,)
+    cluster.overrides[1, ApiKey.OFFSET_FETCH] = {"groups": [{"group_id": GROUP, "error_code": 16}]}
+    result = cluster.run(describe_groups(cluster.target, [GROUP], over_s=None, as_json=True), monkeypatch)
+    (group,) = json.loads(capfd.readouterr().out)["groups"]
+    assert (result, group["lag"]) == ((0, 8), RECORDS - 1)
+
+
+@pytest.mark.parametrize("committed", [1, RECORDS], ids=["lagging", "caught-up"])
+def test_unanswered_early_fetch_hides_no_lag_and_is_awaited_only_if_there_is_some(
+    cluster: SimulatedCluster,
+    monkeypatch: pytest.MonkeyPatch,
+    capfd: pytest.CaptureFixture[str],
+    committed: int,
+) -> None:
+    topic = {"name": "audit", "partitions": [{"partition_index": 0, "committed_offset": committed}]}
+    cluster.overrides[3, ApiKey.OFFSET_FETCH] = {"groups": [{"group_id": GROUP, "topics": [topic]}]}
+    cluster.held = {(1, ApiKey.FETCH)}
+    _, round_trips = cluster.run(list_groups(cluster.target, with_lag=True, as_json=True), monkeypatch)
+    (group,) = json.loads(capfd.readouterr().out)["groups"]
+    assert (group["lag"], round_trips > 7) == (RECORDS - committed, committed < RECORDS)
+
+
+@pytest.mark.parametrize(("name", "round_trips"), [("refunds", 9), ("refunds.eu", 10)])
+def test_topic_create_takes_nine_round_trips_and_one_more_if_the_name_can_collide(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, name: str, round_trips: int
+) -> None:
+    result = cluster.run(change_cluster(cluster.target, CreateTopic(name)), monkeypatch)
+    assert (result, cluster.connections, name in cluster.topics) == ((0, round_trips), 3, True)
+    (created_at,) = (round(each.sent_at) for each in cluster.requests if each.api == "CreateTopics")
+    for trip in (created_at - 2, created_at - 1, created_at + 1):  # the plan, the recheck and the proof
+        asked = {
+            each.broker for each in cluster.requests if (each.api, round(each.sent_at)) == ("Metadata", trip)
+        }
+        assert asked == {1, 2, 3}
+
+
+def test_topic_is_also_described_on_a_broker_that_has_just_joined(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def count_views() -> int:
+        async with open_cluster(cluster.target, for_change=True, scope=CHANGE) as opened:
+            await opened.wait_until_reachable()
+            opened.pool.learn({1: opened.pool.known()[1]})
+            return len(await opened.operator.admin.describe_on_brokers("orders"))
+
+    assert cluster.run(count_views(), monkeypatch)[0] == 3
 
 
 def test_tail_of_the_last_five_records_takes_five_round_trips(

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.operations.produce import Produce, ProduceProgress
+from ktui.adapters.changes.operations.produce import Produce, ProduceProgress, starting_writer
 from ktui.adapters.changes.plan import ChangeOutcome
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
@@ -186,8 +186,8 @@ async def _run_produce(
         for warning in plan.warnings:
             print_error(f"note: {safe(warning)}")
         try:
-            with _showing_progress(records):
-                outcome = await cluster.operator.apply(plan, report=report_lost)
+            with _showing_progress(records), starting_writer(cluster.operator.admin, plan) as started:
+                outcome = await cluster.operator.apply(started, report=report_lost)
         except (AdapterError, asyncio.CancelledError):
             if as_json and tally.records:
                 _print_json_summary(topic, tally)
