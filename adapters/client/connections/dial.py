@@ -34,6 +34,8 @@ class DialProgress:
     handshake_s: float = 0.0
     """The time that TCP, TLS and ApiVersions took."""
     describe_timeout: Callable[[Address, ConnectStep, float], ConnectError] | None = None
+    _connect_s: float = 0.0
+    """The time that TCP alone took."""
 
     def timeout_error(self, address: Address, timeout_s: float) -> ConnectError:
         """Return the error for a caller that stops waiting at the current step."""
@@ -52,10 +54,14 @@ async def dial(found: ResolvedAddresses, progress: DialProgress) -> socket.socke
     """Return a non-blocking socket connected to the first address that accepts. Raises OSError, and has no timeout."""
     progress.step = ConnectStep.CONNECT
     attempts = [partial(_connect, family, sockaddr) for family, sockaddr in found]
+    loop = asyncio.get_running_loop()
+    started_at = loop.time()
     try:
-        return await first_success(attempts, OSError, stagger_s=_STAGGER_S, discard=socket.socket.close)
+        sock = await first_success(attempts, OSError, stagger_s=_STAGGER_S, discard=socket.socket.close)
     except ExceptionGroup as group:
         raise _most_informative_error(group) from None
+    progress._connect_s = loop.time() - started_at
+    return sock
 
 
 async def _connect(family: socket.AddressFamily, sockaddr: SockAddr) -> socket.socket:

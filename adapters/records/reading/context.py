@@ -214,7 +214,7 @@ class TailContext:
             cursor.start = cursor.position = cursor.stop = cursor.end_withheld_at = None
             cursor.last_epoch, cursor.is_added, cursor.is_out_of_range = -1, False, False
             cursor.pending_from = cursor.missing_start = cursor.why_start_unknown = None
-            cursor.seen = 0
+            cursor.seen, cursor.reaches_back = 0, False
         self.wake.set()
 
     @property

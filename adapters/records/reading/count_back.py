@@ -28,10 +28,14 @@ _CONCURRENCY: Final = 4
 
 async def adjust_starts_for_gaps(run: TailContext, pool: BrokerPool) -> None:
     """Move start offsets back so that a tail of the last N records gets N records despite gaps in offsets."""
-    start, generation = run.spec.start, run.generation
     cursors = [cursor for cursor in run.cursors.values() if cursor.reaches_back]
+    await _adjust_starts(run, pool, cursors)
     for cursor in cursors:
-        cursor.reaches_back = False
+        cursor.reaches_back = False  # Only now may a running reader claim the partition.
+
+
+async def _adjust_starts(run: TailContext, pool: BrokerPool, cursors: Sequence[PartitionCursor]) -> None:
+    start, generation = run.spec.start, run.generation
     cursors = [cursor for cursor in cursors if run.filter.includes_partition(cursor.partition)]
     if (
         not isinstance(start, LastRecords)

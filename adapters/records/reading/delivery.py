@@ -57,9 +57,11 @@ def _awaited_partitions(context: TailContext, *, is_in_the_way: bool) -> list[in
         return []
     now = asyncio.get_running_loop().time()
     if is_in_the_way:
-        silent = [partition for partition, cursor in context.cursors.items() if cursor.is_stalled(now)]
-        if silent:
-            context.note_once(silent_partitions_message(sorted(silent), context.patience_s))
+        stalled = [cursor for cursor in context.cursors.values() if cursor.is_stalled(now)]
+        if overdue := sorted(cursor.partition for cursor in stalled if cursor._is_overdue):
+            context.note_once(_out_of_order_message(overdue, "did not respond at the start"))
+        if silent := sorted(cursor.partition for cursor in stalled if not cursor._is_overdue):
+            context.note_once(silent_partitions_message(silent, context.patience_s))
     if context.is_guess_unconfirmed and not any(
         cursor.is_stalled(now) for cursor in context.cursors.values()
     ):
@@ -78,8 +80,12 @@ async def _wait_for_progress(context: TailContext, timeout_s: float | None) -> N
 
 def silent_partitions_message(partitions: list[int], waited_s: float = SILENCE_TIMEOUT_S) -> str:
     """Return the warning that these partitions were silent, so their records may appear out of order."""
+    return _out_of_order_message(partitions, f"returned no data for {waited_s:g}s")
+
+
+def _out_of_order_message(partitions: list[int], problem: str) -> str:
     its = "its" if len(partitions) == 1 else "their"
-    silence = f"{format_partitions(partitions)} returned no data for {waited_s:g}s"
+    silence = f"{format_partitions(partitions)} {problem}"
     return (
         f"{silence}. Reading continued with the other partitions, so {its} records may appear out of order."
     )

@@ -23,6 +23,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.reading._confirming import find_while_preparing, record_confirmation
 from ktui.adapters.records.reading._deletion import DeletionEvidence
+from ktui.adapters.records.reading._start_lookups import StartLookups
 from ktui.adapters.records.reading._unconfirmed_end import confirm_ends
 from ktui.adapters.records.reading.budget import prime_allocator
 from ktui.adapters.records.reading.context import TailContext
@@ -30,7 +31,7 @@ from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
 from ktui.adapters.records.reading.delivery import deliver_records
 from ktui.adapters.records.reading.lookup import TopicLookup
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.positioning import assign_start_offsets, reset_out_of_range
+from ktui.adapters.records.reading.positioning import reset_out_of_range
 from ktui.adapters.records.reading.reader import FETCH_TIMEOUT_S, BrokerReader
 from ktui.adapters.records.reading.sampling import KeySampler
 from ktui.adapters.records.running_tail import OnView
@@ -71,6 +72,7 @@ class TailEngine:
         self.view: TailSnapshot = initial_snapshot(run)
         self._pool = pool
         self._lookup = lookup
+        self._starts = StartLookups(run, pool, lookup)
         self._on_view = on_view
         self._readers: dict[int, tuple[BrokerReader, asyncio.Task[None]]] = {}
         self._refreshed_at = 0.0
@@ -106,6 +108,7 @@ class TailEngine:
             tasks = [task for _, task in self._readers.values()]
             for task in tasks:
                 task.cancel()
+            await self._starts.close()
             if tasks:
                 await asyncio.wait(tasks)
             if self.state.stopped is None:
@@ -115,6 +118,7 @@ class TailEngine:
     def reset(self, pool: BrokerPool, lookup: TopicLookup) -> None:
         """Reset an ended engine so that it can run again over new connections."""
         self._pool, self._lookup = pool, lookup
+        self._starts = StartLookups(self.state, pool, lookup)
         self._readers.clear()
         self.state.clear_topic_state()
         self._refreshed_at, self._unknown_since, self._idle_since = 0.0, None, None
@@ -140,7 +144,11 @@ class TailEngine:
 
     async def _position_partitions(self) -> None:
         context = self.state
-        await assign_start_offsets(context, self._lookup, is_last_attempt=self._is_about_to_give_up())
+        remaining_s = _GIVE_UP_AFTER_S - self._idle_s()
+        has_cancelled = await self._starts.cancel_obsolete()
+        if remaining_s >= 0 or has_cancelled:
+            self._starts.start(is_last_attempt=remaining_s < _LAST_ATTEMPT_S)
+        await self._starts.wait()
         await reset_out_of_range(context, self._lookup)
         await confirm_ends(context, self._lookup)
         await adjust_starts_for_gaps(context, self._pool)
@@ -372,14 +380,14 @@ class TailEngine:
                 context.finish(StopReason.END, "Reached the end.")
         elif remaining and all(cursor.is_truncated or self._is_blocked(cursor) for cursor in remaining):
             self._idle_since = now if self._idle_since is None else self._idle_since
-            if now - self._idle_since > _GIVE_UP_AFTER_S:
+            if now - self._idle_since > _GIVE_UP_AFTER_S and self._starts.is_idle:
                 self._give_up(remaining)
         else:
             self._idle_since = None
 
-    def _is_about_to_give_up(self) -> bool:
-        since = self._idle_since
-        return since is not None and _loop_time() - since > _GIVE_UP_AFTER_S - _LAST_ATTEMPT_S
+    def _idle_s(self) -> float:
+        """Return how long a bounded tail has had only unreadable partitions left."""
+        return 0.0 if self._idle_since is None else _loop_time() - self._idle_since
 
     def _give_up(self, remaining: list[PartitionCursor]) -> None:
         """End truncated partitions at their current position, and fail the tail if others remain unread."""
@@ -463,6 +471,7 @@ def _is_ready_to_fetch(cursor: PartitionCursor, now: float, *, is_full: bool) ->
     return (
         cursor.is_read
         and cursor.position is not None
+        and not cursor.reaches_back
         and not cursor.is_done
         and not cursor.is_out_of_range
         and not is_full

@@ -108,6 +108,8 @@ class PartitionCursor:
     _has_structural_damage: bool = False
     _read_in_epoch: int = NOTHING
     """The partition's leader epoch when the last batch was fetched."""
+    _is_overdue: bool = False
+    """Whether the tail has started without this partition, because its leader did not respond."""
 
     def node(self, now: float) -> int:
         """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""
@@ -184,7 +186,9 @@ class PartitionCursor:
 
     def _is_silent(self, now: float) -> bool:
         """Return whether the partition has waited for a response for longer than its timeout."""
-        return self.silent_since is not None and now - self.silent_since > self.patience_s
+        return self._is_overdue or (
+            self.silent_since is not None and now - self.silent_since > self.patience_s
+        )
 
     def mark_waiting(self, now: float) -> None:
         """Start the silence timer, unless it is already running."""
@@ -212,6 +216,7 @@ class PartitionCursor:
     def mark_healthy(self) -> None:
         """Clear the error, the backoff and the silence timer after a successful response."""
         self.trouble = self.silent_since = None
+        self._is_overdue = False
         self.failures = 0
         self.not_before = 0.0
 

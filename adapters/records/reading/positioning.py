@@ -62,6 +62,13 @@ async def assign_start_offsets(
 
     Partitions that fail are retried later. `is_last_attempt` means that a bounded tail is about to give up on them.
     """
+    cursors, lane = begin_positioning(run)
+    if cursors:
+        await position_cursors(run, lookup, cursors, lane, is_last_attempt=is_last_attempt)
+
+
+def begin_positioning(run: TailContext) -> tuple[list[PartitionCursor], Lane]:
+    """Record when the tail began, and return the partitions that are due for a lookup and the lane to use."""
     now = asyncio.get_running_loop().time()
     run.beginning = run.beginning or TailBeginning()
     cursors = [
@@ -69,13 +76,22 @@ async def assign_start_offsets(
         for cursor in run.cursors.values()
         if cursor.position is None and cursor.leader >= 0 and now >= cursor.not_before
     ]
-    if not cursors:
-        return
+    # Before the first fetch, use the connections that fetches will need anyway.
+    return cursors, Lane.TAIL if len(cursors) == len(run.cursors) else Lane.READ
+
+
+async def position_cursors(
+    run: TailContext,
+    lookup: TopicLookup,
+    cursors: Sequence[PartitionCursor],
+    lane: Lane,
+    *,
+    is_last_attempt: bool,
+) -> None:
+    """Look up and set the start offsets of these partitions, or record why that failed."""
     generation, start = run.generation, run.spec.start
     leaders = {cursor.partition: cursor.leader for cursor in cursors}
     committed = run.spec.isolation is Isolation.READ_COMMITTED
-    # Before the first fetch, use the connections that fetches will need anyway.
-    lane = Lane.TAIL if len(cursors) == len(run.cursors) else Lane.READ
     earliest, (watermarks, latest, listed_at), at_time = await asyncio.gather(
         lookup.offsets(leaders, OffsetSpec.EARLIEST, lane=lane),
         _list_end_offsets(lookup, leaders, lane, reads_committed=committed),
@@ -212,7 +228,9 @@ async def _look_up_earlier_ends(
         cursor.partition: cursor.leader
         for cursor in cursors
         if isinstance(ends.get(cursor.partition), int) and not cursor.is_added
-        if beginning.is_late(listed_at[cursor.partition], has_failed=cursor.trouble is not None)
+        if beginning.is_late(
+            listed_at[cursor.partition], has_failed=bool(cursor.trouble) or cursor._is_overdue
+        )
     }
     if not leaders:
         return {}

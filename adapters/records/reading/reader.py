@@ -163,6 +163,7 @@ class BrokerReader:
         return (
             cursor.is_read
             and cursor.position is not None
+            and not cursor.reaches_back
             and not cursor.is_done
             and not cursor.is_out_of_range
             and cursor.holder in (None, self)
