@@ -37,6 +37,8 @@ class RecordList:
         """The revision of the filter that produced the displayed records."""
         self.in_full: Record | None = None
         """The record in the record pane, or None if the pane must be redrawn."""
+        self._pane_number: int | None = None
+        """The line number that this record had when it was shown."""
 
     def reset(self, *, is_search: bool) -> None:
         """Clear the list for a new topic or for a search of several topics."""
@@ -69,7 +71,7 @@ class RecordList:
     def update_record_pane(self) -> None:
         """Show the record under the cursor in the record pane. While following, that is the newest record."""
         record, window = self.cursor_record, getattr(self._lines.shown, "window", EMPTY_WINDOW)
-        self.in_full, state = record, self._state
+        self.in_full, self._pane_number, state = record, self._lines.cursor, self._state
         position = format_position((self._lines.cursor or 0) - window.first + 1, len(window))
         # The list grows faster than the position is redrawn.
         position = "" if self._lines.is_following else position
@@ -81,10 +83,17 @@ class RecordList:
     def stop_following(self, view: TailSnapshot | None) -> None:
         """Stop following new records, and put the cursor on the selected record."""
         record = self.selected_record if self._lines.is_following else None
-        number = None if view is None or record is None else find_line_number(view, record)
+        number = None if view is None or record is None else self._line_of(record, view)
         self._lines.follow(False)
         if number is not None:
             self._lines.go_to(number)
+
+    def _line_of(self, record: Record, view: TailSnapshot) -> int | None:
+        """Return the selected record's line number. Searching a full window would delay the key noticeably."""
+        number = self._pane_number if record is self.in_full else self._lines.cursor
+        if number is None or number < view.window.first:
+            return None
+        return number if view.window.get(number) == record else find_line_number(view, record)
 
     @property
     def is_outdated(self) -> bool:

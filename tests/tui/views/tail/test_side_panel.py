@@ -6,10 +6,11 @@ import pytest
 
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.records.record import Record
+from ktui.tui.views.tail import record_list
 from tests.adapters.records.decoding.avro_samples import framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.tui.scripted_tail import Tails, record
-from tests.tui.views.tailing import publish_tail, tail_of
+from tests.tui.views.tailing import publish_tail, screen_of, tail_of
 
 PAYMENT = b'{"id":"c%d","customer":{"id":"C-1","country":"IT"},"amount":%d.50,"card":{"number":"4111"},"state":"%s"}'
 
@@ -88,3 +89,16 @@ async def test_masked_fields_are_absent_from_columns_and_side_panel(tails: Tails
         assert "***" in ui.text
         assert "4111" not in ui.text
         assert "C-1" not in ui.text
+
+
+@pytest.mark.parametrize(("first", "cursor"), [(0, 29), (40, 99)], ids=["retained", "evicted"])
+async def test_pausing_selects_the_record_in_the_side_panel_without_searching_the_list(
+    tails: Tails, first: int, cursor: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.delattr(record_list, "find_line_number")
+    monkeypatch.setattr(record_list.RecordList, "has_newer", False)  # A tick would update the panel.
+    async with tail_of(tails, size=(160, 45)) as ui:
+        await publish_tail(ui, tails.last, numbered(0, 30))
+        await publish_tail(ui, tails.last, numbered(first, 100), first=first)
+        await ui.press("f")
+        assert (screen_of(ui).lines.is_following, screen_of(ui).lines.cursor) == (False, cursor)
