@@ -11,6 +11,7 @@ from itertools import chain, repeat
 from typing import Final, NamedTuple, overload
 
 from ktui.adapters.client.batches.compiled_reader import RawRecord
+from ktui.adapters.records._record_columns import RecordColumns
 from ktui.adapters.records.record import HEADER_OVERHEAD, OVERHEAD, Record, TimestampType
 
 _SMALL_BATCH_BYTES: Final = 1 << 16
@@ -73,21 +74,17 @@ class LazyRecords(Sequence[Record]):
     def size(self) -> RecordsSize:
         """Estimate the memory used by these records and the length of their longest value."""
         raws, max_bytes = self.raws, self._max_bytes
-        memory = OVERHEAD * len(raws) + sum(HEADER_OVERHEAD * len(raw.headers) for raw in raws if raw.headers)
-        if max_bytes is not None:
-            longest = (
-                max_bytes
-                if max_bytes <= _SMALL_BATCH_BYTES
-                else max((len(raw.value or b"") for raw in raws), default=0)
+        headers = [raw.headers for raw in raws if raw.headers]
+        memory = OVERHEAD * len(raws) + HEADER_OVERHEAD * sum(map(len, headers))
+        if max_bytes is not None and max_bytes <= _SMALL_BATCH_BYTES:
+            return RecordsSize(memory + max_bytes, max_bytes)
+        lengths = [len(raw.value or b"") for raw in raws]
+        if max_bytes is None:
+            max_bytes = sum(lengths) + sum([len(raw.key or b"") for raw in raws])
+            max_bytes += sum(
+                len(name) + len(content or b"") for name, content in chain.from_iterable(headers)
             )
-            return RecordsSize(memory + max_bytes, longest)
-        longest = 0
-        for raw in raws:
-            value_length = len(raw.value or b"")
-            longest = max(longest, value_length)
-            memory += value_length + len(raw.key or b"")
-            memory += sum(len(name) + len(content or b"") for name, content in raw.headers)
-        return RecordsSize(memory, longest)
+        return RecordsSize(memory + max_bytes, max(lengths, default=0))
 
 
 class MixedRecords(Sequence[Record]):
@@ -96,7 +93,7 @@ class MixedRecords(Sequence[Record]):
     def __init__(self, origins: Sequence[BatchOrigin], raws: Sequence[RawRecord], size: RecordsSize) -> None:
         """Wrap the raw records. `size` is an estimate for all of them, and no value is longer than `size.longest`."""
         self._origins = origins
-        self._raws = raws
+        self._raws = RecordColumns.of(raws)
         self._size = size
 
     def __len__(self) -> int:
@@ -116,7 +113,9 @@ class MixedRecords(Sequence[Record]):
         return _build_record(self._origins[index], self._raws[index])
 
     def __iter__(self) -> Iterator[Record]:
-        return map(_build_record, self._origins, self._raws)
+        rows = zip(self._origins, self._raws.rows(), strict=False)
+        for (topic, partition, kind), (offset, at, key, value, headers) in rows:
+            yield Record(topic, partition, offset, -1 if at is None else at, kind, key, value, headers)
 
     def size(self) -> RecordsSize:
         """Return the estimated memory use and maximum value length of these records."""
@@ -131,12 +130,11 @@ def _count_older(records: Iterable[Record], at_ms: int) -> int:
     """Return the number of records with a timestamp before `at_ms`, without creating `Record` objects."""
     if isinstance(records, ChainedRecords):
         return sum(_count_older(part, at_ms) for part in records._parts)
-    items: Iterable[Record | RawRecord] = records
-    if isinstance(records, LazyRecords):
-        items = records.raws
-    elif isinstance(records, MixedRecords):
-        items = records._raws
-    return len([item for item in items if (at := item.timestamp) is not None and 0 <= at < at_ms])
+    if isinstance(records, MixedRecords):
+        times = records._raws.timestamps
+    else:
+        times = [item.timestamp for item in (records.raws if isinstance(records, LazyRecords) else records)]
+    return len([at for at in times if at is not None and 0 <= at < at_ms])
 
 
 def _build_record(origin: BatchOrigin, raw: RawRecord) -> Record:

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from itertools import accumulate, chain
 from typing import Final
 
-from ktui.adapters.client.batches.compiled_reader import RawRecord
+from ktui.adapters.records._record_columns import RecordColumns
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords, RecordsSize
 from ktui.aliases import method_aliases
@@ -29,7 +29,7 @@ class _Segment:
     """A run of consecutive matched records from one partition."""
 
     origins: list[BatchOrigin] = field(default_factory=list)
-    raws: list[RawRecord] = field(default_factory=list)
+    raws: RecordColumns = field(default_factory=RecordColumns)
     times: list[int] = field(default_factory=list)
     """Non-decreasing sort times. A record that is older than its predecessor gets the predecessor's time."""
     kept: int = 0
@@ -48,13 +48,15 @@ class _PartitionQueue:
     def add(self, records: LazyRecords) -> None:
         """Append records to the last segment, starting a new segment if it is full."""
         size = records.size()
-        times = [raw.timestamp or -1 for raw in records.raws]
-        if not self.segments or len(self.segments[-1].raws) >= _SEGMENT_RECORDS:
+        if not self.segments or len(self.segments[-1].times) >= _SEGMENT_RECORDS:
             self.segments.append(_Segment())
         last = self.segments[-1]
         last.origins += [records.origin] * len(records)
-        last.raws += records.raws
-        last.times += accumulate(chain((max(times[0], self.read_to),), times[1:]), max)
+        last.raws.extend(records.raws)
+        times = [at or -1 for at in last.raws.timestamps[len(last.times) :]]
+        times[0] = max(times[0], self.read_to)
+        # Timestamps are usually in order, and checking that is much faster than a running maximum.
+        last.times += times if times == sorted(times) else accumulate(times, max)
         last.kept += size.kept
         last.longest = max(last.longest, size.longest)
         self.kept += size.kept
@@ -114,7 +116,7 @@ class TimestampMerger:
 
     def __len__(self) -> int:
         return sum(
-            len(segment.raws) for waiting in self._by_partition.values() for segment in waiting.segments
+            len(segment.times) for waiting in self._by_partition.values() for segment in waiting.segments
         )
 
     def next(self, awaited: Iterable[int]) -> MixedRecords | None:
@@ -175,11 +177,11 @@ def _merge_segments(segments: list[_Segment]) -> MixedRecords:
     )
     if len(segments) == 1:
         return MixedRecords(segments[0].origins, segments[0].raws, size)
-    times = [time for segment in segments for time in segment.times]
-    origins = [origin for segment in segments for origin in segment.origins]
-    raws = [raw for segment in segments for raw in segment.raws]
+    times = list(chain.from_iterable(segment.times for segment in segments))
+    origins = list(chain.from_iterable(segment.origins for segment in segments))
     order = sorted(range(len(times)), key=times.__getitem__)
-    return MixedRecords([origins[index] for index in order], [raws[index] for index in order], size)
+    raws = RecordColumns.merged([segment.raws for segment in segments], order)
+    return MixedRecords([origins[index] for index in order], raws, size)
 
 
 def _filter_queue(old: _PartitionQueue, wanted: Filter) -> _PartitionQueue:

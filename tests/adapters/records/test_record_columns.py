@@ -1,0 +1,37 @@
+"""Records keep every field on their way through columns, and leave the garbage collector nothing to scan."""
+
+from __future__ import annotations
+
+import gc
+import random
+
+from ktui.adapters.records.lazy_records import LazyRecords
+from ktui.adapters.records.reading.time_order import TimestampMerger
+from ktui.adapters.records.record import Record, TimestampType
+
+KIND = TimestampType.CREATE
+
+
+def merge(records):
+    merger = TimestampMerger()
+    for one in records:
+        raw = one._replace(headers=list(one.headers))
+        merger.add(one.partition, LazyRecords("t", one.partition, KIND, [raw]))
+    return merger.next(())
+
+
+def test_merged_records_equal_the_originals_when_iterated_indexed_or_sliced():
+    choose = random.Random(1).choice
+    parts, headers = (None, b"", b"a", b"b"), ((), (("h", None),), (("h", b"1"), ("h", b"2")))
+    records = [
+        Record("t", choose(range(3)), n, 1_000 + n, KIND, choose(parts), choose(parts), choose(headers))
+        for n in range(200)
+    ]
+    merged = merge(records)
+    assert list(merged) == [merged[n] for n in range(200)] == records
+    assert (list(merged[7:90]), list(merged[:0]), merged[-1]) == (records[7:90], [], records[-1])
+
+
+def test_merged_records_retain_no_tracked_object_per_record():
+    merged = merge(Record("t", n % 2, n, 1_000 + n, KIND, b"k", b"v") for n in range(100))
+    assert not any(gc.is_tracked(field) for row in merged._raws.rows() for field in row)
