@@ -131,6 +131,11 @@ def test_looking_up_an_operation_imports_no_other() -> None:
     assert {name for name in loaded if name.startswith(package)} == {f"{package}create_topic"}
 
 
+def test_produce_connects_before_it_imports_the_executor_or_the_readers() -> None:
+    _, loaded = loaded_by(f"import ktui.tui.cli.records.produce_runner\n{REPORT}")
+    assert loaded.isdisjoint(("ktui.adapters.changes.executor", "ktui.adapters.client.reader", "kio"))
+
+
 def test_the_first_topic_row_does_not_wait_for_the_imports_of_other_checks() -> None:
     _, loaded = loaded_by(f"{START_FEED}    exec({REPORT!r}); os._exit(0)", closed_port())
     assert loaded.isdisjoint(("textual", *OTHER_CHECKS, "ktui.adapters.records", "kazoo", "kio"))

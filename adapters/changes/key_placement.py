@@ -7,19 +7,19 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator, Mapping
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.dead_letters.targets import best_fit, sampled_keys
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.formats import counted
-from ktui.adapters.dead_letters.topic_log import TopicLog
-from ktui.adapters.records.partitioning.learner import PartitionerFit
 from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.records.partitioning.learner import PartitionerFit
 
 AUTO: Final = "auto"
 _SAMPLED_PARTITIONS: Final = 8
@@ -111,6 +111,10 @@ async def sample_key_placement(
     admin: AdminClient, topic: TopicDescription, *, is_compacted: bool | None, within_s: float
 ) -> KeyPlacement:
     """Read the offsets and then the newest records of a few partitions, allowing `within_s` for each step."""
+    # Imported lazily: the readers are slow to load, and most input needs no sample.
+    from ktui.adapters.changes.dead_letters.targets import best_fit, sampled_keys
+    from ktui.adapters.dead_letters.topic_log import TopicLog
+
     log, unread = TopicLog(admin, topic), KeyPlacement(topic, is_compacted)
     spans = await best_effort(log.spans(), within_s=within_s)
     if spans is UNKNOWN:

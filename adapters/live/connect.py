@@ -32,6 +32,8 @@ if TYPE_CHECKING:
     from ktui.adapters.changes.change import Change
     from ktui.adapters.changes.executor import ChangeExecutor
     from ktui.adapters.changes.log_level_timers import LogLevelTimers
+    from ktui.adapters.changes.operations.set_log_level import SetLogLevel
+    from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
     from ktui.adapters.changes.plan import ChangePlan
     from ktui.adapters.connectors.model import Connector
     from ktui.adapters.connectors.poller import ConnectorPollerGroup
@@ -113,10 +115,8 @@ class LiveCluster(Generic[Maker]):
 
     def _track_change(self, plan: ChangePlan) -> AbstractAsyncContextManager[None]:
         """Return the context in which a change is sent. For a log level, it starts or stops the logger's timer."""
-        from ktui.adapters.changes.operations.set_log_level import SetLogLevel
-
-        if isinstance(plan.change, SetLogLevel):
-            return self.log_level_timers.tracking(plan, plan.change)
+        if plan.operation == "set-log-level":  # By name, so that other changes need not import it.
+            return self.log_level_timers.tracking(plan, cast("SetLogLevel", plan.change))
         return nullcontext()
 
     async def _verify_addresses(self) -> None:
@@ -130,10 +130,11 @@ class LiveCluster(Generic[Maker]):
 
     def _on_change_applied(self, change: Change) -> None:
         """Remove a broker from the cluster state after ktui has unregistered it."""
-        from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
+        from ktui.adapters.changes.registry import operation_for
 
-        if isinstance(change, UnregisterBroker):
-            self.pictures.run_with_reducer(partial(self.pictures.reducer.forget_broker, change.broker))
+        if operation_for(change).name == "unregister-broker":
+            broker = cast("UnregisterBroker", change).broker
+            self.pictures.run_with_reducer(partial(self.pictures.reducer.forget_broker, broker))
 
     def _known_size(self, topic: str) -> int | None:
         """Return the topic's size in bytes from the latest snapshot, or None if it is unknown."""

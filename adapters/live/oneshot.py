@@ -348,9 +348,11 @@ class OpenCluster:
         """
         try:
             async with network_timeout(self.target.timeout_s + GRACE_S, self.pool.network):
-                while not self._has_basic_metadata(with_names=with_names):
-                    self._raise_if_failed()
-                    await self._wait_for_change()
+                # The publisher would report the brokers only with its next batch.
+                with _in_background(self.poll_state.is_oriented.wait()) as oriented:
+                    while not self._has_basic_metadata(with_names=with_names):
+                        self._raise_if_failed()
+                        await self._wait_for_change(oriented)
         except TimeoutError:
             self._raise_if_failed()
             if not self._publisher.snapshot().brokers_loaded:
@@ -412,12 +414,12 @@ class OpenCluster:
         if (error := self.connection_error) is not None and not self._publisher.snapshot().brokers_loaded:
             raise error
 
-    async def _wait_for_change(self, first_round: asyncio.Task[None] | None = None) -> None:
-        """Wait up to 50 ms for a new snapshot or for the first poll cycle to finish."""
+    async def _wait_for_change(self, milestone: asyncio.Future[Any]) -> None:
+        """Wait up to 50 ms for a new snapshot or for a milestone of polling that is not reached yet."""
         self._changed.clear()
-        pending: list[asyncio.Task[Any]] = [asyncio.create_task(self._changed.wait())]
-        if first_round is not None and not first_round.done():
-            pending.append(first_round)
+        pending: list[asyncio.Future[Any]] = [asyncio.create_task(self._changed.wait())]
+        if not milestone.done():
+            pending.append(milestone)
         await asyncio.wait(pending, timeout=CHECK_INTERVAL_S, return_when=asyncio.FIRST_COMPLETED)
         pending[0].cancel()
 

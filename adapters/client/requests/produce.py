@@ -11,7 +11,7 @@ from datetime import timedelta
 from typing import Any, Final, NamedTuple
 
 from ktui.adapters.client.batches.builder import ProducerId
-from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.codec import ApiKey, exchange, get_codec
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import (
     ErrorCode,
@@ -61,6 +61,12 @@ class ProduceResponse(NamedTuple):
     partitions: Mapping[TopicPartition, PartitionResponse]
     throttle_s: float
     """How long the broker will ignore this connection because a quota was exceeded."""
+
+
+def load_producer_codecs() -> None:
+    """Build the codecs that a producer needs for current brokers, which takes tens of milliseconds."""
+    get_codec(ApiKey.INIT_PRODUCER_ID, _HIGHEST)
+    get_codec(ApiKey.PRODUCE, _HIGHEST_PRODUCE)
 
 
 async def is_authorized_for(link: Link, transactional_id: str) -> bool:

@@ -5,9 +5,9 @@ from __future__ import annotations
 import shlex
 import sys
 from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.change import Change, ConfirmKind
-from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, OutcomeState
 from ktui.adapters.changes.registry import operation_for
@@ -19,6 +19,9 @@ from ktui.tui.cli.changes.drawing import print_disk_chart
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_change_result, print_lines
 from ktui.tui.text.sanitise import safe
+
+if TYPE_CHECKING:
+    from ktui.adapters.changes.executor import ChangeExecutor
 
 _DRY_RUN_NOTE = "note: nothing was changed, because this is a dry run."
 _SUCCESS_STATES = frozenset({OutcomeState.DONE, OutcomeState.STARTED})

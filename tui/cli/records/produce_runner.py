@@ -13,12 +13,15 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from functools import partial
+from importlib import import_module
 from typing import Final
 
 from ktui.adapters.changes.operations.produce import Produce, ProduceProgress, starting_writer
 from ktui.adapters.changes.plan import ChangeOutcome
+from ktui.adapters.client.connections._pipeline import MIN_ROUND_TRIP_S
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.concurrency import _in_background
 from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import CHANGE
@@ -179,7 +182,8 @@ async def _run_produce(
     """Plan and apply the change, print its result and return the exit code."""
     topic, tally = change.topic, change.tally
     async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
-        await cluster.wait_until_reachable()
+        with _in_background(_preload_if_distant()):
+            await cluster.wait_until_reachable()
         plan = await cluster.operator.plan(change)
         if target.is_dry_run:
             return report_dry_run([plan], print_error if as_json else print_change_result)
@@ -193,6 +197,15 @@ async def _run_produce(
                 _print_json_summary(topic, tally)
             raise
     return _report_result(topic, outcome, tally, as_json=as_json)
+
+
+async def _preload_if_distant() -> None:
+    """Load the code that plans and sends records while the first connection is still being opened."""
+    await asyncio.sleep(MIN_ROUND_TRIP_S)
+    from ktui.adapters.client.requests.produce import load_producer_codecs
+
+    import_module("ktui.adapters.changes.executor")
+    load_producer_codecs()
 
 
 def _partitions_by_key(lines: LineParser) -> bool:
