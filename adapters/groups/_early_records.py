@@ -8,23 +8,20 @@ from contextlib import ExitStack
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections._bursts import burst
-from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
+from ktui.adapters.client.connections._link_pool import FetchLinks
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.concurrency import _in_background
 from ktui.adapters.groups.log_offsets import (
     LeaderRanges,
     Parts,
     common_partitions,
     fetch_ranges,
+    fits_one_request,
     iter_partitions,
 )
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.groups.unread import FirstRecords, fits_one_fetch, read_first_records
-from ktui.frozen import frozen
 
 
 class EarlyRecords(ExitStack):
@@ -49,11 +46,11 @@ class EarlyRecords(ExitStack):
             for offsets in committed
             for key in common_partitions(offsets, keys)
         }
-        if len(keys) > MAX_PARTITIONS_PER_REQUEST or not fits_one_fetch(positions):
+        if not fits_one_request(parts) or not fits_one_fetch(positions):
             return await fetch_ranges(self._pool, leader, parts)
         # The fetch goes last: it sees every record below the end offsets, and a quota cannot hold those up.
         with burst():
-            ranges = self.enter_context(_in_background(fetch_ranges(_FetchLinks(self._pool), leader, parts)))
+            ranges = self.enter_context(_in_background(fetch_ranges(FetchLinks(self._pool), leader, parts)))
         fetch = read_first_records(self._client, topics, positions, is_pipelined=True)
         self._fetches[leader] = self.enter_context(_in_background(fetch))
         return await ranges
@@ -68,13 +65,3 @@ class EarlyRecords(ExitStack):
             if position in positions and (record.written_ms is not None or record.is_denied)
         }
         return found | await read_first_records(self._client, topics, positions - found.keys())
-
-
-@frozen
-class _FetchLinks:
-    """A view of a pool that sends everything on the FETCH lane."""
-
-    pool: LinkPool
-
-    def link(self, node: int | Address, lane: Lane, *, timeout_s: float) -> Link:
-        return self.pool.link(node, Lane.FETCH, timeout_s=timeout_s)

@@ -104,6 +104,11 @@ def merge_ranges(answers: Iterable[LeaderRanges | None]) -> LeaderRanges:
     return LeaderRanges(ends, starts)
 
 
+def fits_one_request(parts: Parts) -> bool:
+    """Return whether one ListOffsets request covers the partitions."""
+    return sum(map(len, parts.values())) <= MAX_PARTITIONS_PER_REQUEST
+
+
 async def fetch_ranges(pool: OffsetsLinks, leader: int, parts: Parts) -> LeaderRanges:
     """Fetch the start and end offsets of the partitions from their leader. Raises AdapterError."""
     return LeaderRanges(

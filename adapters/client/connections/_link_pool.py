@@ -8,6 +8,7 @@ from typing import Protocol
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.common.addresses import Address
+from ktui.frozen import frozen
 
 
 class LinkPool(Protocol):
@@ -24,3 +25,13 @@ class LinkPool(Protocol):
 
     def learn(self, brokers: Mapping[int, Address]) -> None:
         """Update the addresses of the cluster's current brokers."""
+
+
+@frozen
+class FetchLinks:
+    """A view of a pool that sends everything on the FETCH lane, so that reads can share a burst with a fetch."""
+
+    pool: LinkPool
+
+    def link(self, node: int | Address, lane: Lane, *, timeout_s: float) -> Link:
+        return self.pool.link(node, Lane.FETCH, timeout_s=timeout_s)
