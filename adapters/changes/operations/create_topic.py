@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Final
 
 from ktui.adapters.changes._broker_availability import read_cordoned, read_fenced
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
@@ -49,8 +48,6 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Values
 from ktui.adapters.polling.scope import CHANGE, Scope
-
-_USUAL_REPLICATION_FACTOR: Final = 3
 
 
 class CreateTopicOperation(Operation[CreateTopic]):
@@ -180,14 +177,14 @@ async def _read_defaults_and_warnings(
         factor = effective_replication_factor(change, defaults)
         return set(replica_brokers(change.assignment or ()) or list(context.identity.brokers)[:factor])
 
-    # Assuming the default replication factor lets all three reads share a round trip.
-    assumed = sufficient(TopicDefaults(replication_factor=_USUAL_REPLICATION_FACTOR))
+    # These brokers are needed whatever the defaults are, so all three reads can share a round trip.
+    needed = sufficient(TopicDefaults(replication_factor=1))
     read_defaults, (cordoned, fenced) = await gather_pair(
         best_effort(context.admin.defaults()),
-        gather_pair(read_cordoned(context, assumed), read_fenced(context)),
+        gather_pair(read_cordoned(context, needed), read_fenced(context)),
     )
     defaults = unknown_to_none(read_defaults) or TopicDefaults()
-    if remaining := sufficient(defaults) - assumed:
+    if remaining := sufficient(defaults) - needed:
         cordoned |= await read_cordoned(context, remaining)
     is_strict = min_isr_strictness([context.identity.release])
     warnings = create_warnings(

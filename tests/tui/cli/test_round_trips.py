@@ -237,7 +237,7 @@ def test_unanswered_early_fetch_hides_no_lag_and_is_awaited_only_if_there_is_som
 def test_topic_create_takes_nine_round_trips_and_one_more_if_the_name_can_collide(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, name: str, round_trips: int
 ) -> None:
-    result = cluster.run(change_cluster(cluster.target, CreateTopic(name)), monkeypatch)
+    result = cluster.run(change_cluster(cluster.target, CreateTopic(name, 1, 3)), monkeypatch)
     assert (result, cluster.connections, name in cluster.topics) == ((0, round_trips), 3, True)
     (created_at,) = (round(each.sent_at) for each in cluster.requests if each.api == "CreateTopics")
     for trip in (created_at - 2, created_at - 1, created_at + 1):  # the plan, the recheck and the proof
@@ -245,6 +245,18 @@ def test_topic_create_takes_nine_round_trips_and_one_more_if_the_name_can_collid
             each.broker for each in cluster.requests if (each.api, round(each.sent_at)) == ("Metadata", trip)
         }
         assert asked == {1, 2, 3}
+
+
+@pytest.mark.parametrize(("factor", "round_trips"), [(1, 9), (3, 10)])
+def test_topic_create_checks_as_many_brokers_for_cordons_as_the_default_replication_factor_needs(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, factor: int, round_trips: int
+) -> None:
+    configs = [{"name": "default.replication.factor", "value": str(factor), "config_source": 4}]
+    cluster.overrides[1, ApiKey.DESCRIBE_CONFIGS] = {
+        "results": [{"resource_type": 4, "resource_name": "1", "configs": configs}]
+    }
+    result = cluster.run(change_cluster(cluster.target, CreateTopic("refunds")), monkeypatch)
+    assert (result, cluster.counts()["DescribeLogDirs"]) == ((0, round_trips), factor)
 
 
 def test_topic_is_also_described_on_a_broker_that_has_just_joined(
