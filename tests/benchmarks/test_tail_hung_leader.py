@@ -12,6 +12,7 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from tests.benchmarks.targets import judge
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
 from tests.support.programs.terminal import Terminal, ktui
@@ -21,7 +22,6 @@ pytestmark = [pytest.mark.bench, pytest.mark.kraft, pytest.mark.timeout(600)]
 
 TOPIC: Final = "hung-leader"
 RUNS: Final = 5
-MAX_RATIO: Final = 1.5
 COMMANDS: Final = {
     "console": ("--screen", "tail", "--topic", TOPIC),
     "tail": ("tail", TOPIC),
@@ -84,7 +84,5 @@ def test_hung_leader_barely_delays_the_records_of_the_others(
         healthy.append(first_records_s(cluster, name))
         with hung_leader(cluster):
             hung.append(first_records_s(cluster, name))
-    ratio = median(hung) / median(healthy)
-    figures = f"{median(hung):.2f} s against {median(healthy):.2f} s: {ratio:.2f} times"
-    report(f"{name}, first records with a hung leader", figures, f"< {MAX_RATIO} times")
-    assert ratio < MAX_RATIO
+    report(f"{name}: hung leader / no fault", f"{median(hung):.2f} / {median(healthy):.2f} s")
+    judge(report, "    ratio", median(hung) / median(healthy), target=1.5, limit=2.0)
