@@ -7,8 +7,6 @@ would stop the UI thread too.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import chain
-from operator import itemgetter
 from typing import Any, NamedTuple, overload
 
 from ktui.adapters.client.batches.compiled_reader import RawRecord
@@ -39,11 +37,14 @@ class RecordColumns(Sequence[RawRecord]):
         columns.extend(raws)
         return columns
 
-    @classmethod
-    def merged(cls, parts: Sequence[RecordColumns], order: Sequence[int]) -> RecordColumns:
-        """Concatenate the parts, and return their records at the indexes in `order`, which has at least two."""
-        pick, fields = itemgetter(*order), zip(*(part._columns for part in parts), strict=True)
-        return cls(list(pick(list(chain.from_iterable(columns)))) for columns in fields)
+    def reordered(self, order: Sequence[int]) -> RecordColumns:
+        """Return the records at these indexes."""
+        return RecordColumns([column[index] for index in order] for column in self._columns)
+
+    def copy_from(self, other: RecordColumns, part: slice) -> None:
+        """Append a slice of other records."""
+        for column, source in zip(self._columns, other._columns, strict=True):
+            column.extend(source[part])
 
     def extend(self, raws: Iterable[RawRecord]) -> None:
         """Append the fields of these records, without retaining the records themselves."""

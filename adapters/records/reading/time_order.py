@@ -18,6 +18,8 @@ from ktui.aliases import method_aliases
 
 _SEGMENT_RECORDS: Final = 2_000
 """The number of records per partition that are merged in one step, so that the UI thread is not kept waiting."""
+_MIN_RECORDS_PER_MS: Final = 10
+"""The density per partition from which copying runs of records is faster than sorting single records."""
 MAX_HELD_BYTES: Final = 16 << 20
 """The memory limit for waiting records, across all partitions."""
 _MAX_TIMESTAMP: Final = 1 << 63
@@ -177,11 +179,34 @@ def _merge_segments(segments: list[_Segment]) -> MixedRecords:
     )
     if len(segments) == 1:
         return MixedRecords(segments[0].origins, segments[0].raws, size)
+    merged = _Segment()
+    runs = _long_runs(segments)
+    for segment, run in runs or [(segment, slice(None)) for segment in segments]:
+        merged.origins += segment.origins[run]
+        merged.raws.copy_from(segment.raws, run)
+    if runs:
+        return MixedRecords(merged.origins, merged.raws, size)
     times = list(chain.from_iterable(segment.times for segment in segments))
-    origins = list(chain.from_iterable(segment.origins for segment in segments))
     order = sorted(range(len(times)), key=times.__getitem__)
-    raws = RecordColumns.merged([segment.raws for segment in segments], order)
-    return MixedRecords([origins[index] for index in order], raws, size)
+    return MixedRecords([merged.origins[index] for index in order], merged.raws.reordered(order), size)
+
+
+def _long_runs(segments: list[_Segment]) -> list[tuple[_Segment, slice]]:
+    """Return the runs of records with equal times in merge order, or nothing if they may be too short to pay off.
+
+    On a busy topic, many records share each millisecond.
+    """
+    span_ms = max(one.times[-1] for one in segments) - min(one.times[0] for one in segments)
+    if sum(len(one.times) for one in segments) < _MIN_RECORDS_PER_MS * span_ms * len(segments):
+        return []
+    runs = []
+    for segment in segments:
+        start, times = 0, segment.times
+        while start < len(times):
+            end = bisect_right(times, times[start], start)
+            runs.append((segment, slice(start, end)))
+            start = end
+    return sorted(runs, key=lambda run: run[0].times[run[1].start])
 
 
 def _filter_queue(old: _PartitionQueue, wanted: Filter) -> _PartitionQueue:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import gc
 import random
 
+import pytest
+
 from ktui.adapters.records.lazy_records import LazyRecords
 from ktui.adapters.records.reading.time_order import TimestampMerger
 from ktui.adapters.records.record import Record, TimestampType
@@ -30,6 +32,16 @@ def test_merged_records_equal_the_originals_when_iterated_indexed_or_sliced():
     merged = merge(records)
     assert list(merged) == [merged[n] for n in range(200)] == records
     assert (list(merged[7:90]), list(merged[:0]), merged[-1]) == (records[7:90], [], records[-1])
+
+
+@pytest.mark.parametrize("per_ms", [1, 7, 100, 1_000])
+def test_merge_is_a_stable_sort_at_any_density(per_ms):
+    chance = random.Random(per_ms)
+    records = [
+        Record("t", chance.randrange(3), n, 1 + n // per_ms, KIND, None, b"%d" % n) for n in range(600)
+    ]
+    records.sort(key=lambda one: one.partition)
+    assert list(merge(records)) == sorted(records, key=lambda one: one.timestamp)
 
 
 def test_merged_records_retain_no_tracked_object_per_record():
