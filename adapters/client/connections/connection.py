@@ -78,6 +78,10 @@ EARLY_REQUEST: Final[ContextVar[RawRequest | None]] = ContextVar("EARLY_REQUEST"
 """The first request of the connection that the current task opens. Without SASL, it is sent with ApiVersions."""
 
 
+class _TokenExpiredError(Exception):
+    """Raised if a token expired on its way to the node, which says nothing about the credentials."""
+
+
 @method_aliases(answered="responded", try_other_reading="allow_other_encoding")
 class ConnectionOpener:
     """A factory for authenticated connections to one cluster.
@@ -184,7 +188,11 @@ class ConnectionOpener:
         if not is_broker:
             self.logins.check_all()
         logins.check(address)
-        return await self._readings.authenticate(partial(self._open, address, logins, timeout_s=timeout_s))
+        attempt = partial(self._open, address, logins, timeout_s=timeout_s)
+        try:
+            return await self._readings.authenticate(attempt)
+        except _TokenExpiredError:
+            return await attempt(may_renew_token=False)
 
     async def _reload_credentials(self, address: Address, timeout_s: float) -> None:
         """Reload the credentials from their file after a rejection. Raises ConnectError on timeout."""
@@ -201,7 +209,9 @@ class ConnectionOpener:
                 self.logins.reset()
                 self._controller_logins.reset()
 
-    async def _open(self, address: Address, logins: ClusterLoginLimiter, *, timeout_s: float) -> Connection:
+    async def _open(
+        self, address: Address, logins: ClusterLoginLimiter, *, timeout_s: float, may_renew_token: bool = True
+    ) -> Connection:
         """Make one attempt to connect and authenticate with the current credentials. Raises ConnectError."""
         self.renew_certificate()
         loop, progress = asyncio.get_running_loop(), CURRENT_DIAL.get(DialProgress())
@@ -220,7 +230,7 @@ class ConnectionOpener:
                 if self.security.protocol.has_sasl:
                     progress.step, progress.waiting_since = ConnectStep.SASL, None
                     limit.reschedule(None)
-                    await self._authenticate(address, transport, logins, start_login)
+                    await self._authenticate(address, transport, logins, start_login, may_renew_token)
                 transport.allow_large_responses()
         except BaseException as error:
             if transport is not None:
@@ -246,7 +256,12 @@ class ConnectionOpener:
                 raise ConnectError(str(address), error.step, error.reason, error.kind)
 
     async def _authenticate(
-        self, address: Address, transport: Transport, logins: ClusterLoginLimiter, on_turn: Callable[[], None]
+        self,
+        address: Address,
+        transport: Transport,
+        logins: ClusterLoginLimiter,
+        on_turn: Callable[[], None],
+        may_renew_token: bool,
     ) -> None:
         """Perform SASL authentication, and record the outcome in `logins`."""
 
@@ -257,9 +272,12 @@ class ConnectionOpener:
                 await transport.authenticate()
             except TRANSPORT_ERRORS as error:
                 failure = self._connect_error(address, error, ConnectStep.SASL, transport)
+                is_rejected = isinstance(failure, AuthenticationError)
+                if is_rejected and may_renew_token and transport._token_expires_at <= time.time():
+                    raise _TokenExpiredError from None
                 # Issuers limit and bill tokens, and a controller may reject one that the brokers accept.
                 is_decisive = logins is self.logins or not self.logins.is_proven
-                if self.tokens is not None and isinstance(failure, AuthenticationError) and is_decisive:
+                if self.tokens is not None and is_rejected and is_decisive:
                     self.tokens.invalidate()
                 raise failure from None
 

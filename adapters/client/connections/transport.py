@@ -10,11 +10,12 @@ import time
 import weakref
 from collections.abc import Awaitable
 from functools import partial
+from math import inf
 from typing import Any, Final, Protocol
 
 from ktui.adapters.authentication.certificate_validity import CertificateValidity, parse_validity
 from ktui.adapters.authentication.kerberos import KerberosAuthenticator
-from ktui.adapters.authentication.oauth import OAuthAuthenticator, TokenError
+from ktui.adapters.authentication.oauth import OAuthAuthenticator, TokenError, token_expiry
 from ktui.adapters.authentication.security import KerberosLogin, PasswordLogin, Security
 from ktui.adapters.authentication.token_source import TokenSource
 from ktui.adapters.client.connections.aiokafka_imports import (
@@ -100,6 +101,8 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self._address = address
         self._connector = connector
         self.waits_for_token = False
+        self._token_expires_at = inf
+        """The `exp` claim of the token, unless it had already passed when the login began."""
         self.kerberos: KerberosAuthenticator | None = None
         self.is_password_sent = False
         self._explained = partial(connector.openings.explain_error, address)
@@ -160,6 +163,8 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             self.waits_for_token = True
             token = await self._connector.tokens.token(self._host)
             self.waits_for_token = False
+            if (expiry := token_expiry(token)) is not None and expiry.timestamp() > time.time():
+                self._token_expires_at = expiry.timestamp()
             self._sasl_oauth_token_provider = _StaticTokenProvider(token, self._connector.tokens.extensions)
         await self._do_sasl_handshake()
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 import threading
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -13,8 +14,11 @@ from ktui.adapters.authentication import kerberos
 from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.credential_reloader import RELOAD_INTERVAL_S
 from ktui.adapters.authentication.security import KerberosLogin, Security, SecurityProtocol
+from ktui.adapters.authentication.token_source import TokenSource
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.common.errors import ConnectError, FailureKind
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.sandbox.security.secured_files import unsecured_token
 from tests.adapters.client.connections.sasl_stubs import (
     AUTHENTICATE,
     another_endpoint,
@@ -25,6 +29,7 @@ from tests.adapters.client.connections.sasl_stubs import (
 )
 from tests.adapters.client.connections.stub import Stub, running
 from tests.adapters.client.connections.tls_stubs import CA_FILE, CERTIFICATES, server
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PATIENCE_S
 
 
@@ -102,6 +107,36 @@ async def test_rejected_oauth_token_is_refetched_only_if_the_rejection_came_from
             ]
     assert failures == [None, FailureKind.TOKEN if has_sasl else FailureKind.SASL, None]
     assert len(issuer.received) == fetches
+
+
+@pytest.mark.parametrize(
+    ("lifetimes_s", "failure"),
+    [((5, 3_600), None), ((5, 5), FailureKind.TOKEN), ((-5,), FailureKind.TOKEN)],
+    ids=["renewed", "the next one expires too", "expired before the login"],
+)
+async def test_token_that_expires_during_the_login_is_renewed_once_without_a_backoff(
+    lifetimes_s, failure, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    now, expiries = 1_800_000_000, []
+
+    def fetch(*_):
+        lifetime_s = lifetimes_s[len(expiries)]
+        expiries.append(now + lifetime_s)
+        return Secret(unsecured_token("me", lifetime_s)), 3_600.0
+
+    def respond_after_ten_seconds(_):
+        nonlocal now
+        now += 10
+        return verdict(0 if now < expiries[-1] else 58)
+
+    monkeypatch.setattr(time, "time", lambda: now)
+    monkeypatch.setattr(TokenSource, "_fetch", fetch)
+    node, client = stub(respond_after_ten_seconds), Client(oauth(f"http://{closed_port()}"))
+    async with running(node):
+        assert await client.failure(node) is failure
+        assert node.keys().count(AUTHENTICATE) == len(lifetimes_s)
+        assert await client.failure(node) is failure
+    assert len(expiries) == len(lifetimes_s)
 
 
 async def test_timeout_waiting_for_the_kdc_is_reported_as_a_kerberos_failure(
