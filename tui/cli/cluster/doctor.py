@@ -9,7 +9,7 @@ import zipfile
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 import click
 
@@ -23,9 +23,9 @@ from ktui.tui.cli.connection_notes import print_missing_address_note
 from ktui.tui.cli.exits import ExitCode, print_error, run_command
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.log import default_log_path
-from ktui.tui.cli.options import connection_options
+from ktui.tui.cli.options import connection_options, has_address
 from ktui.tui.cli.printing import print_lines
-from ktui.tui.profiles.config import config_path
+from ktui.tui.profiles.config import config_path, read_config
 from ktui.tui.profiles.redaction import redact_config
 
 MAX_BUNDLE_LOG_BYTES: Final = 200_000
@@ -34,7 +34,20 @@ MAX_BUNDLE_LOG_BYTES: Final = 200_000
 LinePrinter = Callable[[str], None]
 
 
-@click.command(cls=CliCommand)
+class _DoctorCommand(CliCommand):
+    """A command that also writes its bundle if invalid settings or a tunnel keep the checks from starting."""
+
+    def invoke(self, ctx: click.Context) -> Any:
+        try:
+            return super().invoke(ctx)
+        except AdapterError as error:
+            from ktui.tui.cli.cluster.doctor_text import installation_lines
+
+            _bundle_failure(ctx.params["bundle"], list(installation_lines()), error)
+            raise
+
+
+@click.command(cls=_DoctorCommand)
 @click.option(
     "--bundle",
     type=click.Path(dir_okay=False, path_type=Path),
@@ -77,10 +90,15 @@ async def _run_doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zo
     if target.via is not None:
         emit(f"  {'via':<10} {target.via.label}")
     print_missing_address_note(target)
-    code = await _check_cluster(target, emit, retry_zookeeper=retry_zookeeper)
+    try:
+        if not has_address(target):  # Otherwise, connecting reports an unusable client file.
+            target.security_for_brokers()
+        code = await _check_cluster(target, emit, retry_zookeeper=retry_zookeeper)
+    except AdapterError as error:
+        _bundle_failure(bundle, printed, error)
+        raise
     if bundle is not None:
         _write_bundle(bundle, printed)
-        print_error(f"wrote {bundle}. Review its contents before you share it.")
     return code
 
 
@@ -180,11 +198,14 @@ def _report_withheld(cluster_id: str, emit: LinePrinter, *, retry: bool) -> None
 
 
 def _redacted_config() -> str:
-    """Return the text of `config.toml` without secrets, or a comment that says why it cannot be read."""
+    """Return the text of `config.toml` without secrets, or a comment that says why it is omitted."""
     try:
+        read_config(
+            config_path()
+        )  # A syntax error or a misspelled name could hide a secret from the redaction.
         return redact_config(read_text(config_path(), otherwise="latin-1"))
     except ConfigError as error:
-        return f"# {error}\n"
+        return f"# Omitted: {error}\n"
 
 
 def _log_path() -> Path:
@@ -209,3 +230,13 @@ def _write_bundle(bundle: Path, printed: list[str]) -> None:
                 archive.writestr("ktui.log", path.read_bytes()[-MAX_BUNDLE_LOG_BYTES:])
     except OSError as error:
         raise ConfigError(f"--bundle {bundle}: {error.strerror or error}") from None
+    print_error(f"wrote {bundle}. Review its contents before you share it.")
+
+
+def _bundle_failure(bundle: Path | None, printed: list[str], failure: AdapterError) -> None:
+    """Write the bundle, if one was requested, with the error that ends the command. Never hides that error."""
+    try:
+        if bundle is not None:
+            _write_bundle(bundle, [*printed, f"  {'error':<10} {failure}"])
+    except ConfigError as error:
+        print_error(str(error))

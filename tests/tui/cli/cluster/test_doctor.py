@@ -172,18 +172,53 @@ def test_password_is_redacted_even_if_its_property_name_is_misspelled(text: str)
     )
 
 
+VALID_CONFIG = """inline_secrets = true
+[profiles.a]
+zookeeper = "h:1"
+[profiles.a.client]
+"sasl.password" = "hunter2"
+"""
+
+
 def test_support_bundle_contains_the_doctor_output_and_redacted_settings(tmp_path: Path) -> None:
     from ktui.tui.profiles.config import config_path
 
     config_path().parent.mkdir(parents=True)
-    config_path().write_text("inline_secrets = true\n[profiles.a]\nzookeeper = 'h:1'\n" + SECRETS)
+    config_path().write_text(VALID_CONFIG)
     config_path().chmod(0o600)
     done = ktui("doctor", "--bundle", str(tmp_path / "b.zip"), "--log-file", str(tmp_path / "own.log"))
     assert done.returncode == 0, done.stderr
     with zipfile.ZipFile(tmp_path / "b.zip") as bundle:
         assert bundle.read("doctor.txt").decode() == done.stdout
         assert bundle.read("ktui.log") == (tmp_path / "own.log").read_bytes() != b""
-        assert b"hunter2" not in bundle.read("config.toml")
+        assert bundle.read("config.toml").endswith(b'"sasl.password" = ***\n')
+
+
+@pytest.mark.parametrize(
+    ("setting", "cause", "has_config"),
+    [
+        ('client.sasl.password "hunter2"', "line 3", False),
+        ('passwort = "hunter2"', "passwort", False),
+        ('command_config = "absent.properties"', "absent.properties", True),
+    ],
+)
+def test_support_bundle_is_written_if_the_settings_are_invalid(setting, cause, has_config, tmp_path) -> None:
+    config = f'[profiles.a]\nbootstrap_servers = "{closed_port()}"\n{setting}\n'
+    done = run_with_config(tmp_path, config, "doctor", "-p", "a", "--bundle", str(tmp_path / "b.zip"))
+    with zipfile.ZipFile(tmp_path / "b.zip") as bundle:
+        files = {name: bundle.read(name).decode() for name in bundle.namelist()}
+    assert done.returncode == 2
+    assert cause in done.stderr
+    assert cause in files["doctor.txt"].splitlines()[-1]
+    assert ("bootstrap_servers =" in files["config.toml"]) is has_config
+    assert "hunter2" not in str(files)
+
+
+def test_doctor_fails_for_an_unusable_client_file_even_without_an_address(tmp_path: Path) -> None:
+    (tmp_path / "client.properties").write_text("security.protocol=TLS\n")
+    done = ktui("doctor", "-c", str(tmp_path / "client.properties"))
+    assert done.returncode == 2
+    assert "security.protocol" in done.stderr
 
 
 def test_support_bundle_redacts_a_utf_16_config(tmp_path: Path) -> None:
@@ -192,7 +227,8 @@ def test_support_bundle_redacts_a_utf_16_config(tmp_path: Path) -> None:
 
     config_path().parent.mkdir(parents=True)
     for encoding in ("utf-16", "utf-16-le"):
-        config_path().write_bytes(SECRETS.encode(encoding))
+        config_path().write_bytes(VALID_CONFIG.encode(encoding))
+        config_path().chmod(0o600)
         _write_bundle(tmp_path / "b.zip", [])
         with zipfile.ZipFile(tmp_path / "b.zip") as bundle:
             assert "hunter2" not in bundle.read("config.toml").decode().replace("\0", "")
