@@ -125,12 +125,12 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark the tests that use a shared cluster, and rerun failed integration tests once."""
+    """Mark the tests that use a shared cluster, and retry a test only if a server failed to start."""
     for item in items:
         if "sandboxes" in getattr(item, "fixturenames", ()):
             item.add_marker(pytest.mark.integration)
         if item.get_closest_marker("integration"):
-            item.add_marker(pytest.mark.flaky(reruns=1))
+            item.add_marker(pytest.mark.flaky(reruns=1, only_rerun=["NodeFailedError"]))
     _leave_repetitions_to_test_all(items)
 
 

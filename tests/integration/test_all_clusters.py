@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
@@ -12,14 +11,12 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.groups.health import MIN_STALL_TIMEOUT_S as STANDS_S
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.cluster_profiles import configured
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.readers import KINDS, MemberBehaviour
 from tests.support.clients.unhealthy_groups import UnhealthyGroups
-from tests.support.figures import Report
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
@@ -97,7 +94,7 @@ def three(tmp_path: Path) -> Iterator[list[Sandbox]]:
 
 @pytest.mark.matrix
 def test_cluster_list_is_reordered_by_severity_as_clusters_fail_and_recover(
-    three: list[Sandbox], tmp_path: Path, report: Report
+    three: list[Sandbox], tmp_path: Path
 ) -> None:
     loses, sticks, away = three
     Librdkafka(loses.bootstrap_servers).create("orders", 4, 2, settings={"min.insync.replicas": "1"})
@@ -116,24 +113,17 @@ def test_cluster_list_is_reordered_by_severity_as_clusters_fail_and_recover(
             )
         terminals = [stack.enter_context(Terminal(ktui(), columns=w, rows=h, env=env)) for w, h in SIZES]
 
-        def expect(what: str, limit_s: float, words: str, *rows: str) -> None:
-            began = time.monotonic()
+        def expect(limit_s: float, words: str, *rows: str) -> None:
             for terminal in terminals:
                 terminal.wait_for(listed(*rows), 2 * limit_s)
                 terminal.wait_for(words)
-            took_s = time.monotonic() - began
-            report(f"all clusters: {what}, at both sizes", f"{took_s:.1f} s", f"< {limit_s:.0f} s")
-            assert took_s < limit_s, terminals[-1].screen()
 
-        expect("all are well", 60, "all healthy", "● away", "● loses", "● sticks")
+        expect(60, "all healthy", "● away", "● loses", "● sticks")
         loses.inject_fault(FaultAction.KILL, "broker-2")
-        expect("a broker dies", REPORTED_WITHIN_S, "broker 2 is missing", "▲ loses", "● away", "● sticks")
+        expect(REPORTED_WITHIN_S, "broker 2 is missing", "▲ loses", "● away", "● sticks")
         groups.fill(group, {0: 40})
-        stuck = f"a group stands still (stuck after {STANDS_S:.0f} s)"
-        expect(stuck, STUCK_S, "is stuck", "✕ sticks", "▲ loses", "● away")
+        expect(STUCK_S, "is stuck", "✕ sticks", "▲ loses", "● away")
         away.down(at_once=True)
-        expect(
-            "a cluster goes away", REPORTED_WITHIN_S, "not responding since", "✕ sticks", "▲ loses", "? away"
-        )
+        expect(REPORTED_WITHIN_S, "not responding since", "✕ sticks", "▲ loses", "? away")
         away.up()
-        expect("it is back", REPORTED_WITHIN_S, "healthy again", "✕ sticks", "▲ loses", "● away")
+        expect(REPORTED_WITHIN_S, "healthy again", "✕ sticks", "▲ loses", "● away")

@@ -14,14 +14,10 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK, SINK, SOURCE, TOPIC
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.connect_worker import WithConnect
-from tests.support.figures import Report
-from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
-from tests.support.watch import ServerPoller
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
 
-SHOWN_S: Final = 3.0
 PLANTED: Final = "planted-7f3a"
 TEXT: Final = "value.converter=org.apache.kafka.connect.storage.StringConverter"
 
@@ -75,24 +71,6 @@ def test_failed_connector_is_inspected_and_restarted_with_four_keystrokes(
         terminal.wait_for("[tasks]")
         terminal.press("A")
         terminal.wait_for("restarted and")  # the message spans several lines
-
-
-@pytest.mark.matrix
-def test_connector_state_change_is_shown_within_three_seconds(
-    connect: WithConnect, console: Terminal, report: Report
-) -> None:
-    took: list[float] = []
-    console.wait_for(row(SINK, "running"))
-    for action, state in (("pause", "paused"), ("resume", "running")) * 3:
-        with ServerPoller({"worker": lambda: connect.states(SINK)}) as watch:
-            connect.request(f"/connectors/{SINK}/{action}", method="PUT")
-            observed = watch.first(
-                lambda states, state=state: states[:1] == [state.upper()], SERVER_PATIENCE_S
-            )
-            took.append(console.wait_for(row(SINK, state), since=observed.at))
-    shown = ", ".join(f"{each:.2f} s" for each in took)
-    report("a connector's state on the screen, after the worker's own answer", shown, f"under {SHOWN_S} s")
-    assert max(took) < SHOWN_S
 
 
 @pytest.mark.matrix

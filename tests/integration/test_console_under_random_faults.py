@@ -85,7 +85,6 @@ COMMANDS: Final[dict[str, tuple[Check, ...]]] = {
 }
 
 
-@pytest.mark.flaky(reruns=1, only_rerun=["NodeFailedError"])  # a mismatch must not be retried away
 @pytest.mark.parametrize("topology", TOPOLOGIES)
 def test_console_matches_the_real_cluster_state_under_random_faults(
     topology: str, tmp_path: Path, report: Report, monkeypatch: pytest.MonkeyPatch

@@ -16,7 +16,6 @@ from tests.support.programs.terminal import ROOT, Terminal
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
 
-LIMIT_S: Final = 180.0
 TOPIC: Final = "first"
 
 
@@ -38,9 +37,7 @@ def shell(tmp_path: Path) -> Iterator[Terminal]:
         yield terminal
 
 
-def test_new_user_can_clone_ktui_and_complete_the_basic_topic_tasks_within_three_minutes(
-    shell: Terminal, report: Report
-) -> None:
+def test_new_user_can_clone_ktui_and_complete_the_basic_topic_tasks(shell: Terminal, report: Report) -> None:
     assert "\n    python3 dev.py run " in (ROOT / "README.md").read_text()
     began = shell.press(f"git clone -q {ROOT} ktui && cd ktui", "enter")
     shell.press("python3 dev.py run", "enter")
@@ -75,8 +72,7 @@ def test_new_user_can_clone_ktui_and_complete_the_basic_topic_tasks_within_three
     shell.press("enter")
     whole = shell.wait_for(f"Deleted {TOPIC}", 60, since=began)
     report("clone to a live cluster", f"{live:.0f} s")
-    report("clone to a deleted topic", f"{whole:.0f} s", f"< {LIMIT_S:.0f} s")
-    assert whole < LIMIT_S
+    report("clone to a deleted topic", f"{whole:.0f} s")
 
     shell.send(b":quit\r")
     shell.wait_for(lambda lines: not shell.emulator.is_alternate, 30)

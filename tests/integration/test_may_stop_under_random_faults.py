@@ -49,7 +49,6 @@ class Partition(NamedTuple):
         return f"{self.topic}-{self.number}"
 
 
-@pytest.mark.flaky(reruns=1, only_rerun=["NodeFailedError"])  # an unsafe yes must not be retried away
 @pytest.mark.parametrize("topology", TOPOLOGIES)
 def test_stopping_a_node_reported_as_safe_to_stop_causes_no_outage_under_random_faults(
     topology: str, tmp_path: Path, report: Report, monkeypatch: pytest.MonkeyPatch

@@ -74,7 +74,6 @@ def play(sandbox, topic, directory, **options):
 
 
 @pytest.mark.combined_nodes
-@pytest.mark.flaky(reruns=1, only_rerun=["NodeFailedError"])  # a race must not be retried away
 def test_console_survives_brief_random_input_on_every_screen(cluster, new_topic, tmp_path):
     assert play(cluster, new_topic(3), tmp_path / "home", seed=0, actions=170, applies_changes=False)
 
@@ -82,7 +81,6 @@ def test_console_survives_brief_random_input_on_every_screen(cluster, new_topic,
 @pytest.mark.matrix
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize("seed", range(LONG_RUNS), ids="seed{}".format)
-@pytest.mark.flaky(reruns=1, only_rerun=["NodeFailedError"])  # a race must not be retried away
 def test_console_survives_long_random_input_with_real_changes(seed, tmp_path):
     seed += LONG_RUNS * int(os.environ.get("KTUI_TEST_SEED", "0"))
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", brokers=1, controllers=1, is_combined=True)

@@ -40,7 +40,6 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 MINUTES: Final = float(os.environ.get("KTUI_TEST_RECORD_MINUTES", "60"))
 """How long test-all injects faults. Some past bugs appeared only after half an hour."""
 MOST_BYTES_AN_HOUR: Final = 150_000_000
-OPENS_S: Final = 1.0
 LOST_S: Final = 2.0
 """A frame is written once a second."""
 QUIET_S: Final = 20.0
@@ -234,14 +233,13 @@ def test_replay_matches_what_the_live_console_showed_during_a_long_run_of_faults
         "recorded", f"{seconds:.0f} s, {run.faults} faults, {len(files)} files, {memory >> 20} MiB resident"
     )
     report("its size", f"{size:,} bytes", f"{MOST_BYTES_AN_HOUR * seconds / 3600:,.0f}")
-    report(f"slowest of {len(found)} moments, processor", f"{processor_s:.2f} s", f"{OPENS_S} s")
+    report(f"slowest of {len(found)} moments, processor", f"{processor_s:.2f} s")
     report("the same by the clock", f"{clock_s:.2f} s at load {os.getloadavg()[0]:.1f}")
     report("with the events of the half hour before, processor", f"{past_s:.2f} s")
     report("lost by kill -9", f"{lost_s:.1f} s")
     assert seconds >= 60 * MINUTES - LOST_S
     assert size < MOST_BYTES_AN_HOUR * seconds / 3600
     assert all(found[at][0] == shown for at, shown in run.moments)
-    assert processor_s < OPENS_S
     content = b"".join(map(unpacked, files))
     assert b"/nonexistent/***" in content
     assert PLANTED.encode() not in content

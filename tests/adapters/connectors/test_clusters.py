@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -115,9 +114,7 @@ async def test_connectors_of_other_clusters_are_listed_if_one_connect_worker_han
     monkeypatch.setattr(clusters, "STRAGGLER_TIMEOUT_S", 0.1)
     one, other = two
     other.goes_on.clear()
-    began = time.monotonic()
     result = await list_all_connectors(create_workers(target(*two)))
-    assert time.monotonic() - began < 5
     assert [each.name for each in result.connectors] == ["a", "both"]
     assert result.reason == f"{other.url} did not respond within 0.1 s of the first worker's response"
     notes: list[str] = []

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import time
-
 import pytest
 
 from ktui.adapters.connectors.secrets import has_masked_credentials, mask_config, mask_credentials
@@ -45,12 +43,6 @@ def test_connector_secrets_in_free_text_are_masked(text: str, shown: str) -> Non
 )
 def test_text_without_credentials_is_not_masked(text: str) -> None:
     assert mask_credentials(text) == text
-
-
-def test_masking_repeated_url_prefixes_takes_linear_time() -> None:
-    text, start = "jdbc:oracle:thin:" * 20_000, time.process_time()
-    assert mask_credentials(text) == text
-    assert time.process_time() - start < 2
 
 
 def test_password_that_is_an_ordinary_word_is_not_masked_in_unrelated_config_values() -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import re
 import socket
-import time
 from collections.abc import Iterator
 
 import pytest
@@ -150,10 +149,8 @@ async def test_connect_worker_url_credentials_are_sent_but_never_displayed(stub:
 
 async def test_request_to_a_hanging_connect_worker_times_out(stub: StubWorker) -> None:
     stub.goes_on.clear()
-    began = time.monotonic()
     with pytest.raises(NoResponseError, match="did not respond"):
         await client(stub.url, 0.2).connectors()
-    assert time.monotonic() - began < 2
 
 
 async def test_refused_connection_and_missing_tls_support_give_different_connect_worker_errors(

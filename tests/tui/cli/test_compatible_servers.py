@@ -6,7 +6,6 @@ import asyncio
 import json
 import subprocess
 import sys
-import time
 from typing import Any, Final
 
 import pytest
@@ -55,16 +54,18 @@ def reason_prefix(how: int | None, request: str, right: str = "Describe on Clust
 
 
 async def read_snapshot(server: Foreign) -> ClusterSnapshot:
-    async with open_cluster(target(server), with_log_dirs=True) as cluster:
+    # The target's timeout is far longer, so a request that waits for it fails the test.
+    async with (
+        asyncio.timeout(PROCESS_PATIENCE_S),
+        open_cluster(target(server), with_log_dirs=True) as cluster,
+    ):
         return await cluster.snapshot()
 
 
 @each_way
 async def test_status_gives_a_reason_for_each_unavailable_api(how: int | None) -> None:
     with refusing(how) as server:
-        began = time.monotonic()
         snapshot = await read_snapshot(server)
-        assert time.monotonic() - began < target(server).timeout_s
     assert snapshot.cluster_id == CLUSTER_ID
     assert [topic.name for topic in snapshot.topics] == [TOPIC]
     assert [broker.state for broker in snapshot.brokers] == [BrokerState.UP] * len(BROKERS)

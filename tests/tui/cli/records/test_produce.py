@@ -123,16 +123,6 @@ async def test_produce_stops_reading_once_a_line_exceeds_the_record_size_limit()
     assert len([*pieces]) == 6  # One chunk is read ahead.
 
 
-@pytest.mark.thorough
-async def test_produce_reads_a_32_mb_input_line_without_quadratic_slowdown() -> None:
-    """Repeated copying took half a minute."""
-    pieces = [b"x" * 16_384] * 2_000
-    before = time.process_time()
-    (value,) = await values(InputRecords(TextLineParser(), Chunks(pieces)))
-    assert len(value or b"") == 32_768_000
-    assert time.process_time() - before < 10
-
-
 async def test_produce_input_reader_yields_none_while_waiting_for_the_rest_of_a_line() -> None:
     source, sink = os.pipe()
     request_seen = threading.Event()

@@ -13,6 +13,10 @@ from uuid import uuid4
 import pytest
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from tests.support.clients import independent
+from tests.integration.connect_worker import WithConnect
+from ktui.adapters.sandbox.connect.sample_connectors import SINK
 from ktui.adapters.cluster.events import BrokersChanged, ClusterEvent
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.sandbox.cluster import Sandbox
@@ -36,7 +40,9 @@ from tests.support.live import Live, is_fully_loaded
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.watch import ServerPoller
 
-pytestmark = pytest.mark.matrix
+pytestmark = pytest.mark.bench
+only_kraft = pytest.mark.parametrize("sandbox", [SandboxMode.KRAFT], indirect=True)
+only_zookeeper = pytest.mark.parametrize("sandbox", [SandboxMode.ZOOKEEPER], indirect=True)
 
 SOON_S = 1.5
 NO_QUORUM_S = 5.0
@@ -50,6 +56,29 @@ LOG_FENCED_S = 0.2
 LOGGED = "Source  metadata log"
 TOPICS = 15
 ROUNDS = 3
+CONNECTOR_SHOWN_S = 3.0
+
+
+@pytest.fixture(scope="module", params=list(SandboxMode))
+def sandbox(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
+    running = Sandbox(SandboxSpec(request.param, tmp_path_factory.mktemp("cluster")), is_guarded=True)
+    try:
+        running.up()
+        yield running
+    finally:
+        running.down(deletes_data=True, at_once=True)
+
+
+@pytest.fixture
+def healed(sandbox: Sandbox, monkeypatch: pytest.MonkeyPatch) -> Sandbox:
+    monkeypatch.setattr(independent, "is_on_zookeeper", sandbox.zookeeper is not None)
+    heal(sandbox)
+    return sandbox
+
+
+@pytest.fixture
+def connect(tmp_path_factory: pytest.TempPathFactory) -> Iterator[WithConnect]:
+    yield from WithConnect.running(tmp_path_factory.mktemp("connect"), tmp_path_factory.mktemp("state"))
 
 
 def report_median(report: Report, what: str, seconds: list[float], limit: float) -> None:
@@ -60,7 +89,23 @@ def report_times(report: Report, what: str, seconds: list[float], limit: float) 
     report(what, ", ".join(f"{each:.2f} s" for each in seconds), f"under {limit} s")
 
 
-@pytest.mark.kraft
+def test_connector_state_change_is_shown_promptly(connect: WithConnect, report: Report) -> None:
+    def shows(state: str) -> Callable[[list[str]], bool]:
+        return lambda lines: any(SINK in line and state in line for line in lines)
+
+    took: list[float] = []
+    with Terminal(ktui("--screen", "connectors", "-b", connect.sandbox.bootstrap_servers, *connect.at)) as terminal:
+        terminal.wait_for(shows("running"))
+        for action, state in (("pause", "paused"), ("resume", "running")) * ROUNDS:
+            with ServerPoller({"worker": lambda: connect.states(SINK)}) as watch:
+                connect.request(f"/connectors/{SINK}/{action}", method="PUT")
+                seen = watch.first(lambda states, state=state: states[:1] == [state.upper()], 60)
+                took.append(terminal.wait_for(shows(state), since=seen.at))
+    report_times(report, "connector state on the screen, after the worker reports it", took, CONNECTOR_SHOWN_S)
+    assert max(took) < CONNECTOR_SHOWN_S
+
+
+@only_kraft
 def test_new_quorum_leader_is_shown_promptly(healed: Sandbox, report: Report) -> None:
     addresses = f"{healed.bootstrap_servers},{healed.bootstrap_controllers}"
     took: list[float] = []
@@ -80,7 +125,7 @@ def test_new_quorum_leader_is_shown_promptly(healed: Sandbox, report: Report) ->
     assert max(took) < SOON_S
 
 
-@pytest.mark.zookeeper
+@only_zookeeper
 def test_console_shows_the_new_controller_promptly_after_the_controller_znode_changes(
     healed: Sandbox, report: Report
 ) -> None:
@@ -157,7 +202,7 @@ def created_and_drawn(terminal: Terminal, servers: str) -> Iterator[tuple[str, f
         terminal.wait_quiet(0.2)
 
 
-@pytest.mark.zookeeper
+@only_zookeeper
 def test_console_shows_a_new_topic_promptly_when_watching_znodes(healed: Sandbox, report: Report) -> None:
     ensemble = healed.zookeeper
     assert ensemble is not None
@@ -177,7 +222,7 @@ def test_console_shows_a_new_topic_promptly_when_watching_znodes(healed: Sandbox
     assert statistics.median(after_ack) < DRAWN_S
 
 
-@pytest.mark.kraft
+@only_kraft
 def test_console_shows_a_new_topic_promptly_when_following_the_metadata_log(
     healed: Sandbox, report: Report
 ) -> None:
@@ -189,7 +234,7 @@ def test_console_shows_a_new_topic_promptly_when_following_the_metadata_log(
     assert statistics.median(took) < LOG_DRAWN_S
 
 
-@pytest.mark.kraft
+@only_kraft
 def test_console_shows_a_broker_as_fenced_promptly_when_following_the_metadata_log(
     healed: Sandbox, report: Report
 ) -> None:
@@ -267,7 +312,7 @@ def test_every_screen_stays_responsive_while_a_broker_hangs(healed: Sandbox, rep
     assert max(took) < FROZEN_S
 
 
-@pytest.mark.kraft
+@only_kraft
 def test_quorum_loss_is_shown_promptly(healed: Sandbox, report: Report) -> None:
     addresses = f"{healed.bootstrap_servers},{healed.bootstrap_controllers}"
     leader = quorum_leader(addresses)
