@@ -25,6 +25,7 @@ from tests.support.parsed_styles import parse_styles_once
 pytest_plugins = [
     "pytester",
     "tests.support.figures",
+    "tests.support.own_ports",
     "tests.support.scheduling",
     "tests.support.shards",
     "tests.support.thorough",

@@ -13,18 +13,17 @@ from uuid import uuid4
 import pytest
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 
-from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
-from tests.support.clients import independent
-from tests.integration.connect_worker import WithConnect
-from ktui.adapters.sandbox.connect.sample_connectors import SINK
 from ktui.adapters.cluster.events import BrokersChanged, ClusterEvent
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import FaultAction
+from ktui.adapters.sandbox.connect.sample_connectors import SINK
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import heal
+from tests.integration.connect_worker import WithConnect
 from tests.integration.live_console import SCREENS, live, wait_for_title
 from tests.integration.metadata_log_helpers import collect_events, is_followed, log_target
 from tests.integration.rate_watching import watch as watch_rates
+from tests.support.clients import independent
 from tests.support.clients.independent import (
     Librdkafka,
     PlainZooKeeper,
@@ -94,14 +93,18 @@ def test_connector_state_change_is_shown_promptly(connect: WithConnect, report: 
         return lambda lines: any(SINK in line and state in line for line in lines)
 
     took: list[float] = []
-    with Terminal(ktui("--screen", "connectors", "-b", connect.sandbox.bootstrap_servers, *connect.at)) as terminal:
+    with Terminal(
+        ktui("--screen", "connectors", "-b", connect.sandbox.bootstrap_servers, *connect.at)
+    ) as terminal:
         terminal.wait_for(shows("running"))
         for action, state in (("pause", "paused"), ("resume", "running")) * ROUNDS:
             with ServerPoller({"worker": lambda: connect.states(SINK)}) as watch:
                 connect.request(f"/connectors/{SINK}/{action}", method="PUT")
                 seen = watch.first(lambda states, state=state: states[:1] == [state.upper()], 60)
                 took.append(terminal.wait_for(shows(state), since=seen.at))
-    report_times(report, "connector state on the screen, after the worker reports it", took, CONNECTOR_SHOWN_S)
+    report_times(
+        report, "connector state on the screen, after the worker reports it", took, CONNECTOR_SHOWN_S
+    )
     assert max(took) < CONNECTOR_SHOWN_S
 
 

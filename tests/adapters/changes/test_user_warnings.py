@@ -29,6 +29,7 @@ from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import with_groups
 from tests.adapters.connectors.stub_worker import StubWorker
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.records import record
 
 SYNCS: Final = "mm2-offset-syncs.b.internal"
@@ -235,7 +236,7 @@ async def test_topic_deletion_plan_lists_the_schema_subjects_that_will_be_left_b
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(SubjectRegistry, "names", lambda _: ("orders-value", "orders-eu-value"))
-    cluster.target = ConnectionConfig(schema_registry="http://127.0.0.1:1")
+    cluster.target = ConnectionConfig(schema_registry=f"http://{closed_port()}")
     assert "will keep subject orders-value," in await cluster.warnings(DeleteTopic("orders"))
 
 

@@ -24,6 +24,7 @@ from tests.adapters.zookeeper.server import FakeServer
 from tests.adapters.zookeeper.tree import Tree
 from tests.support.clusters.foreign import TOPIC, Foreign
 from tests.support.live import Live, target
+from tests.support.network.non_kafka_servers import closed_port
 
 
 async def connection_error(zookeeper: str) -> str:
@@ -93,7 +94,7 @@ async def test_console_uses_broker_metadata_if_zookeeper_belongs_to_a_different_
 
 async def test_a_broker_unregistered_by_ktui_is_not_shown_as_missing(tmp_path: Path) -> None:
     """Brokers before Kafka 4.0 do not report which brokers are registered."""
-    cluster = make_cluster(target("127.0.0.1:1"))
+    cluster = make_cluster(target(closed_port()))
     reducer = cluster.pictures.reducer
     reducer.apply([BrokersChanged(stamp(), [broker(1), broker(9)])])
     assert [each.id for each in reducer.apply([BrokersChanged(stamp(), [broker(1)])]).brokers] == [1, 9]
@@ -106,7 +107,7 @@ async def test_a_broker_unregistered_by_ktui_is_not_shown_as_missing(tmp_path: P
 
 
 async def test_zookeeper_responses_do_not_update_the_last_response_time_of_a_kraft_cluster() -> None:
-    cluster = make_cluster(target("127.0.0.1:1", zookeeper="127.0.0.1:1"))
+    cluster = make_cluster(target(closed_port(), zookeeper=closed_port()))
     assert cluster.zookeeper is not None
     cluster.zookeeper.heard_at = lambda: 7.0  # type: ignore[method-assign]
     cluster.poll.state.heard_at = 3.0

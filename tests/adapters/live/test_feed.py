@@ -8,17 +8,18 @@ from queue import Queue
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.live.state_publisher import ClusterState
+from tests.support.network.non_kafka_servers import closed_port
 
 
 @pytest.fixture
 def feed() -> Iterator[Feed]:
-    feed = Feed(ConnectionConfig((Address("127.0.0.1", 1),)))
+    feed = Feed(ConnectionConfig(parse_addresses(closed_port(), "test")))
     yield feed
     feed.stop(20)
 
@@ -35,7 +36,7 @@ def test_task_submitted_to_the_cluster_monitor_runs_only_after_the_monitor_start
     succeeding, failing = feed.submit(name_of), feed.submit(refuse)
     assert not succeeding.done()
     feed.start(lambda snapshot: None)
-    assert succeeding.result(20) == "127.0.0.1:1"
+    assert succeeding.result(20) == closed_port()
     with pytest.raises(LookupError):
         failing.result(20)
 

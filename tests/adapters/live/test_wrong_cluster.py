@@ -22,7 +22,7 @@ from ktui.adapters.polling import brokers, mismatches
 from ktui.adapters.problems.model import Severity
 from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
 from tests.support.live import Live, target
-from tests.support.network.non_kafka_servers import black_hole
+from tests.support.network.non_kafka_servers import black_hole, closed_port
 from tests.support.network.switchable_forward import SwitchableForward
 from tests.support.patience import PATIENCE_S
 
@@ -170,7 +170,7 @@ async def test_connection_does_not_fail_over_to_a_bootstrap_server_of_another_cl
     cluster.pool.identity.pin("A")
     try:
         await cluster.poll.brokers.poll()
-        forward.switch_to("127.0.0.1:1")
+        forward.switch_to(closed_port())
         with pytest.raises(WrongClusterError):
             await cluster.poll.brokers.poll()
     finally:

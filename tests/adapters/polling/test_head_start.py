@@ -12,6 +12,7 @@ from ktui.adapters.polling.head_start import prefetch_metadata
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.client.requests.metadata.responses import metadata_response
 from tests.support.loaded_modules import REPORT, loaded_by
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PATIENCE_S
 
 ID_VERSION = 4
@@ -64,7 +65,7 @@ async def test_metadata_prefetch_failure_is_raised_when_its_result_is_awaited() 
 
 
 async def test_metadata_prefetch_is_skipped_if_metadata_comes_from_zookeeper_or_the_metadata_log() -> None:
-    assert await prefetch_metadata(ConnectionConfig(zookeeper="127.0.0.1:1")) is None
+    assert await prefetch_metadata(ConnectionConfig(zookeeper=closed_port())) is None
     stub = Stub()
     async with running(stub):
         assert (

@@ -11,6 +11,7 @@ import pytest
 from aiokafka.errors import KafkaError
 
 from ktui.adapters.sandbox import traffic
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PATIENCE_S
 
 
@@ -37,7 +38,7 @@ def test_sandbox_traffic_continues_when_one_topic_cannot_be_written(monkeypatch:
     monkeypatch.setattr(traffic, "consume_forever", wait)
     monkeypatch.setattr(traffic, "_create_topics", be_there)
     monkeypatch.setattr(traffic, "_RETRY_S", 0.0)
-    flow = traffic.Traffic("127.0.0.1:1", 3)
+    flow = traffic.Traffic(closed_port(), 3)
     flow.start()
     try:
         assert went_on.wait(PATIENCE_S)
@@ -66,7 +67,7 @@ def test_stopping_sandbox_traffic_cancels_clients_that_hang_while_closing(monkey
 
     monkeypatch.setattr(traffic, "_create_topics", stuck_client)
     monkeypatch.setattr(traffic, "_CLOSE_TIMEOUT_S", 0.01)
-    flow = traffic.Traffic("127.0.0.1:1", 3)
+    flow = traffic.Traffic(closed_port(), 3)
     flow.start()
     assert started.wait(PATIENCE_S)
     flow.stop()

@@ -88,8 +88,8 @@ def tls_server() -> LocalServer:
 
 
 @cache
-def closed_port() -> str:
-    """Return an address that refuses connections. Its port stays reserved until this process exits."""
+def closed_port(_index: int = 0) -> str:
+    """Return one address per index that refuses connections. Its port stays reserved until this process exits."""
     taken = socket.socket()
     taken.bind(("127.0.0.1", 0))
     host, port = taken.getsockname()

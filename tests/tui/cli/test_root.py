@@ -59,10 +59,10 @@ def test_usage_error_is_one_line_with_exit_code_2(arguments: list[str], message:
 
 
 def test_status_reports_a_connect_failure_for_each_unreachable_bootstrap_server() -> None:
-    done = ktui("status", "--json", "-b", "127.0.0.1:1,127.0.0.1:2", "--timeout", "3")
+    done = ktui("status", "--json", "-b", f"{closed_port()},{closed_port(1)}", "--timeout", "3")
     assert (done.returncode, done.stdout) == (2, "")
-    assert "127.0.0.1:1: connect: " in done.stderr
-    assert "127.0.0.1:2: connect: " in done.stderr
+    assert f"{closed_port()}: connect: " in done.stderr
+    assert f"{closed_port(1)}: connect: " in done.stderr
     assert done.stderr.count("\n") == 1
 
 
@@ -86,22 +86,22 @@ def test_status_exits_2_if_the_server_accepts_the_connection_but_never_responds(
 
 @pytest.mark.thorough
 def test_status_exits_2_with_a_connection_error_if_zookeeper_is_unreachable() -> None:
-    done = ktui("status", "-z", "127.0.0.1:1", "--timeout", "2")
+    done = ktui("status", "-z", closed_port(), "--timeout", "2")
     assert (done.returncode, done.stdout) == (2, "")
-    assert "127.0.0.1:1: connect: " in done.stderr
+    assert f"{closed_port()}: connect: " in done.stderr
 
 
 def test_bootstrap_server_can_be_given_before_the_command_or_in_the_environment() -> None:
     for done in (
-        ktui("-b", "127.0.0.1:1", "status", "--timeout", "2"),
-        ktui("status", "--timeout", "2", KTUI_BOOTSTRAP_SERVER="127.0.0.1:1"),
+        ktui("-b", closed_port(), "status", "--timeout", "2"),
+        ktui("status", "--timeout", "2", KTUI_BOOTSTRAP_SERVER=closed_port()),
     ):
         assert done.returncode == 2
-        assert "127.0.0.1:1: connect: " in done.stderr
+        assert f"{closed_port()}: connect: " in done.stderr
 
 
 def test_console_refuses_to_start_without_a_terminal() -> None:
-    done = ktui("-b", "127.0.0.1:1")
+    done = ktui("-b", closed_port())
     assert (done.returncode, done.stdout) == (2, "")
     assert "terminal" in done.stderr
     assert done.stderr.count("\n") == 1
@@ -109,7 +109,7 @@ def test_console_refuses_to_start_without_a_terminal() -> None:
 
 def test_the_log_goes_to_a_file_and_never_to_the_terminal(tmp_path: Path) -> None:
     log = tmp_path / "ktui.log"
-    done = ktui("status", "-b", "127.0.0.1:1", "--timeout", "2", "--log-file", str(log))
+    done = ktui("status", "-b", closed_port(), "--timeout", "2", "--log-file", str(log))
     assert done.returncode == 2
     assert log.exists()
     assert done.stderr.count("\n") == 1
@@ -165,7 +165,7 @@ def test_writing_output_to_a_full_disk_prints_a_one_line_error() -> None:
         )
     assert done.returncode == 2
     assert done.stderr == "ktui: cannot write the output: No space left on device\n"
-    logged = ktui("status", "-b", "127.0.0.1:1", "--log-file", "/dev/full")
+    logged = ktui("status", "-b", closed_port(), "--log-file", "/dev/full")
     assert (logged.returncode, logged.stderr.count("\n")) == (2, 1)
 
 
@@ -202,7 +202,7 @@ def test_global_option_that_the_command_does_not_use_is_ignored_with_a_note(
     "command", [["group", "delete", "g"], ["group", "delete-offsets", "g", "--topic", "t"]]
 )
 def test_topic_option_is_rejected_if_placed_before_the_group_delete_command(command: list[str]) -> None:
-    done = ktui("--topic", "orders", *command, "-b", "127.0.0.1:1")
+    done = ktui("--topic", "orders", *command, "-b", closed_port())
     assert done.returncode == 2
     name = " ".join(command[:2])
     assert (

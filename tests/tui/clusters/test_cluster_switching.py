@@ -50,7 +50,7 @@ def starting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Starti
         others.stoppable_for(Feed(ConnectionConfig(parse_addresses(closed_port(), "brokers")))).stop(1.0)
 
 
-@pytest.mark.parametrize("words", [("--allow-writes",), ("--via", "socks5://127.0.0.1:1")])
+@pytest.mark.parametrize("words", [("--allow-writes",), ("--via", f"socks5://{closed_port()}")])
 def test_ktui_asks_which_profile_to_use_if_connection_options_are_given_without_a_cluster(
     starting: Starting, words: tuple[str, ...]
 ) -> None:

@@ -8,6 +8,7 @@ from ktui.adapters.live.connect import LiveCluster, make_cluster
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.state import ConsoleState
 from tests.support.live import target
+from tests.support.network.non_kafka_servers import closed_port
 from tests.tui.scripted_feed import ScriptedFeed
 
 
@@ -21,7 +22,7 @@ class PacingFeed(ScriptedFeed):
 
 
 async def test_poll_interval_can_be_doubled_and_halved() -> None:
-    feed = PacingFeed(cluster=make_cluster(target("127.0.0.1:1")))
+    feed = PacingFeed(cluster=make_cluster(target(closed_port())))
     console = ConsoleState(feed, ConsoleSettings("x"))
     usual_s = feed.cluster.period_s()
     results = [console.set_pace(factor) for factor in (2, 2, 2, 0.5, 0.5, 0.5, 0.5)]

@@ -21,6 +21,7 @@ from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseErr
 from ktui.tui.views._mirror import monitor
 from ktui.tui.views._mirror.view import PERIOD_S
 from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster
+from tests.support.network.non_kafka_servers import closed_port
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.mirror_report import MIRROR_REPORT
@@ -60,7 +61,7 @@ class Peer:
 @pytest.fixture
 def peer(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Peer:
     (config := tmp_path / "ktui" / "config.toml").parent.mkdir()
-    config.write_text('[profiles.prod]\nbootstrap_servers = "127.0.0.1:1"\n')
+    config.write_text(f'[profiles.prod]\nbootstrap_servers = "{closed_port()}"\n')
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
     peer = Peer()
     monkeypatch.setattr(monitor, "open_side", peer.open)

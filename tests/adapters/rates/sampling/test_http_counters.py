@@ -11,6 +11,7 @@ import pytest
 from ktui.adapters.common.errors import ConfigError, NoResponseError, ProtocolError
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
 from tests.adapters.rates.sample_metrics import STRIMZI
+from tests.support.network.non_kafka_servers import closed_port
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -90,7 +91,7 @@ async def test_invalid_metrics_responses_raise_descriptive_errors(
 
 async def test_refused_metrics_connection_raises_a_no_response_error() -> None:
     with pytest.raises(NoResponseError, match="refused"):
-        await MetricsEndpoint("http://127.0.0.1:1/metrics").fetch()
+        await MetricsEndpoint(f"http://{closed_port()}/metrics").fetch()
 
 
 async def test_repeated_scrapes_of_a_hung_metrics_endpoint_time_out_without_piling_up_threads(

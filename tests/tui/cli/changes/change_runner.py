@@ -11,6 +11,7 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.root import command_line
 from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.support.network.non_kafka_servers import closed_port
 
 
 def executor_for(admin: FakeAdmin, target: ConnectionConfig, directory: Path) -> ChangeExecutor:
@@ -20,5 +21,5 @@ def executor_for(admin: FakeAdmin, target: ConnectionConfig, directory: Path) ->
 
 def run(line: str) -> object:
     with pytest.raises(SystemExit) as exited:
-        command_line().main([*line.split(), "-b", "127.0.0.1:1"], standalone_mode=False)
+        command_line().main([*line.split(), "-b", closed_port()], standalone_mode=False)
     return exited.value.code

@@ -41,7 +41,7 @@ def test_doctor_without_an_address_checks_the_installation() -> None:
 
 
 def test_doctor_asks_for_a_broker_address_if_given_only_a_controller_address() -> None:
-    done = ktui("doctor", "--bootstrap-controller", "127.0.0.1:1")
+    done = ktui("doctor", "--bootstrap-controller", closed_port())
     assert done.returncode == 2
     assert "Add -b HOST:PORT" in done.stdout
 

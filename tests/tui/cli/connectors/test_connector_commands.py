@@ -14,6 +14,7 @@ import pytest
 from ktui.adapters.groups.model import GroupDetail, GroupPartition
 from ktui.tui.cli.connectors.reading import lag_texts
 from tests.adapters.connectors.stub_worker import StubWorker
+from tests.support.network.non_kafka_servers import closed_port
 
 
 @pytest.fixture
@@ -103,12 +104,12 @@ def test_connector_list_reads_the_connect_worker_url_from_the_profile(
 ) -> None:
     (tmp_path / "ktui").mkdir()
     config = tmp_path / "ktui" / "config.toml"
-    config.write_text(f'[profiles.a]\nbootstrap_servers = "127.0.0.1:1"\nkafka_connect = "{stub.url}"\n')
+    config.write_text(f'[profiles.a]\nbootstrap_servers = "{closed_port()}"\nkafka_connect = "{stub.url}"\n')
     done = ktui("connector", "list", "-p", "a", "--timeout", "0.5", home=tmp_path)
     assert done.returncode == 0
     assert len(done.stdout.splitlines()) == 3
     assert "the lag is unknown" in done.stderr
-    config.write_text('[profiles.a]\nzookeeper = "127.0.0.1:1"\nkafka_connect = "me:hunter2@host"\n')
+    config.write_text(f'[profiles.a]\nzookeeper = "{closed_port()}"\nkafka_connect = "me:hunter2@host"\n')
     done = ktui("connector", "list", "-p", "a", home=tmp_path)
     assert (done.returncode, "hunter2" in done.stderr) == (2, False)
     assert "profiles.a.kafka_connect: must be a URL such as http://" in done.stderr
@@ -127,7 +128,7 @@ def test_connector_list_merges_several_connect_clusters(stub: StubWorker, tmp_pa
         assert next(line for line in both.stdout.splitlines() if "there" in line).split()[1] == other.url
         (tmp_path / "ktui").mkdir()
         login = other.url.replace("//", "//me:hunter2@")
-        profile = f'[profiles.a]\nzookeeper = "127.0.0.1:1"\nkafka_connect = ["{stub.url}", "{login}"]\n'
+        profile = f'[profiles.a]\nzookeeper = "{closed_port()}"\nkafka_connect = ["{stub.url}", "{login}"]\n'
         (tmp_path / "ktui" / "config.toml").write_text(profile)
         found = ktui("connector", "describe", "there", "-p", "a", "--timeout", "1", home=tmp_path)
         assert found.stdout.splitlines()[0] == "there"

@@ -27,6 +27,7 @@ from ktui.tui.cli.partitions import balance
 from ktui.tui.cli.partitions.balance_progress import LOG_INTERVAL_S, PlanningProgress, RunProgress
 from ktui.tui.cli.root import command_line
 from tests.adapters.changes.uneven_cluster import UnevenCluster
+from tests.support.network.non_kafka_servers import closed_port
 
 Capture = pytest.CaptureFixture[str]
 INTERRUPTED = 130
@@ -63,7 +64,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> UnevenCluster:
 
 def run(*options: str) -> object:
     with pytest.raises(SystemExit) as exited:
-        command_line().main(["partition", "balance", *options, "-b", "127.0.0.1:1"], standalone_mode=False)
+        command_line().main(["partition", "balance", *options, "-b", closed_port()], standalone_mode=False)
     return exited.value.code
 
 

@@ -18,6 +18,7 @@ from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.text.times import TimeFormatter
 from tests.adapters.cluster.histories import BEGAN
 from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster, incident
+from tests.support.network.non_kafka_servers import closed_port
 from tests.tui.cli.ktui_runner import ktui
 from tests.tui.scripted_feed import ScriptedFeed
 
@@ -33,7 +34,7 @@ def test_replaying_a_directory_prints_the_recorded_problems_of_groups_and_connec
 
 
 def test_record_command_rejects_the_keep_option_unless_recording_to_a_directory(tmp_path: Path) -> None:
-    done = ktui("record", str(tmp_path / "r"), "--keep", "7d", "-b", "127.0.0.1:1")
+    done = ktui("record", str(tmp_path / "r"), "--keep", "7d", "-b", closed_port())
     assert (done.returncode != 0, list(tmp_path.iterdir())) == (True, [])
     assert "--keep requires a directory" in done.stderr
 

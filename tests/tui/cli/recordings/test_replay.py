@@ -14,6 +14,7 @@ from ktui.adapters.recordings.writer import RecordingFile
 from ktui.tui.cli.recordings.record import _start_message
 from tests.adapters.cluster.clusters import broker
 from tests.adapters.recordings.studio import Studio
+from tests.support.network.non_kafka_servers import closed_port
 from tests.tui.cli.ktui_runner import ktui
 from tests.tui.cli.shell_runner import shell
 
@@ -167,7 +168,7 @@ def test_record_and_replay_usage_errors_exit_2(path: Path, arguments: list[str],
 def test_record_command_does_not_overwrite_a_file_that_is_not_a_recording(tmp_path: Path) -> None:
     thesis = tmp_path / "thesis.txt"
     thesis.write_text("my thesis")
-    done = ktui("record", str(thesis), "-b", "127.0.0.1:1")
+    done = ktui("record", str(thesis), "-b", closed_port())
     assert done.returncode == 2
     assert "was not modified" in done.stderr
     assert thesis.read_text() == "my thesis"
@@ -175,9 +176,9 @@ def test_record_command_does_not_overwrite_a_file_that_is_not_a_recording(tmp_pa
 
 @pytest.mark.thorough
 def test_recording_an_unreachable_cluster_leaves_no_file(tmp_path: Path) -> None:
-    done = ktui("record", str(tmp_path / "new.ktui"), "-b", "127.0.0.1:1", "--timeout", "1")
+    done = ktui("record", str(tmp_path / "new.ktui"), "-b", closed_port(), "--timeout", "1")
     assert done.returncode == 2
-    assert "127.0.0.1:1: connect: connection refused" in done.stderr
+    assert f"{closed_port()}: connect: connection refused" in done.stderr
     assert list(tmp_path.iterdir()) == []
 
 

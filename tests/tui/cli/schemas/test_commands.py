@@ -14,6 +14,7 @@ from ktui.adapters.schemas.subjects import SchemaVersion
 from ktui.tui.cli.schemas.reading import schema_lines
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.schemas.stateful_registry import StatefulRegistry
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ktui
 
@@ -144,7 +145,7 @@ def test_schema_compatibility_prints_the_effective_level(stub: StubRegistry) -> 
     assert run(stub, "compatibility").stdout == "BACKWARD\n"
     assert run(stub, "compatibility", "orders-value").stdout == "FULL\n"
     assert run(stub, "compatibility", "shop.Item").stdout == "BACKWARD\n"
-    invalid = run(stub, "compatibility", "shop.Item", "--set", "STRICT", "-b", "127.0.0.1:1")
+    invalid = run(stub, "compatibility", "shop.Item", "--set", "STRICT", "-b", closed_port())
     assert (invalid.returncode, "STRICT" in invalid.stderr) == (2, True)
 
 
@@ -252,7 +253,7 @@ def test_schema_list_exits_2_if_no_schema_registry_is_configured() -> None:
 def test_schema_register_fails_if_the_file_is_unreadable_or_its_type_cannot_be_inferred(
     stub: StubRegistry, tmp_path: Path
 ) -> None:
-    done = run(stub, "register", "new-value", str(tmp_path / "order.txt"), "-b", "127.0.0.1:1")
+    done = run(stub, "register", "new-value", str(tmp_path / "order.txt"), "-b", closed_port())
     assert done.returncode == 2
     assert "Specify the schema type with --type" in done.stderr
     done = run(stub, "register", "new-value", str(tmp_path / "order.avsc"))

@@ -31,6 +31,7 @@ from ktui.tui.cli.topics import reading as topic_reading
 from ktui.tui.cli.topics.changing import delete_topics
 from ktui.tui.cli.topics.commands import create_topic
 from ktui.tui.cli.topics.reading import TopicListOptions, describe_topics, list_topics
+from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.tui.cli.topics.topic_stage import ID, Stage, stage
 
@@ -368,20 +369,20 @@ def test_topic_description_lists_its_leaderless_partitions() -> None:
 @pytest.mark.parametrize(
     ("words", "code", "message"),
     [
-        (["topic", "delete", "orders", "-b", "127.0.0.1:1"], 3, "was not confirmed"),
-        (["topic", "delete", "orders", "--confirm", "order", "-b", "127.0.0.1:1"], 3, "does not match any"),
-        (["topic", "create", "a b", "-b", "127.0.0.1:1"], 2, "Found: space"),
-        (["topic", "create", "a", "--config", "x", "-b", "127.0.0.1:1"], 2, "NAME=VALUE"),
-        (["topic", "create", "a", "--replica-assignment", "1;2", "-b", "127.0.0.1:1"], 2, "with colons"),
-        (["topic", "create", "a", "--partitions", "many", "-b", "127.0.0.1:1"], 2, "must be a whole number"),
+        (["topic", "delete", "orders", "-b", closed_port()], 3, "was not confirmed"),
+        (["topic", "delete", "orders", "--confirm", "order", "-b", closed_port()], 3, "does not match any"),
+        (["topic", "create", "a b", "-b", closed_port()], 2, "Found: space"),
+        (["topic", "create", "a", "--config", "x", "-b", closed_port()], 2, "NAME=VALUE"),
+        (["topic", "create", "a", "--replica-assignment", "1;2", "-b", closed_port()], 2, "with colons"),
+        (["topic", "create", "a", "--partitions", "many", "-b", closed_port()], 2, "must be a whole number"),
         (
-            ["topic", "create", "a", "--partitions", "0", "-b", "127.0.0.1:1"],
+            ["topic", "create", "a", "--partitions", "0", "-b", closed_port()],
             2,
             "--partitions: must be at least 1",
         ),
         (["topic", "list"], 2, "no cluster specified"),
-        (["topic", "describe", "-b", "127.0.0.1:1"], 2, "TOPIC..."),
-        (["topic", "list", "-b", "127.0.0.1:1", "--timeout", "3"], 2, "127.0.0.1:1"),
+        (["topic", "describe", "-b", closed_port()], 2, "TOPIC..."),
+        (["topic", "list", "-b", closed_port(), "--timeout", "3"], 2, closed_port()),
     ],
 )
 def test_failed_topic_command_prints_a_one_line_error_and_exits_nonzero(

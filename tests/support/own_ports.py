@@ -1,0 +1,38 @@
+"""Pytest plugin that keeps tests without servers from connecting to anything that they do not own."""
+
+from __future__ import annotations
+
+import errno
+import socket
+from collections.abc import Iterator
+from typing import Final
+
+import pytest
+
+from tests.support import patience
+
+FIRST_FREE_PORT: Final = 10_000
+"""The system assigns no lower port, so a lower one may belong to a real service, such as the developer's Kafka."""
+
+
+def is_own(host: str, port: int) -> bool:
+    return (host in ("::1", "localhost") or host.startswith("127.0.0.")) and port >= FIRST_FREE_PORT
+
+
+@pytest.fixture(autouse=True)
+def refused_addresses(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[tuple[str, int]]]:
+    """Refuse a connection to any other address, and fail the test. Child processes are not covered."""
+    refused: list[tuple[str, int]] = []
+    connect = socket.socket.connect
+
+    def connect_if_own(self: socket.socket, address) -> None:
+        if isinstance(address, tuple) and not is_own(*address[:2]):
+            refused.append(address[:2])
+            raise ConnectionRefusedError(errno.ECONNREFUSED, "Connection refused")
+        connect(self, address)
+
+    if not patience.uses_servers:
+        monkeypatch.setattr(socket.socket, "connect", connect_if_own)
+    yield refused
+    if refused:
+        pytest.fail(f"the test does not own {sorted(set(refused))}. Use closed_port() or a stub server")
