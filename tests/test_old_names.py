@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.changes.operation import Operation
+from ktui.adapters.common.addresses import parse_addresses
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.actions.command import Command, HelpGroup
@@ -135,15 +136,31 @@ def test_deprecated_method_alias_calls_the_subclass_override() -> None:
     assert Derived.wish is Derived.retry_now
 
 
-def test_python_api_is_backward_compatible_with_earlier_releases() -> None:
-    releases = sorted(RELEASED.with_name("released_api").glob("*.json.gz"))
-    tool = Path(__file__).parent / "tools" / "released_api.py"
+def test_python_api_is_backward_compatible_and_fully_recorded() -> None:
     done = subprocess.run(
-        [sys.executable, tool, "check", *releases], capture_output=True, text=True, check=False
+        [sys.executable, released_api.__file__, "check"], capture_output=True, text=True, check=False
     )
 
-    assert len(releases) >= 3
-    assert (done.stdout.splitlines(), done.stderr, done.returncode) == ([], "", 0)
+    assert (done.stderr.splitlines(), done.returncode) == ([], 0)
+
+
+@pytest.mark.parametrize(
+    ("command", "parameters", "error"),
+    [("check", None, "private"), ("check", ["text"], "requires"), ("add", ["words", "what"], "instead of")],
+    ids=["unrecorded name", "new required parameter", "a break cannot be recorded"],
+)
+def test_api_check_fails_for_an_unrecorded_or_broken_name(
+    command, parameters, error, monkeypatch, tmp_path
+) -> None:
+    path = "ktui.adapters.common.addresses:parse_addresses"
+    signature = {"positional": parameters, "keyword": [], "required": parameters}
+    monkeypatch.setattr(released_api, "ADDED", tmp_path / "added.jsonl")
+    monkeypatch.setattr(released_api, "load", lambda: {path: signature} if parameters else {})
+    monkeypatch.setattr(
+        released_api, "public_api", lambda: [(path, released_api.signature_of(parse_addresses))]
+    )
+    with pytest.raises(SystemExit, match=error):
+        released_api.main(command)
 
 
 @pytest.mark.parametrize("name", ["is_seen", "ChangeEvidence.is_seen", "ktui.adapters.changes.evidence"])

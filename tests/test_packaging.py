@@ -96,28 +96,40 @@ def old_terms(node: ast.AST) -> list[str]:
     return [name for name in names if OLD_TERMS.search(name) and name not in STORED_FIELDS]
 
 
+def private_names(node: ast.ImportFrom) -> Iterator[str]:
+    """Yield the private names that a statement imports from one of ktui's modules. A package holds only modules."""
+    for alias in node.names:
+        if (
+            re.match("_[^_]", alias.name)
+            and ROOT.joinpath("src", *node.module.split(".")).with_suffix(".py").exists()
+        ):
+            yield f"{node.module}.{alias.name}"
+
+
 class Outline(NamedTuple):
     imports: set[str]
     """The top-level names that the file imports."""
     long_functions: list[str]
     lacks_docstring: bool
     old_terms: list[str]
+    private_imports: set[str]
 
 
 @cache
 def outline(path: Path) -> Outline:
     """Parse a file once for all the tests below, and keep no syntax tree."""
     tree = ast.parse(path.read_text())
-    imports, long_functions, terms = set(), [], []
+    imports, long_functions, terms, private = set(), [], [], set()
     for node in statements(tree):
         terms += old_terms(node)
         if isinstance(node, ast.Import):
             imports.update(alias.name.split(".")[0] for alias in node.names)
         elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
             imports.add(node.module.split(".")[0])
+            private.update(private_names(node))
         elif isinstance(node, FUNCTIONS) and (lines := node.end_lineno - node.lineno + 1) > 50:
             long_functions.append(f"{in_repository(path)}:{node.lineno} {node.name} has {lines} lines")
-    return Outline(imports, long_functions, bool(tree.body) and not ast.get_docstring(tree), terms)
+    return Outline(imports, long_functions, bool(tree.body) and not ast.get_docstring(tree), terms, private)
 
 
 def test_package_imports_only_the_standard_library_and_declared_dependencies() -> None:
@@ -131,6 +143,12 @@ def test_package_imports_only_the_standard_library_and_declared_dependencies() -
 def test_no_function_exceeds_50_lines() -> None:
     files = [*PACKAGE, *TESTS, ROOT / "dev.py"]
     assert [function for path in files for function in outline(path).long_functions] == []
+
+
+def test_private_functions_and_classes_are_used_only_in_their_own_files() -> None:
+    """To share one, move it to a private module and drop its underscore. The list of exceptions may only shrink."""
+    exceptions = (ROOT / "tests/support/shared_private_names.txt").read_text().split()
+    assert {name for path in PACKAGE for name in outline(path).private_imports} == set(exceptions)
 
 
 def test_every_module_has_a_docstring() -> None:

@@ -1,7 +1,7 @@
 """A terminal UI and CLI for operating Apache Kafka clusters, with KRaft or ZooKeeper.
 
-The intended interfaces are the command line, its JSON output and the stored files. The public Python names of 0.1.0
-and 0.2.0 keep working too. Names that were added later are internal.
+The intended interfaces are the command line, its JSON output and the stored files. Public Python names keep working
+too. A name is public if no part of its dotted path starts with an underscore, and it is not a module-level constant.
 """
 
 import sys

@@ -1,10 +1,12 @@
-"""Record the public Python API of a release, and find what the current code breaks.
+"""Record the public Python API, and find what the current code breaks or adds.
 
     PYTHONPATH=CHECKOUT/src python tests/tools/released_api.py record FILE.json.gz
-    python tests/tools/released_api.py check FILE.json.gz...
+    python tests/tools/released_api.py check
+    python tests/tools/released_api.py add
     python tests/tools/released_api.py find NAME
 
 The API consists of modules, type aliases, functions, classes, their members and their parameters, but not constants.
+`record` saves that of a release, and `add` saves the later additions as text, so that a reviewer sees them.
 """
 
 from __future__ import annotations
@@ -26,6 +28,7 @@ from pathlib import Path
 import ktui
 
 RECORDED = Path(__file__).parents[1] / "support/released_api"
+ADDED = RECORDED / "added.jsonl"
 Signature = dict[str, list[str]]
 
 
@@ -117,19 +120,35 @@ def breakage(path: str, released: Signature | None) -> str | None:
     return None
 
 
-def load(*files: str | Path) -> dict[str, Signature | None]:
+def load() -> dict[str, Signature | None]:
     api = {}
     # The later release wins where two disagree, as they do about the order of `PollState`'s fields.
-    for file in files:
-        api |= json.loads(gzip.decompress(Path(file).read_bytes()))
-    return api
+    for file in sorted(RECORDED.glob("*.json.gz")):
+        api |= json.loads(gzip.decompress(file.read_bytes()))
+    return api | load_added()
+
+
+def load_added() -> dict[str, Signature | None]:
+    return dict(map(json.loads, ADDED.read_text().splitlines()))
+
+
+def broken(recorded: dict[str, Signature | None]) -> list[str]:
+    return [
+        f"{path} {problem}" for path, released in recorded.items() if (problem := breakage(path, released))
+    ]
+
+
+def unrecorded(recorded: dict[str, Signature | None]) -> dict[str, Signature | None]:
+    """Return the public names that are new, or whose parameters differ from the recorded ones."""
+    return {
+        path: current for path, current in public_api() if path not in recorded or current != recorded[path]
+    }
 
 
 def find(name: str) -> list[str]:
     """Return the released paths that contain a name, which may be qualified with its class or module."""
     dotted = f".{name}.".replace(":", ".")
-    paths = load(*sorted(RECORDED.glob("*.json.gz")))
-    return [path for path in paths if dotted in f".{path}.".replace(":", ".")]
+    return [path for path in load() if dotted in f".{path}.".replace(":", ".")]
 
 
 def main(command: str, *files: str) -> None:
@@ -143,9 +162,17 @@ def main(command: str, *files: str) -> None:
             sys.exit(f"{name} is not a released name")
         sys.stdout.write("".join(f"{path}\n" for path in found))
         return
-    for path, released in load(*files).items():
-        if problem := breakage(path, released):
-            sys.stdout.write(f"{path} {problem}\n")
+    recorded = load()
+    if problems := broken(recorded):  # Recording a changed signature must not excuse a break.
+        sys.exit("\n".join(problems))
+    new = unrecorded(recorded)
+    if command == "add":
+        ADDED.write_text("".join(f"{json.dumps(entry)}\n" for entry in sorted((load_added() | new).items())))
+    elif new:
+        advice = (
+            "Make these names or their new parameters private, or run `released_api.py add` to support them:"
+        )
+        sys.exit("\n".join([advice, *new]))
 
 
 if __name__ == "__main__":
