@@ -55,6 +55,9 @@ class DrawThrottle:
 
     def draw_now(self, *, is_late: bool = False) -> None:
         """Draw immediately, ignoring the interval. Unless `is_late`, move the interval back towards normal."""
+        if self._timer is not None:  # This redraw replaces the scheduled one.
+            self._timer.stop()
+            self._timer = None
         is_too_fast = self._draw()
         self._drawn_at = self._clock()
         if not is_late:

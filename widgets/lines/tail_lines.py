@@ -152,8 +152,8 @@ class TailLines(Widget, can_focus=True):
     @property
     def is_racing(self) -> bool:
         """Return whether more than a screenful of lines has arrived since this property was last read."""
-        previous_end, self._drawn_end = self._drawn_end, self._shown.end
-        return self._shown.end - previous_end > self.size.height > 0
+        previous_end, self._drawn_end = self._drawn_end, self._newest.end
+        return self._newest.end - previous_end > self.size.height > 0
 
     @property
     def cursor(self) -> int | None:

@@ -272,7 +272,7 @@ class TailView(View):
             self._pacing.request_draw()
 
     def _draw(self) -> bool:
-        """Draw the newest snapshot, and return whether all the visible lines were replaced."""
+        """Draw the newest snapshot, and return whether more than a screenful of records has arrived."""
         run = self._run
         snapshot = run.take() if run is not None else None
         if snapshot is not None:
