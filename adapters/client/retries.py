@@ -1,4 +1,9 @@
-"""The rules for which failed requests may be sent again, and for how long."""
+"""The rules for which failed requests may be sent again, and for how long.
+
+A read is retried when a leader or coordinator moves, a coordinator is loading, or a broker throttles it. Changes to
+a group are idempotent, so they also follow a moving coordinator. NOT_COORDINATOR and COORDINATOR_NOT_AVAILABLE can
+follow an append, so if no later attempt succeeds, the response counts as lost.
+"""
 
 from __future__ import annotations
 

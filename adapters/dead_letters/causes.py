@@ -1,4 +1,8 @@
-"""Counts the dead letters in a topic by failure cause."""
+"""Counts the dead letters in a topic by failure cause.
+
+ktui takes the root cause from the last `Caused by:` line of the stack trace, or from Quarkus's cause headers.
+Numbers and IDs become `#`, as does quoted input in the root cause's message.
+"""
 
 from __future__ import annotations
 

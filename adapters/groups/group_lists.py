@@ -4,6 +4,8 @@ Each broker lists the groups that it coordinates. During a coordinator change, a
 seconds: the old coordinator is gone and the new one is still loading. A missing group is therefore dropped only
 after every broker has responded to a newer request, and never while its partition of `__consumer_offsets` is
 offline.
+
+If a coordinator goes down, its groups stay in the list until all other brokers have been queried.
 """
 
 from __future__ import annotations

@@ -1,4 +1,10 @@
-"""Schedules the polling of groups that are not visible, so that their lag history exists when a screen opens."""
+"""Schedules the polling of groups that are not visible, so that their lag history exists when a screen opens.
+
+Committed offsets are polled every 10 s for new groups, and for groups that have members but are not progressing.
+Other groups that are not visible are polled in rotation, every 20 s to 1 min. The interval grows with the number of
+groups, and exceeds a minute above 15,000 partitions. The console polls a group once a minute if it has no members,
+no new commits and only idle topics.
+"""
 
 from __future__ import annotations
 

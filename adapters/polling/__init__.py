@@ -24,4 +24,11 @@ queried separately (`each_controller.py`).
 
 A one-off command requests all topics before it imports the code that decodes the response (`head_start.py`).
 While the metadata log is followed, brokers are not polled for the data that it holds (`log_coverage.py`).
+
+After 30 s without a change, the console polls the metadata and end offsets of topics that are not visible every 3 s
+instead of every second. A change, a failed request or a refresh restores the full rate. Brokers, controllers and
+visible topics are always polled every second, and so is at least one topic per leader. `ktui watch` and `ktui
+record` never slow down.
+
+If Metadata responses exceed 100 kB, ktui slows down to 100 kB/s, but polls at least every 5 s.
 """

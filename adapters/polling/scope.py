@@ -1,4 +1,9 @@
-"""The part of a cluster that a command needs. Pollers outside the scope are not started."""
+"""The part of a cluster that a command needs. Pollers outside the scope are not started.
+
+`topic describe`, `group describe` and `produce` read only the topics that they need. With more than 12 brokers,
+`topic describe` contacts only those that hold the topic's replicas. All topics are still read with `--live-log` or
+`--zookeeper`, to suggest a mistyped name, and for groups and internal topics before Kafka 3.1.
+"""
 
 from __future__ import annotations
 

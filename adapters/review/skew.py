@@ -1,4 +1,9 @@
-"""The rule for skewed partitions. It counts recent records, because sizes mislead after partitions were added."""
+"""The rule for skewed partitions. It counts recent records, because sizes mislead after partitions were added.
+
+A topic is `skewed` if one partition receives at least twice the mean, with at least 100 records per partition. This
+must hold for the last hour, the last day and the last five minutes, as far as each has enough records. If
+`retention.bytes` has deleted records of the last hour, the period that all partitions retain takes its place.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,12 @@
 """ktui's verdicts under seeded network partitions, in the manner of Jepsen.
 
 `tests/support/partitions/combinations.py` chooses the faults, and `invariants.py` beside it judges the outputs.
+
+Three brokers and three controllers or ZooKeeper servers run in a network namespace. Each combination cuts links
+among them and ktui, and sometimes kills a node. An independent client queries every node and records the
+acknowledged writes. Once Kafka has reacted, the test checks `status`, `topic describe`, `broker safe-to-stop`,
+`topic backup`, `tail` and a running `watch` through each reachable broker. Half of the combinations add `-z` or
+`--live-log`.
 """
 
 from __future__ import annotations

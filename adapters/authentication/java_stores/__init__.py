@@ -6,4 +6,7 @@ certificates.
 
 The PKCS12 loader of `cryptography` is not used because it returns only one key, takes only one password, and has no
 limit on iteration counts.
+
+ktui spends at most 5 million key derivation iterations on opening a store, and the same number on decrypting its
+keys.
 """

@@ -1,4 +1,8 @@
-"""Plans the moves that even out the brokers' disks, and runs them throttled and in batches."""
+"""Plans the moves that even out the brokers' disks, and runs them throttled and in batches.
+
+The planner (`placement/`) runs on a thread. Applying the plan hands its moves to `reassignments/batched/`, whose
+journal lets another process resume or cancel them. `tui/text/disk_chart.py` draws any plan that sets `disks`.
+"""
 
 from __future__ import annotations
 

@@ -8,6 +8,15 @@ Once a broker has found a batch, however, it sends the bytes after it as they ar
 therefore shows what is really in a hole, and the index leads to the batches beyond the damage.
 
 An inspection does no I/O. It yields probes and receives their results, so that partitions can share requests.
+
+No fetch reveals a segment that is missing, or is cut off between two batches or within its first. Nor does one
+reveal a segment's first batch that claims offsets below the segment or the start of the log, or a length beyond a
+file without an index entry (usual below 4 KiB). The same goes for a batch whose offsets are too low and straddle
+the start of the log, so that the broker skips the batch before it.
+
+Compaction can hide two more cases. A batch whose offsets have moved into a hole is read at the wrong offsets. A
+first batch that claims a length beyond the file is missed if the second half of the skipped offsets was compacted
+away, or only the last of them if the next batch exceeds 64 KiB.
 """
 
 from __future__ import annotations

@@ -2,6 +2,11 @@
 
 A broker responds in order, so a slow request holds up those behind it. They are then sent again on their own lanes,
 which no longer share this broker's connection. Near the cluster, waiting for an idle connection costs less than that.
+
+One-shot commands, whose pool has `shares_connections`, do this from 50 ms away, and the console only for its first
+Metadata request. Requests that can block are never pipelined. Nor are changes, except for a non-transactional
+InitProducerId, which is harmless to repeat. `tests/tui/cli/test_round_trips.py` pins the main commands' round
+trips.
 """
 
 from __future__ import annotations

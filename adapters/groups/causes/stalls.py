@@ -1,4 +1,9 @@
-"""Detects stalled partitions, and whether their member is busy with other partitions. Does no I/O."""
+"""Detects stalled partitions, and whether their member is busy with other partitions. Does no I/O.
+
+Because clocks can differ, ktui must also observe an unusually long pause itself. If a member has stopped on all its
+partitions, ktui reports the partition that the member consumed last. If a member has never committed, it counts as
+stuck only if records have arrived since the partition was assigned to it.
+"""
 
 from __future__ import annotations
 

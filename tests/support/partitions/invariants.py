@@ -1,6 +1,11 @@
 """What ktui must never say about a partitioned cluster. Each check yields its violations.
 
 ktui is excused only from what no node within its reach could know. `Evidence` defines those exceptions.
+
+It must never report a healthy cluster while a broker is dropped or a write fails, call a partition offline that
+accepts writes, or blame a healthy node if fewer others explain the broken links. Nor may it call a read complete
+that lacks an acknowledged record, call a stop safe that would block writes or lose the quorum, answer "unknown"
+while it reaches a majority, or report a problem after Kafka has recovered.
 """
 
 from __future__ import annotations

@@ -1,4 +1,10 @@
-"""Decides whether a blocking request may be sent, and waits for its response after the caller has given up."""
+"""Decides whether a blocking request may be sent, and waits for its response after the caller has given up.
+
+At exit, ktui waits up to 2 seconds for outstanding responses. After an unanswered request, a broker gets requests
+again if the response arrives late, or if the sender sees its topic creation, new partitions or topic deletion take
+effect. It also does if the request went to its advertised address and it now reports another controller or set of
+brokers, or if ZooKeeper or another broker confirms, at least 20 seconds later, that it is still registered.
+"""
 
 from __future__ import annotations
 

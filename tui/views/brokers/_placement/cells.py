@@ -1,4 +1,9 @@
-"""Draws the cells and the legend of the placement map. Every role has its own symbol, so color is optional."""
+"""Draws the cells and the legend of the placement map. Every role has its own symbol, so color is optional.
+
+If a topic's partitions fit in a column, each has the same position in every column. Otherwise, the symbols are
+sorted by state. If the replicas do not fit either, they become a bar of leaders (`━`) and in-sync followers (`─`),
+scaled to the row's fullest cell. A failed replica always gets a symbol, however small its share.
+"""
 
 from __future__ import annotations
 
