@@ -14,7 +14,7 @@ from ktui.adapters.client.types import OffsetAndTimestamp
 from ktui.adapters.common.errors import AdapterError
 
 WHY_UNKNOWN: Final = "no leader responded at the start, so new records with older timestamps may be missing"
-_LATE_AFTER_FAILURE_S: Final = 1.0
+LATE_AFTER_FAILURE_S: Final = 1.0
 _LATE_AFTER_S: Final = 5.0
 """The delay at which even a first response is late. Connecting to a distant broker takes a few seconds."""
 _CLOCK_SKEW_MS: Final = 5_000
@@ -33,7 +33,7 @@ class TailBeginning:
 
     def is_late(self, listed_at: float, *, has_failed: bool) -> bool:
         """Return whether an end offset that was listed at this loop time is too recent to be the start."""
-        return listed_at - self._loop_time > (_LATE_AFTER_FAILURE_S if has_failed else _LATE_AFTER_S)
+        return listed_at - self._loop_time > (LATE_AFTER_FAILURE_S if has_failed else _LATE_AFTER_S)
 
 
 def earlier_end(result: TimeResult, end: int | AdapterError) -> int | AdapterError:

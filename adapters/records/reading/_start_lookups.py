@@ -10,10 +10,12 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import sliding_timeout
+from ktui.adapters.records.reading._late_start import LATE_AFTER_FAILURE_S
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.lookup import TopicLookup
 from ktui.adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
 from ktui.adapters.records.reading.positioning import begin_positioning, position_cursors
+from ktui.adapters.records.tail_start import Latest
 
 _FIRST_RESPONSE_WAIT_S: Final = 0.2
 """How long a leader may be overdue if it has not responded to any request, even to a handshake."""
@@ -40,6 +42,11 @@ class StartLookups:
     @property
     def is_idle(self) -> bool:
         return all(task.done() for task in self._running)
+
+    @property
+    def is_awaited(self) -> bool:
+        """Whether a first attempt is running and not yet overdue."""
+        return bool(self._awaited())
 
     async def cancel_obsolete(self) -> bool:
         """Cancel the lookups whose leader or start position has changed, and return whether there were any."""
@@ -116,7 +123,7 @@ class StartLookups:
         is_unavailable = now >= self._silent_at(lookup, SILENCE_TIMEOUT_S)
         for cursor in lookup.cursors:
             if cursor.trouble is None:
-                cursor._is_overdue = is_overdue
+                cursor._is_overdue |= is_overdue  # A late handshake does not make its offsets timely.
                 if is_unavailable:
                     cursor.trouble = f"broker {lookup.leader} is not responding"
                     self._context.is_dirty = True
@@ -127,8 +134,11 @@ class StartLookups:
         spec = self._context.spec
         is_alive = self._heard_at(lookup.leader) >= lookup.started_at - _FIRST_RESPONSE_WAIT_S
         # With a limit or a query, the order of the records can change the result.
-        is_patient = is_alive or spec.max_records is not None or not spec.query.is_plain
-        return self._silent_at(lookup, SILENCE_TIMEOUT_S if is_patient else _FIRST_RESPONSE_WAIT_S)
+        if is_alive or spec.max_records is not None or not spec.query.is_plain:
+            return self._silent_at(lookup, SILENCE_TIMEOUT_S)
+        # A leader that joined sooner would start at its current end, and skip what was written meanwhile.
+        wait_s = LATE_AFTER_FAILURE_S if isinstance(spec.start, Latest) else _FIRST_RESPONSE_WAIT_S
+        return self._silent_at(lookup, wait_s)
 
     def _silent_at(self, lookup: _Lookup, silence_s: float) -> float:
         """Return the loop time at which a leader will have been silent this long, excluding distance and logins."""

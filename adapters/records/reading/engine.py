@@ -413,7 +413,7 @@ class TailEngine:
         )
         has_more = context.is_delivering or has_backlog
         state = TailState.STARTING
-        if is_positioned:
+        if is_positioned and not (context.state is TailState.STARTING and self._starts.is_awaited):
             state = TailState.READING if has_more else TailState.WAITING
         if state is not context.state:
             context.state, context.is_dirty = state, True

@@ -11,7 +11,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.records._account import GapKind
 from ktui.adapters.records.reading.start import start_tail
 from ktui.adapters.records.search.start import start_search
-from ktui.adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.tail_snapshot import StopReason, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LATEST, LastRecords, Since
 from tests.support.clusters.wired_cluster import WiredCluster
@@ -99,11 +99,13 @@ def test_search_reads_healthy_leaders_before_a_hung_one_times_out(cluster, run):
     run(scenario())
 
 
-def test_records_written_before_an_overdue_leader_responds_are_not_skipped(cluster, run):
+@pytest.mark.parametrize(("handshake_s", "lookup_s"), [(0.6, 0), (1.5, 0), (1.5, 0.2), (0, 1), (0, 3)])
+def test_records_written_once_the_tail_is_waiting_are_not_skipped(cluster, run, handshake_s, lookup_s):
     async def scenario():
-        delay(cluster, ApiKey.API_VERSIONS, 1.5)
+        delay(cluster, ApiKey.API_VERSIONS, handshake_s)
+        delay(cluster, ApiKey.LIST_OFFSETS, lookup_s)
         tail = await start_tail(cluster, TailSpec("t", LATEST))
-        await until(tail, lambda view: any(place.position for place in view.places))
+        await until(tail, lambda view: view.state is TailState.WAITING)
         for log in cluster.topics["t"]:
             log.append_at(time.time_ns() // 1_000_000)
         await until(tail, lambda view: offsets(view) == [[3]] * 3)
