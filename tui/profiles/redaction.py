@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from typing import Final
 
+from ktui.tui.profiles._url_logins import redact_url_logins
+
 _SECRET: Final = re.compile(
     r"""(?:(?<![\w."'-])(?>[\w."'-]*(?:password|secret|jaas|keystore\.key|key\.pem|token))[\w."'-]*+|\b(?:command|alerts)["']?|\bvia["']?(?!\s*=\s*["'](?:ssh|socks5h?|http):))\s*=\s*(?P<value>.*)""",
     re.IGNORECASE,
@@ -28,7 +30,6 @@ _SAFE_KEYS: Final = frozenset({
 })  # fmt: skip
 """The client settings that may be shown. All others are redacted, because a misspelled name may hold a password."""
 _SOURCE: Final = re.compile(r"\{\s*(?:env|file|prompt)\s*=[^{}]*\}\s*(?:#.*)?$")
-_URL_LOGIN: Final = re.compile(r"\b(?P<scheme>\w++://)[^/\s\"']+@")
 _MULTILINE_START: Final = re.compile(r"""(?:\{\s*command\s*=\s*)?(?P<mark>\"{3}|'{3}|\[)(?P<rest>.*)""")
 """The start of a value that can span several lines."""
 _MULTILINE_ENDS: Final = {
@@ -57,7 +58,7 @@ def redact_config(text: str) -> str:
         if match is not None and not _SOURCE.match(match["value"]):
             end = _multiline_terminator(match["value"])
             line = line[: match.start("value")] + "***"
-        lines.append(_URL_LOGIN.sub(r"\g<scheme>***@", line))
+        lines.append(redact_url_logins(line))
     return "\n".join(lines) + "\n"
 
 

@@ -25,6 +25,7 @@ from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.log import default_log_path
 from ktui.tui.cli.options import connection_options, has_address
 from ktui.tui.cli.printing import print_lines
+from ktui.tui.profiles._url_logins import redact_url_logins
 from ktui.tui.profiles.config import config_path, read_config
 from ktui.tui.profiles.redaction import redact_config
 
@@ -200,12 +201,11 @@ def _report_withheld(cluster_id: str, emit: LinePrinter, *, retry: bool) -> None
 def _redacted_config() -> str:
     """Return the text of `config.toml` without secrets, or a comment that says why it is omitted."""
     try:
-        read_config(
-            config_path()
-        )  # A syntax error or a misspelled name could hide a secret from the redaction.
+        # A syntax error or a misspelled name could hide a secret from the redaction.
+        read_config(config_path())
         return redact_config(read_text(config_path(), otherwise="latin-1"))
     except ConfigError as error:
-        return f"# Omitted: {error}\n"
+        return redact_url_logins(f"# Omitted: {error}\n")
 
 
 def _log_path() -> Path:
@@ -223,7 +223,7 @@ def _write_bundle(bundle: Path, printed: list[str]) -> None:
     """
     try:
         with zipfile.ZipFile(bundle, "w", zipfile.ZIP_DEFLATED) as archive:
-            archive.writestr("doctor.txt", "\n".join(map(click.unstyle, printed)) + "\n")
+            archive.writestr("doctor.txt", redact_url_logins("\n".join(map(click.unstyle, printed)) + "\n"))
             if config_path().exists():
                 archive.writestr("config.toml", _redacted_config())
             if (path := _log_path()).exists():

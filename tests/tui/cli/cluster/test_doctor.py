@@ -198,6 +198,7 @@ def test_support_bundle_contains_the_doctor_output_and_redacted_settings(tmp_pat
     ("setting", "cause", "has_config"),
     [
         ('client.sasl.password "hunter2"', "line 3", False),
+        ('bootstrap_controllers = "kafka://alice:hunter2@127.0.0.1:x"', "bootstrap_controllers", False),
         ('passwort = "hunter2"', "passwort", False),
         ('command_config = "absent.properties"', "absent.properties", True),
     ],
