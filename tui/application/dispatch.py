@@ -353,9 +353,10 @@ class CommandDispatcher:
         """Navigate to a location and keep the current one in the history, unless both are tabs of one page."""
         try:
             load_view_class(place.screen)
-        except (
-            ImportError
-        ) as error:  # For example, after an upgrade. A crash would interrupt running changes.
+            if SCREENS[place.screen].choice:
+                load_view_class(place.screen, is_choice=True)
+        except ImportError as error:
+            # For example, after an upgrade. A crash would interrupt running changes.
             self._host.refuse(log_unexpected_error(error, f"the {SCREENS[place.screen].label} screen"))
             return
         stack, page = self._host.page_stack, page_at(place)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from unittest.mock import Mock
 
 import pytest
 
@@ -10,17 +11,33 @@ from tests.tui.builders import small
 from tests.tui.harness import console
 
 
+@pytest.mark.parametrize(
+    ("command", "module"), [("upgrade", "upgrade.view"), ("dead-letters", "dead_letters.choice")]
+)
 async def test_a_screen_that_cannot_be_imported_is_reported_and_the_console_keeps_running(
-    monkeypatch: pytest.MonkeyPatch,
+    monkeypatch: pytest.MonkeyPatch, command: str, module: str
 ) -> None:
-    monkeypatch.setitem(sys.modules, "ktui.tui.views.upgrade.view", None)
+    monkeypatch.setitem(sys.modules, f"ktui.tui.views.{module}", None)
     async with console(small()) as ui:
         before = ui.app.page_stack.here
         await ui.press("colon")
-        await ui.type("upgrade")
+        await ui.type(command)
         await ui.press("enter")
         (notification,) = ui.app._notifications
         assert "ModuleNotFoundError" in notification.message
         assert ui.app.page_stack.here == before
+        await ui.press("2")
+        assert ui.app.page_stack.here.screen == "brokers"
+
+
+async def test_the_console_keeps_running_if_the_operations_for_the_reference_cannot_be_imported(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("ktui.tui.views.help.view.permissions_lines", Mock(side_effect=ModuleNotFoundError))
+    async with console(small()) as ui:
+        await ui.press("question_mark")
+        await ui.press("tab")
+        (notification,) = ui.app._notifications
+        assert "ModuleNotFoundError" in notification.message
         await ui.press("2")
         assert ui.app.page_stack.here.screen == "brokers"

@@ -12,6 +12,7 @@ from textual.binding import Binding, BindingType
 from textual.screen import Screen
 
 from ktui.tui.text.sanitise import safe
+from ktui.tui.tty.unexpected_errors import log_unexpected_error
 from ktui.tui.views.help._actions import Action, search
 from ktui.widgets.bars.key_bar import KeyBar
 from ktui.widgets.bars.status_line import StatusLine
@@ -112,7 +113,11 @@ class ActionMenu(SafeModalScreen[str | None]):
 
     def action_reference(self) -> None:
         self.dismiss()
-        self.app.push_screen(self._reference())
+        try:
+            self.app.push_screen(self._reference())
+        except ImportError as error:
+            # For example, after an upgrade. A crash would interrupt running changes.
+            self.app.notify(log_unexpected_error(error, "the reference"), severity="error", markup=False)
 
     def action_palette(self) -> None:
         self.dismiss()
