@@ -30,7 +30,7 @@ class InternalTopicsPoller(Poller):
     def __init__(self, state: PollState, snapshot: Callable[[], ClusterSnapshot]) -> None:
         super().__init__(state)
         self._snapshot = snapshot
-        self._checked: tuple[list[str], list[int], int] | None = None
+        self._checked: tuple[list[str], list[int], int, set[str]] | None = None
         self._due_at = -inf
         self.is_on_demand = False
         """Set for commands, which call `check` themselves if they need the result."""
@@ -54,11 +54,12 @@ class InternalTopicsPoller(Poller):
         missing = [name for name in REPLICATION_SETTINGS if snapshot.topics.get(name) is None]
         # Brokers that are down count: they are a problem of their own, and no reason to lower a setting.
         count = max(len(up), len(snapshot.brokers))
-        if (missing, up, count) == self._checked and monotonic() < self._due_at:
+        silent = set(self.state.fault_locations(VERSIONS))
+        if (missing, up, count, silent) == self._checked and monotonic() < self._due_at:
             return
-        self._checked = missing, up, count
+        self._checked = missing, up, count, silent
         try:
-            reasons = await self._fetch_reasons(missing, count) if missing else {}
+            reasons = await self._fetch_reasons(missing, count, silent) if missing else {}
         except (ConnectError, NoResponseError):
             self._due_at = monotonic() + RECHECK_FAULT_S
             return
@@ -69,9 +70,8 @@ class InternalTopicsPoller(Poller):
             self.state.set_fault(INTERNAL_TOPIC, topic, reason, kind=FailureKind.OTHER)
         self.state.clear_faults_except(INTERNAL_TOPIC, reasons)
 
-    async def _fetch_reasons(self, missing: list[str], count: int) -> dict[str, str]:
+    async def _fetch_reasons(self, missing: list[str], count: int, silent: set[str]) -> dict[str, str]:
         """Return why each missing internal topic cannot be created with `count` brokers, by topic name."""
-        silent = self.state.fault_locations(VERSIONS)
         broker = min(
             self.state.nearest_first(self.state.up),
             key=lambda broker_id: broker_location(broker_id) in silent,

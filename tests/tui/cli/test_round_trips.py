@@ -25,6 +25,7 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords
 from ktui.adapters.records.writing.lines import TextLineParser
 from ktui.tui.cli.changes.run_change import change_cluster
+from ktui.tui.cli.cluster.status import _run_status
 from ktui.tui.cli.groups.listing import list_groups
 from ktui.tui.cli.groups.reading import describe_groups
 from ktui.tui.cli.records.produce_runner import produce_lines
@@ -59,6 +60,19 @@ def one_input_line() -> Iterator[None]:
 def produce(cluster: SimulatedCluster) -> Any:
     lines = TextLineParser(None, None, (), 0)
     return produce_lines(cluster.target, "orders", lines, largest_record=1_000, as_json=True)
+
+
+@pytest.mark.parametrize("factor", [3, 4])
+def test_status_takes_five_round_trips_including_the_check_of_missing_internal_topics(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], factor: int
+) -> None:
+    configs = [{"name": "offsets.topic.replication.factor", "value": str(factor), "config_source": 4}]
+    cluster.overrides[1, ApiKey.DESCRIBE_CONFIGS] = {
+        "results": [{"resource_type": 4, "resource_name": "1", "configs": configs}]
+    }
+    result = cluster.run(_run_status(cluster.target, as_json=True, limit=None, watch_s=None), monkeypatch)
+    assert (result, cluster.counts()["DescribeConfigs"]) == ((0, 5), 4)
+    assert (OFFSETS_TOPIC in capfd.readouterr().out) == (factor > 3)
 
 
 def test_topic_list_takes_five_round_trips(

@@ -55,9 +55,7 @@ async def check_status(
     from ktui.adapters.groups.snapshot import EMPTY_GROUPS
 
     connectors_task = None if not target.connect else asyncio.create_task(_fetch_connectors(target))
-    snapshot = await cluster.with_reachability(await cluster.snapshot())
-    if snapshot.listener_fault is None:
-        snapshot = await _with_facts_for_advice(cluster, await cluster.with_internal_topics(snapshot))
+    snapshot = await _read_snapshot(cluster)
     connector_report = (
         None
         if connectors_task is None
@@ -68,6 +66,26 @@ async def check_status(
     return StatusReport(
         snapshot, connector_report, groups, watch.check(snapshot, groups, connectors, now=time.time())
     )
+
+
+async def _read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
+    """Return the snapshot with the results of all checks of the brokers and topics."""
+    from ktui.adapters.common.concurrency import _in_background
+
+    async def check_internal_topics_early() -> None:
+        if (first := await cluster._preliminary_snapshot(reading)) is not None:
+            await cluster.with_internal_topics(first)
+
+    with (
+        _in_background(cluster.snapshot()) as reading,
+        _in_background(check_internal_topics_early()) as early,
+    ):
+        snapshot = await cluster.with_reachability(await reading)
+        if snapshot.listener_fault is not None:
+            return snapshot
+        await early
+    # The early check is repeated only if the confirmed topics or brokers differ.
+    return await _with_facts_for_advice(cluster, await cluster.with_internal_topics(snapshot))
 
 
 async def _with_facts_for_advice(cluster: OpenCluster, snapshot: ClusterSnapshot) -> ClusterSnapshot:

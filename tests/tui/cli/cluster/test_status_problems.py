@@ -8,6 +8,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -89,6 +90,7 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
         yield cluster
 
+    cluster._preliminary_snapshot = AsyncMock(return_value=None)
     cluster.snapshot, cluster.with_reachability, cluster.with_internal_topics = (
         snapshot,
         with_reachability,

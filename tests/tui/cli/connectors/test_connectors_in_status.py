@@ -8,6 +8,7 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -53,6 +54,7 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: RespondingLink) -> dict[str,
     async def open_cluster(target: ConnectionConfig, **_: object) -> AsyncIterator[Any]:
         pool = SimpleNamespace(link=lambda *_, **__: members, address_of=KnownBrokers().address_of)
         yield SimpleNamespace(
+            _preliminary_snapshot=AsyncMock(return_value=None),
             with_internal_topics=with_reachability,
             with_reachability=with_reachability,
             snapshot=snapshot,
