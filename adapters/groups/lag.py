@@ -19,7 +19,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, StepTimer, step_chunks
-from ktui.adapters.groups.health import adjust_status, usual_pause_s
+from ktui.adapters.groups.health import FAR_BEHIND_S, adjust_status, usual_pause_s
 from ktui.adapters.groups.model import (
     CLOCK_SKEW_S,
     NO_THROUGHPUT,
@@ -493,7 +493,7 @@ def evaluate_status(
     has_time = samples.passed_s >= MIN_WINDOW_S
     if not is_held and (has_time or behind_s is not None) and _has_stopped(samples):
         return LagStatus.STOPPED
-    return _status_from_progress(samples) if has_time else None
+    return _status_from_progress(samples, behind_s) if has_time else None
 
 
 def downgrade_busy_stalls(parts: Sequence[GroupPartition]) -> Steps[tuple[GroupPartition, ...]]:
@@ -522,7 +522,7 @@ def downgrade_busy_stalls(parts: Sequence[GroupPartition]) -> Steps[tuple[GroupP
     return tuple(adjusted)
 
 
-def _status_from_progress(samples: Samples) -> LagStatus:
+def _status_from_progress(samples: Samples, behind_s: float | None) -> LagStatus:
     """Return OK, REWIND, STALLED or WARNING, depending on how the offset and lag changed in the window."""
     committed, lags = samples.committed, samples.lags
     if 0 in lags:
@@ -530,8 +530,20 @@ def _status_from_progress(samples: Samples) -> LagStatus:
     if any(map(gt, committed, committed[1:])):
         return LagStatus.REWIND
     if any(map(gt, lags, lags[1:])):
-        return LagStatus.OK
+        is_falling_behind = (behind_s or 0.0) >= FAR_BEHIND_S and _grows_across_commits(samples)
+        return LagStatus.WARNING if is_falling_behind else LagStatus.OK
     return LagStatus.STALLED if committed[0] == committed[-1] else LagStatus.WARNING
+
+
+def _grows_across_commits(samples: Samples) -> bool:
+    """Return whether the latest commit left more lag than the window's first commit, or than it began with.
+
+    The lag dips at every commit, however slow the consumer is. A commit falls between two samples, so the
+    earlier sample's end offset gives the least lag that it can have left.
+    """
+    committed = samples.committed
+    first, last = committed.count(committed[0]), committed.index(committed[-1])
+    return last > 0 and samples.ends[last - 1] - committed[last] > min(samples.lags[: first + 1])
 
 
 def _has_stopped(samples: Samples) -> bool:

@@ -14,6 +14,7 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.alerts import causes
+from ktui.adapters.alerts._lasting_lag import is_still_lagging
 from ktui.adapters.alerts.causes import NO_RESPONSE_YET
 from ktui.adapters.alerts.model import BLIND, Alert, Sighting
 from ktui.adapters.alerts.receivers import Receiver
@@ -220,6 +221,13 @@ class ClusterWatcher:
         ]
 
         def is_recovered(kind: str, subject: str | None) -> bool:
+            # A problem that is still listed keeps its alert anyway, and must be able to downgrade it.
+            detail = picture.groups.details.get(subject or "")
+            if (
+                is_still_lagging(kind, detail, self._limits)
+                and f"{kind}:{subject}" not in picture.problems.by_key
+            ):
+                return False
             hidden = self.sight.hidden_topics
             return unavailable_reason is None and causes.is_confirmed_recovered(
                 kind, subject, picture, watched_s, hidden

@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.alerts._lasting_lag import is_still_lagging
 from ktui.adapters.alerts.causes import (
     PENDING_PERIODS_S,
     is_confirmed_recovered,
@@ -24,11 +25,12 @@ from ktui.adapters.cluster.model import (
     ReadFailure,
 )
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
-from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.groups.model import LagStatus, Stall
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.latency.model import LatencySnapshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.transactions.model import TransactionsSnapshot
@@ -251,3 +253,20 @@ def test_topic_alert_resolves_if_the_topic_is_deleted_but_not_if_acls_hide_the_t
     assert not is_confirmed_recovered(
         ProblemKind.UNDER_MIN_ISR, "secret", cluster_state(small()), LONG_S, {"secret"}
     )
+
+
+@pytest.mark.parametrize(
+    ("kind", "behind_s", "stalled_s", "group", "is_firing"),
+    [
+        (ProblemKind.GROUP_BEHIND, 1800.0, 1.0, "g", True),
+        (ProblemKind.GROUP_BEHIND, 200.0, 1.0, "g", False),
+        (ProblemKind.GROUP_BEHIND, 1800.0, 1.0, "batch", False),
+        (ProblemKind.GROUP_STUCK, 1800.0, 50.0, "g", True),
+        (ProblemKind.GROUP_STUCK, 1800.0, 1.0, "g", False),
+    ],
+)
+def test_group_alert_outlasts_one_dip_or_commit(
+    kind: ProblemKind, behind_s: float, stalled_s: float, group: str, is_firing: bool
+) -> None:
+    dipped = part(0, 5, 900, status=LagStatus.OK, behind_s=behind_s, standing=Stall(stalled_s, None, True))
+    assert is_still_lagging(kind, detail(group, dipped), ProblemLimits((("batch", 3600.0),))) is is_firing

@@ -2,7 +2,14 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.groups.lag import Sample, Samples, count_lost_records, evaluate_samples, trend
+from ktui.adapters.groups.lag import (
+    Sample,
+    Samples,
+    count_lost_records,
+    evaluate_samples,
+    evaluate_status,
+    trend,
+)
 from ktui.adapters.groups.model import Committed, LagStatus
 
 
@@ -95,3 +102,10 @@ def test_records_count_as_lost_if_the_committed_offset_stays_below_the_log_start
     assert count_lost_records(Samples.of([overtaken(5, 20, 0), overtaken(20, 20, 5)])) == 0
     purges_what_it_has_read = [overtaken(5, 20, 0), overtaken(20, 35, 5), overtaken(35, 50, 10)]
     assert count_lost_records(Samples.of(purges_what_it_has_read)) is None
+
+
+@pytest.mark.parametrize("phase", range(15))
+@pytest.mark.parametrize(("rate", "status"), [(5, LagStatus.WARNING), (10, LagStatus.OK), (14, LagStatus.OK)])
+def test_dip_at_each_commit_does_not_hide_growing_lag(rate: int, status: LagStatus, phase: int) -> None:
+    history = [sample(at, rate * (at - at % 15), 12_000 + 10 * at) for at in range(phase, phase + 60, 4)]
+    assert evaluate_status(Samples.of(history), is_held=True, behind_s=1200.0, waits=False) is status

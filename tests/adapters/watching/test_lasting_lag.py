@@ -1,0 +1,28 @@
+"""A group's alert outlasts a brief improvement."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.groups.model import LagStatus, Stall
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from tests.adapters.watching.scripted_watcher import ScriptedWatcher, with_problems
+from tests.tui.group_builders import detail, listed, part, view
+
+
+def lagging(behind_s: float, stalled_s: float, *problems: Problem) -> ClusterState:
+    dipped = part(0, 5, 900, status=LagStatus.OK, behind_s=behind_s, standing=Stall(stalled_s, None, True))
+    return replace(with_problems(*problems), groups=view(listed("g"), details={"g": detail("g", dipped)}))
+
+
+@pytest.mark.parametrize("kind", [ProblemKind.GROUP_BEHIND, ProblemKind.GROUP_STUCK])
+def test_alert_resolves_only_after_a_lasting_recovery(kind: ProblemKind) -> None:
+    problem = Problem(kind, ProblemSubject(group="g"), Severity.AMBER)
+    with ScriptedWatcher() as watcher:
+        assert [alert.key for alert in watcher.show(lagging(1800, 400, problem), 400)] == [problem.key]
+        for stalled_s in range(0, 120, 10):
+            assert not watcher.show(lagging(1800, stalled_s), 10)
+        assert [alert.key for alert in watcher.show(lagging(5, 1), 90)] == [problem.key]
