@@ -131,11 +131,12 @@ class TailLineFormatter:
             [self.json_fields(record) for record in records],
             self.width - self._value_column_start,
         )
-        if self.columns and self._judged >= _SETTLED_SAMPLE_SIZE:
+        # A short screen never shows enough records to settle the choice.
+        if self.columns and self._judged >= min(_SETTLED_SAMPLE_SIZE, len(records)):
             self.columns = self.columns.widened(
                 [content for content in contents if content is not None], available
             )
-        elif not self.columns or len(records) > self._judged:
+        else:
             self._judged = len(records)
             keys = [self.decode_key(record).text for record in records]
             self.columns = choose_columns(list(zip(keys, contents, strict=True)), available)
