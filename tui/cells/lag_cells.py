@@ -110,13 +110,14 @@ def _owns_uncommitted(detail: GroupDetail) -> bool:
 
 
 def time_lag_cell(seen: GroupDetail | GroupPartition | None) -> TextRun:
-    """Format the age of the first unread record as a cell, with `?` if that record exists but its age is unknown."""
+    """Format the age of the first unread record as a cell, with `?` if that record may exist but its age is unknown."""
     if isinstance(seen, GroupDetail) and seen.is_partial:
         return TextRun(UNKNOWN, Tone.MUTED)
     if seen is None or (isinstance(seen, GroupDetail) and seen.parts == ()):
         return TextRun("", Tone.MUTED)
     if seen.behind_s is None:
-        has_lag_data = seen.lag is not None or seen.status is LagStatus.BEYOND_END
+        parts = (seen.parts or ()) if isinstance(seen, GroupDetail) else (seen,)
+        has_lag_data = seen.lag is not None or any(part.committed is not None for part in parts)
         return TextRun(UNKNOWN if has_lag_data else "", Tone.MUTED)
     text = "<1s" if 0 < seen.behind_s < 1 else age(seen.behind_s)
     text += "+" if seen.is_behind_at_least or (isinstance(seen, GroupDetail) and seen.uncommitted) else ""

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.groups.model import LagStatus
-from ktui.tui.cells.lag_cells import NONE, catch_up_cell, is_keeping_up, status_cell
+from ktui.tui.cells.lag_cells import NONE, catch_up_cell, is_keeping_up, status_cell, time_lag_cell
 from tests.tui.group_builders import detail, part
 
 
@@ -39,3 +39,9 @@ def test_group_is_not_keeping_up_while_an_assigned_partition_has_no_offset(is_as
     group = replace(group, uncommitted=(("orders", 1),))
     assert status_cell(group).text == ("lag unknown" if is_assigned else "keeping up")
     assert is_keeping_up(group) is not is_assigned
+
+
+def test_time_lag_is_unknown_if_the_end_offset_of_a_committed_partition_is_unknown() -> None:
+    unreachable = part(1, 100, None)
+    group = detail("billing", part(0, 100, 500, behind_s=60.0), unreachable)
+    assert [time_lag_cell(one).text for one in (group, unreachable, part(2, None, 5))] == ["?", "?", ""]
