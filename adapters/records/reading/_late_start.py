@@ -42,8 +42,12 @@ def earlier_end(result: TimeResult, end: int | AdapterError) -> int | AdapterErr
         return result
     if isinstance(end, AdapterError) or not isinstance(result, OffsetAndTimestamp):
         return end
-    is_future = result.timestamp_ms > _now_ms() + _CLOCK_SKEW_MS
-    return min(end, max(result.offset, end - _MAX_UNDATED_OFFSETS) if is_future else result.offset)
+    return min(end, max(result.offset, end - _MAX_UNDATED_OFFSETS) if is_future(result) else result.offset)
+
+
+def is_future(result: TimeResult) -> bool:
+    """Return whether a lookup found a timestamp in the future, which does not show when its record was written."""
+    return isinstance(result, OffsetAndTimestamp) and result.timestamp_ms > _now_ms() + _CLOCK_SKEW_MS
 
 
 def _now_ms() -> int:

@@ -26,7 +26,7 @@ from ktui.adapters.common.errors import (
     RequestError,
     WrongClusterError,
 )
-from ktui.adapters.records.reading._late_start import WHY_UNKNOWN, TailBeginning, earlier_end
+from ktui.adapters.records.reading._late_start import WHY_UNKNOWN, TailBeginning, earlier_end, is_future
 from ktui.adapters.records.reading._unconfirmed_end import (
     accepts_unconfirmed_ends,
     fetch_unconfirmed_ends,
@@ -235,6 +235,11 @@ async def _look_up_earlier_ends(
     if not leaders:
         return {}
     results = await lookup._records_at_time(leaders, beginning.lookup_ms, run.topic_id, Lane.READ)
+    if undated := sorted(partition for partition, result in results.items() if is_future(result)):
+        run.note_once(
+            f"{format_partitions(undated)} may show old records as new: "
+            "the leader responded late, and some timestamps are in the future."
+        )
     return {
         partition: ends[partition] if is_withheld(result) else earlier_end(result, ends[partition])
         for partition, result in results.items()

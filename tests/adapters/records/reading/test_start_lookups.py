@@ -140,3 +140,19 @@ def test_records_stay_in_order_behind_a_leader_in_another_region(cluster, run, m
     delay(cluster, ApiKey.API_VERSIONS, 0.45)
     view = run(read_to_end(cluster))
     assert ([one.partition for one in view.window], view.notes) == ([0, 1, 2] * 3, ())
+
+
+@pytest.mark.parametrize(("ahead_ms", "expected"), [(1_800_000, [3, 4, 5]), (-1_800_000, [5])])
+def test_late_leader_replays_old_records_only_with_a_note(cluster, run, ahead_ms, expected):
+    async def scenario():
+        log, now_ms = cluster.topics["t"][2], time.time_ns() // 1_000_000
+        log.append_at(now_ms + ahead_ms, 40)
+        delay(cluster, ApiKey.API_VERSIONS, 1.5)
+        tail = await start_tail(cluster, TailSpec("t", LATEST))
+        await until(tail, lambda view: view.state is TailState.WAITING)
+        log.append_at(now_ms)
+        view = await until(tail, lambda view: 5 in offsets(view)[2])
+        assert offsets(view)[2] == expected
+        assert any("old records" in note for note in view.notes) == (ahead_ms > 0)
+
+    run(scenario())
