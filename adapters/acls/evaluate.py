@@ -75,7 +75,7 @@ class AccessDecision(StrEnum):
     NO_RULE = "no rule"
     """No ACL covers the resource, so `allow.everyone.if.no.acl.found` decides."""
     UNKNOWN = "unknown"
-    """An ACL for a CIDR range decides, and it is unknown whether the brokers apply it to this client."""
+    """An ACL for an address or range decides, and it is unknown whether the brokers apply it to this client."""
 
 
 @method_aliases(sentence="explanation")
@@ -106,8 +106,8 @@ class AccessVerdict:
                 )
             case AccessDecision.UNKNOWN:
                 message = (
-                    f"Depends on: {deciding}. A CIDR range applies only if the client host is an IP address "
-                    "and all brokers run Kafka 4.4 or later. ktui could not confirm this."
+                    f"Depends on: {deciding}. The client host must be given as an IP address, and a CIDR range "
+                    "applies only if all brokers run Kafka 4.4 or later. ktui could not confirm this."
                 )
         hosts = "; ".join(entry.text for entry in self.elsewhere)
         return f"{message} The result differs for some hosts: {hosts}." if hosts else message

@@ -53,6 +53,8 @@ def host_matches(acl_host: str, client: str, *, has_cidr: bool | None) -> bool |
         return True
     network, address = parse_cidr(acl_host), _parse_address(client)
     if network is None:
+        if address is None and _parse_address(acl_host) is not None:  # a host name may stand for any address
+            return None
         return acl_host == (broker_notation(client) or client)
     if address is None:
         return False if has_cidr is False else None

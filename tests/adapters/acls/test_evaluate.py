@@ -13,6 +13,7 @@ from ktui.adapters.acls.evaluate import (
 )
 from ktui.adapters.acls.model import ALL_OPERATIONS, AclEntry, AclPatternType, Permission, ResourceKind
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.tui.text._access import access_label
 from tests.adapters.acls.sample_acls import ALICE, ALL_USERS, BOB, make_acl
 
 
@@ -103,6 +104,7 @@ def test_a_host_specific_acl_applies_only_to_that_host() -> None:
     )
     assert (verdict.answer, verdict.elsewhere) == (AccessDecision.ALLOWED, (denied,))
     assert "The result differs for some hosts" in verdict.explanation
+    assert access_label(verdict) == "allowed, except for some hosts"
 
 
 def test_access_check_returns_a_result_for_every_operation_of_the_resource_type() -> None:
@@ -151,3 +153,11 @@ def test_access_check_agrees_with_a_reference_authorizer_on_pairs_of_acls() -> N
         pair = [first, every[(number * 37 + 11) % len(every)]]
         for operation in OPERATIONS[ResourceKind.TOPIC]:
             assert decision(pair, operation) is reference_decision(pair, operation), (pair, operation)
+
+
+@pytest.mark.parametrize("host", ["app.example", "10.0.0.1:555", "/10.0.0.1", "10.0.0.0/8", "*"])
+def test_access_is_unknown_if_an_address_is_denied_and_the_host_is_not_an_address(host: str) -> None:
+    allowed = make_acl(AclOperation.READ)
+    denied = make_acl(AclOperation.READ, host="10.0.0.1", permission=Permission.DENY)
+    assert decision([allowed, denied], AclOperation.READ, host=host) is AccessDecision.UNKNOWN
+    assert decision([allowed], AclOperation.READ, host=host) is AccessDecision.ALLOWED

@@ -15,6 +15,7 @@ from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import screen_table_lines, table_lines
+from ktui.tui.text._access import access_label
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.acls import rows as acl_rows
 
@@ -70,7 +71,7 @@ async def check_access(
         )
         return ExitCode.DONE
     rows = [
-        (operation.value, verdict.answer.value, safe(verdict.explanation))
+        (operation.value, access_label(verdict), safe(verdict.explanation))
         for operation, verdict in by_operation.items()
     ]
     print_lines([*table_lines(("OPERATION", "ANSWER", "REASON"), rows), acl_rows.SUPER_USERS_NOTE])

@@ -17,6 +17,7 @@ from ktui.adapters.acls.model import (
     quote_if_padded,
 )
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.tui.text._access import access_label
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
@@ -130,9 +131,7 @@ def _access_cells(
     for verdict in by_operation.values():
         symbol = _DECISION_SYMBOLS[verdict.answer]
         if verdict.elsewhere:
-            yield TextRun(
-                f"{symbol.text}*", Tone.WARN, value=f"{verdict.answer.value}, except for some hosts"
-            )
+            yield TextRun(f"{symbol.text}*", Tone.WARN, value=access_label(verdict))
         else:
             yield TextRun(symbol.text, symbol.tone, value=verdict.answer.value)
 
