@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace
@@ -242,6 +243,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
             *elr_warnings,
             *(await unclean_election_warnings(context.admin, owner) if enables_unclean else ()),
             *await _min_isr_warnings(context, change, inherited, factor),
+            *await _broker_override_warnings(context, change),
             *_plan_warnings(change, current, risks, context.target.protected_topics),
             *(await group_config_warnings(context.admin, owner.name, change.sets) if is_group else ()),
         ),
@@ -466,6 +468,21 @@ async def _min_isr_warnings(
     if factor and (warning := min_isr_warning(factor, min_isr, is_strict=is_strict)):
         warnings.append(warning)
     return warnings
+
+
+async def _broker_override_warnings(context: PlanContext, change: AlterConfig) -> list[str]:
+    """Warn about the brokers whose own dynamic value takes precedence over a changed cluster-wide default."""
+    if change.owner != ConfigOwner.all_brokers():
+        return []
+    owners = [ConfigOwner.broker(broker) for broker in sorted(context.identity.brokers)]
+    reads = (_read_current(context.admin, owner, with_documentation=False) for owner in owners)
+    return [
+        f"Broker {owner.name} overrides {key} and will keep its own value. "
+        f"To remove the override, run: ktui config delete --broker {owner.name} {key}"
+        for owner, configs in zip(owners, await asyncio.gather(*reads), strict=True)
+        for key in (*change.sets, *change.deletes)
+        if configs and key in configs and configs[key].source is ConfigSource.BROKER
+    ]
 
 
 def _plan_warnings(

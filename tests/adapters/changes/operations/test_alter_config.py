@@ -93,7 +93,9 @@ async def test_cluster_wide_config_plan_does_not_mistake_a_broker_override_for_t
     assert (values[other].value, values[other].source) == (None, ConfigSource.UNKNOWN)
     plan = await operator_of().plan(AlterConfig(everyone, deletes=(key,)))
     assert plan.facts == (f"{key}   2 (broker-default) → each broker's own value",)
-    assert (plan.warnings, plan.undo) == ((), f"set {key}=2.")
+    (warning,) = plan.warnings
+    assert warning.startswith(f"Broker 1 overrides {key}")
+    assert plan.undo == f"set {key}=2."
     plan = await operator_of().plan(AlterConfig(everyone, {other: "4"}))
     assert (plan.facts, plan.undo) == ((f"{other}   no cluster-wide default → 4",), f"reset {other}.")
     assert (await operator_of().apply(plan, typed="yes")).is_done
@@ -228,3 +230,11 @@ async def test_plan_warns_about_a_config_that_the_broker_does_not_know(
     InMemoryCluster(admin)
     plan = await operator_of().plan(AlterConfig(ConfigOwner.broker(1), {key: "5"}))
     assert any(f"does not list {key}" in warning for warning in plan.warnings) is is_unknown
+
+
+async def test_plan_names_the_brokers_that_override_a_cluster_wide_default(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
+    InMemoryCluster(admin, brokers={"": {"log.retention.ms": "7"}, "2": {"log.retention.ms": "5"}})
+    plan = await operator_of().plan(AlterConfig(ConfigOwner.all_brokers(), {"log.retention.ms": "9"}))
+    assert [warning.split()[1] for warning in plan.warnings if " overrides " in warning] == ["2"]
