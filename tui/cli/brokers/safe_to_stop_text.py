@@ -103,9 +103,12 @@ def _node_name(verdict: StopVerdict) -> str:
 
 
 def _format_answer(verdict: StopVerdict) -> str:
-    """Return the verdict's answer as text, with a remark if the node is already down or is the active controller."""
+    """Return the verdict's answer as text, with a remark on an outage, a node that is down or the active controller."""
     if verdict.may_stop and verdict.is_away:
         return "yes, it is already down"
+    if verdict.may_stop and verdict.warnings:
+        order = "; stop it last because it is the active controller" if verdict.is_active else ""
+        return f"yes, but causes outage{order}"
     if verdict.may_stop and verdict.is_active and verdict.role is NodeRole.BROKER:
         return "yes, but stop it last because it is the active controller"
     if verdict.may_stop and verdict.is_active:

@@ -190,8 +190,9 @@ def _print_report(
         print_json({**document, "connectors": None if connectors is None else connectors.document()})
     else:
         text_limit = MAX_TEXT_PROBLEMS if limit is not None else None
+        skipped = (*unchecked, "MirrorMaker", "hanging transactions")  # only a running monitor checks these
         problem_lines = problem_list_lines(
-            problems, time.time(), limit=text_limit, not_looked_at=unchecked, passes=code is ExitCode.DONE
+            problems, time.time(), limit=text_limit, not_looked_at=skipped, passes=code is ExitCode.DONE
         )
         lines = status_lines(snapshot, limit=text_limit, problems=problems.problems)
         print_lines([*problem_lines, *lines, *(() if connectors is None else connectors.lines())])

@@ -105,9 +105,5 @@ def _reassignment_row(move: ReassignmentProgress) -> tuple[str, ...]:
         ids(move.removing),
         size_with_unit(copied),
         size_with_unit(total),
-        UNKNOWN
-        if copied is None or total is None
-        else percent(min(copied, total), total)
-        if total
-        else "100%",
+        UNKNOWN if copied is None or total is None else percent(copied, total) if copied < total else "wait",
     )

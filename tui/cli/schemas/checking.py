@@ -43,11 +43,18 @@ async def check(
 def check_result_message(subject: str, file: str, outcome: SchemaCheck) -> str:
     """Return a sentence that states whether the file is compatible with the subject, and if not, why."""
     if outcome.rule is None:
-        return f"Subject {subject} does not exist yet, so {file} needs no compatibility check."
+        return (
+            f"Subject {subject} does not exist yet, so {file} was not checked for compatibility. "
+            "Unless the subject is new, look up its name with `ktui schema list`."
+        )
     if outcome.broken_with is not None:
         return (
             f"{file} is not {outcome.rule} compatible with version {outcome.broken_with} of "
             f"{subject}: {outcome.reason}."
+        )
+    if outcome.rule == "NONE":
+        return (
+            f"{file} was not checked for compatibility: {subject} has level NONE, which accepts any schema."
         )
     return f"{file} is compatible with version {outcome.checked[0]} of {subject} ({outcome.rule})."
 

@@ -164,6 +164,8 @@ def _healthy_state(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Lin
     """Format the state of a broker that is up, or only the controller's symbol if the words do not fit."""
     is_active = is_controller(snapshot, broker.id)
     symbol = TextRun(CONTROLLER_SYMBOL if is_active else "", Tone.ACCENT)
+    if _has_failed_log_dir(snapshot, broker):
+        return (TextRun("log dir failed ", Tone.BAD), symbol)
     if is_broker_cordoned(snapshot, broker.id):
         return (TextRun(f"{CORDONED_LABEL} " if width >= _STATE_WIDTH else "cordoned", Tone.WARN), symbol)
     if width < _STATE_WIDTH:
@@ -171,10 +173,16 @@ def _healthy_state(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Lin
     return (TextRun("up, controller " if is_active else "up", Tone.MUTED), symbol)
 
 
+def _has_failed_log_dir(snapshot: ClusterSnapshot, broker: Broker) -> bool:
+    return any(directory.error for directory in snapshot.sizes.directories.get(broker.id, ()))
+
+
 def _symbol_tone(snapshot: ClusterSnapshot, broker: Broker, health: NodeHealth) -> Tone:
     """Return the colour of a broker's state symbol, which is highlighted for the controller."""
     if not health.is_up:
         return node_symbol(health).tone
+    if _has_failed_log_dir(snapshot, broker):
+        return Tone.BAD
     return Tone.ACCENT if is_controller(snapshot, broker.id) else Tone.GOOD
 
 

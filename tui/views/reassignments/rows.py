@@ -79,19 +79,25 @@ def reassignment_rows(
 
 def _reassignment_row(move: ReassignmentProgress, per_s: float | None, marks: Collection[Hashable]) -> Row:
     key = (move.topic, move.partition)
-    share = move.share
     cells = (
         TextRun(safe(move.topic)),
         TextRun(str(move.partition)),
         TextRun(ids(move.removing) or "-", Tone.MUTED, value=move.removing),
         TextRun(ids(move.adding) or "-", value=move.adding),
-        TextRun(UNKNOWN if share is None else percent(round(share * 1000), 1000), Tone.ACCENT, value=share),
+        _done_cell(move.share),
         size_cell(move.copied_bytes),
         size_cell(move.total_bytes, Tone.MUTED),
         TextRun(rate(per_s), value=per_s),
         _eta_cell(move, per_s),
     )
     return Row(key, cells, marked=key in marks)
+
+
+def _done_cell(share: float | None) -> TextRun:
+    """Format the fraction copied. A reassignment with nothing left to copy is still waiting for the ISR."""
+    if share == 1:
+        return TextRun("wait", Tone.WARN, value=share)
+    return TextRun(UNKNOWN if share is None else percent(int(share * 1000), 1000), Tone.ACCENT, value=share)
 
 
 def _eta_cell(move: ReassignmentProgress, per_s: float | None) -> TextRun:

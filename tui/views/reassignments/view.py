@@ -47,7 +47,7 @@ class ReassignmentsView(TableView):
         (
             ("REMOVING", "brokers that lose a replica"),
             ("ADDING", "brokers that gain a replica"),
-            ("DONE", "percentage of the data copied so far"),
+            ("DONE", "percentage copied; wait: a replica is not in sync yet"),
             ("BYTES/S", "copy rate, averaged over 30 seconds"),
         ),
         (

@@ -100,7 +100,7 @@ async def test_safe_to_stop_prints_a_verdict_for_each_node_if_no_ids_are_given(
     assert capsys.readouterr().out.splitlines() == [
         "broker 1: yes",
         "broker 2: yes",
-        "broker 3: yes",
+        "broker 3: yes, but causes outage",
         "  audit-0 would be offline during the restart: it has no other replica",
         "controller 101: yes, but stop it after the other controllers because it is the active controller",
         "controller 102: yes",

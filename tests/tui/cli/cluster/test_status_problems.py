@@ -113,7 +113,10 @@ async def test_status_strict_exits_1_for_any_critical_problem(capsys: pytest.Cap
     assert await _run_status(target, as_json=False, limit=None, watch_s=None, is_strict=True) == 1
     first, *rest = capsys.readouterr().out.splitlines()
     assert first == "1 problem"
-    assert "Not checked: groups (--groups), connectors (--kafka-connect URL)" in rest
+    assert (
+        "Not checked: groups (--groups), connectors (--kafka-connect URL), MirrorMaker, hanging transactions"
+        in rest
+    )
     assert any(line.startswith("Partitions  30 in 5 topics") for line in rest)
 
 

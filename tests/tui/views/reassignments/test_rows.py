@@ -48,8 +48,8 @@ def test_reassignment_rate_is_unknown_if_the_new_replica_shrinks() -> None:
     assert pace.rate_for(move(5)) is None
 
 
-def test_reassignment_of_an_empty_partition_is_100_percent_done() -> None:
-    assert cells(move(0, 0), CopyRateTracker())[4] == "100%"
+def test_reassignment_with_nothing_left_to_copy_is_waiting() -> None:
+    assert cells(move(0, 0), CopyRateTracker())[4] == "wait"
 
 
 def test_reassignment_throttle_is_shown_as_the_lowest_rate_set_on_any_broker() -> None:
