@@ -318,7 +318,9 @@ class GroupStore:
                 (end, at), start = ends[key], self._ranges.starts.get(key)
                 lag = offsets[key].lag(end, start or 0)
                 offset = offsets[key]._offset_for_loss(start or 0)
-                series.setdefault(key, LagSeries()).add(Sample(at, offset, end, lag, start))
+                if key not in series:
+                    series[key] = LagSeries()
+                series[key].add(Sample(at, offset, end, lag, start))
                 if pace.is_over():
                     yield
                     pace.restart()
