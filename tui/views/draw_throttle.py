@@ -9,6 +9,7 @@ from textual.timer import Timer
 from textual.widget import Widget
 
 from ktui.aliases import method_aliases
+from ktui.widgets.output.ordered_keys import SETTLE_DELAY_S
 
 MIN_DRAW_INTERVAL_S: Final = 0.1
 FAST_SCROLL_INTERVAL_S: Final = 0.25
@@ -41,9 +42,17 @@ class DrawThrottle:
         now = self._clock()
         self._due = max(now, self._drawn_at + self.gap_s)
         if self._due <= now:
-            self.draw_now()
+            self._draw_unless_busy()
         else:
-            self._timer = self._owner.set_timer(self._due - now, self._draw_when_due)
+            self._timer = self._owner.set_timer(self._due - now, self._draw_unless_busy)
+
+    def _draw_unless_busy(self) -> None:
+        """Let the response to a key go first. A redraw waits only once, so that a held key cannot starve it."""
+        if getattr(self._owner.app, "_is_handling_input", False):
+            self._due += SETTLE_DELAY_S
+            self._timer = self._owner.set_timer(SETTLE_DELAY_S, self._draw_when_due)
+        else:
+            self._draw_when_due()
 
     def _draw_when_due(self) -> None:
         """Run the scheduled redraw, and double the interval if the timer fired late."""

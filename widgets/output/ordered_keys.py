@@ -59,6 +59,11 @@ class OrderedKeysApp(App[Result]):
         """Return whether any keys or pastes are queued."""
         return any(isinstance(event, InputEvent) for event in self._keys)
 
+    @property
+    def _is_handling_input(self) -> bool:
+        """Return whether the effect of the last key or click may not be on the screen yet."""
+        return self._drain_task is not None
+
     def discard_queued_text(self) -> bool:
         """Discard the queued text and return True, or return False if a non-printable key is queued.
 

@@ -94,7 +94,7 @@ def diff_row(shown: CellRow, wanted: CellRow, row: int, look: CellStyle) -> tupl
 
 def _is_single_width(row: CellRow) -> bool:
     """Return whether every character in the row is one cell wide in all terminals."""
-    return "" not in row.characters and _SINGLE_WIDTH.fullmatch("".join(row.characters)) is not None
+    return all(row.characters) and _SINGLE_WIDTH.fullmatch("".join(row.characters)) is not None
 
 
 def _changed_spans(shown: CellRow, wanted: CellRow) -> Iterator[tuple[int, int]]:
