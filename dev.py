@@ -46,6 +46,7 @@ PROGRAM_LOCK = ROOT / "locks/requirements.lock"
 RUN_LOCK = ROOT / "locks/requirements-run.lock"
 DEVELOPER_LOCK = ROOT / "locks/requirements-dev.lock"
 BUNDLE_LOCK = ROOT / "locks/requirements-bundle.lock"
+MUTATION_LOCK = ROOT / "locks/requirements-mutation.lock"
 DIST = ROOT / "dist"
 LINKS = [f"src/ktui/{folder}" for folder in ("adapters", "tui", "widgets")]
 # With this kind of scheduler, xdist hangs after it replaces a crashed worker.
@@ -283,6 +284,13 @@ def command_bench_peers(arguments: list[str]) -> None:
     exec_module("tests.benchmarks.peers", *arguments)
 
 
+def command_mutate(arguments: list[str]) -> None:
+    """Check that the tests notice a seeded sample of faults in the safety code"""
+    with locked_venv():
+        install_locked(MUTATION_LOCK, "Cosmic Ray")
+    exec_module("tests.tools.mutation", *arguments)
+
+
 def command_lint(arguments: list[str]) -> None:
     """Check lint rules and formatting with ruff"""
     with locked_venv():
@@ -401,6 +409,7 @@ def command_lock(arguments: list[str]) -> None:
             (RUN_LOCK, ["--extra", "sandbox", "--group", "editable", *base]),
             (DEVELOPER_LOCK, [*bundled, "--extra=sandbox", "--extra=serve", "--group", "dev", *run]),
             (BUNDLE_LOCK, [*bundled, *developer]),
+            (MUTATION_LOCK, ["--group", "mutation", *developer]),
         ):
             into = ["--output-file", str(path.relative_to(ROOT))]
             run_captured([*common, *choice, *arguments, *into], f"locking {path.name}")
@@ -417,7 +426,7 @@ def command_clean(arguments: list[str]) -> None:
     """Remove .venv, dist/ and all caches"""
     with (ROOT / ".venv.lock").open("a") as lock:
         acquire_lock(lock.fileno(), fcntl.LOCK_EX)
-        caches = [ROOT / f".{tool}_cache" for tool in ("mypy", "ruff", "pytest", "import_linter")]
+        caches = [ROOT / f".{tool}_cache" for tool in ("mypy", "ruff", "pytest", "import_linter", "mutation")]
         caches += [path for path in ROOT.rglob("__pycache__") if VENV not in path.parents]
         for path in [DIST, ROOT / ".peers", *caches, *([VENV] if VENV_MARKER.exists() else [])]:
             shutil.rmtree(path, ignore_errors=True)

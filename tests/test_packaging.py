@@ -46,7 +46,7 @@ def test_reported_version_matches_the_installed_package() -> None:
     assert installed == ktui.__version__
 
 
-@pytest.mark.parametrize("name", [*LOCKS, "requirements-bundle.lock"])
+@pytest.mark.parametrize("name", [*LOCKS, "requirements-bundle.lock", "requirements-mutation.lock"])
 def test_lock_file_is_pinned_hashed_and_free_of_urls_and_paths(name: str) -> None:
     text = (ROOT / "locks" / name).read_text()
     entries = re.findall(r"^[a-z0-9].*\n(?:[ ].*\n)*", text, re.MULTILINE)

@@ -1,0 +1,54 @@
+"""Print the mutants of a seeded sample that the required tests miss, and fail if there are too many.
+
+Tests on real servers are not run, and child processes are not traced, so the score is a lower bound.
+"""
+
+from __future__ import annotations
+
+import argparse
+import sys
+import tempfile
+import tomllib
+from itertools import islice
+from pathlib import Path
+from typing import Final
+
+from tests.tools.mutation.mutants import sample
+from tests.tools.mutation.workspace import Workspace
+
+ROOT: Final = Path(__file__).parents[3]
+CACHE: Final = ROOT / ".mutation_cache"
+MIN_SCORE: Final = 0.95
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="dev.py mutate", description=__doc__)
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--count", type=int, default=200, help="the number of mutants (default: 200)")
+    parser.add_argument(
+        "--only", type=int, action="append", metavar="N", help="run only mutant N (repeatable)"
+    )
+    parser.add_argument("tests", nargs="*", default=["tests/adapters", "tests/tui/cli"], metavar="DIRECTORY")
+    options = parser.parse_args()
+    listed = tomllib.loads(Path(__file__).with_name("equivalent.toml").read_text()).get("mutant", ())
+    equivalent = {(each["path"], each["change"].strip()) for each in listed}
+    mutants = (
+        (number, mutant)
+        for number, mutant in enumerate(sample(ROOT, options.seed), 1)
+        if (mutant.path, mutant.change) not in equivalent and (not options.only or number in options.only)
+    )
+    CACHE.mkdir(exist_ok=True)
+    results = []
+    with tempfile.TemporaryDirectory(prefix="ktui-mutants-") as directory:
+        workspace = Workspace(ROOT, Path(directory).resolve() / "ktui", CACHE)
+        workspace.trace(options.tests)
+        for number, mutant in islice(mutants, len(options.only or ()) or options.count):
+            results.append(workspace.catches(mutant))
+            outcome = "caught" if results[-1] else f"SURVIVED\n{mutant.change}"
+            print(f"{number} {mutant.path}:{mutant.line} {outcome}", flush=True)  # noqa: T201
+    print(f"caught {sum(results)} of {len(results)}")  # noqa: T201
+    sys.exit(not results or sum(results) < MIN_SCORE * len(results))
+
+
+if __name__ == "__main__":
+    main()

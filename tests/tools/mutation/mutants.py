@@ -1,0 +1,89 @@
+"""Draws a seeded sample of Cosmic Ray's mutants from the code whose faults lose data or hide an outage."""
+
+from __future__ import annotations
+
+import ast
+import difflib
+import random
+from collections import defaultdict
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Final, NamedTuple
+
+TARGETS: Final = {
+    "guards": "changes/guard.py changes/lock.py",
+    "executor": "changes/executor.py changes/evidence.py",
+    "destructive operations": (
+        "changes/operations/delete_*.py changes/backups.py changes/bulk_deletion.py"
+        " changes/operations/elect_unclean.py changes/operations/abort_transaction.py"
+        " changes/operations/reset_offsets.py changes/operations/cancel_reassignment.py"
+    ),
+    "account of a read": "records/_account.py client/_fetching/account.py",
+    "partition health": "cluster/health.py cluster/_partition_states.py cluster/served_topics.py",
+}
+"""Shell patterns, relative to `adapters/`."""
+
+
+class Mutant(NamedTuple):
+    path: str
+    line: int
+    source: str
+    change: str
+    """The removed and added lines, which identify the mutant even after its code has moved."""
+
+
+def target_files(root: Path) -> list[str]:
+    patterns = " ".join(TARGETS.values()).split()
+    return sorted(str(path.relative_to(root)) for each in patterns for path in root.glob(f"adapters/{each}"))
+
+
+def sample(root: Path, seed: int) -> Iterator[Mutant]:
+    """Yield one mutant per position in random order. A `+` has eleven, which would otherwise dominate the score."""
+    from cosmic_ray.ast import ast_nodes, get_ast
+    from cosmic_ray.mutating import mutate_code
+    from cosmic_ray.plugins import get_operator, operator_names
+
+    operators = [each() for each in map(get_operator, sorted(operator_names())) if not each.arguments()]
+    sources = {path: (root / path).read_text() for path in target_files(root)}
+    choices = defaultdict(list)
+    for path, source in sources.items():
+        nodes = list(ast_nodes(get_ast(source)))
+        for operator in operators:
+            spans = (span for node in nodes for span in operator.mutation_positions(node))
+            for occurrence, span in enumerate(spans):
+                choices[path, span].append((operator, occurrence))
+    rng = random.Random(seed)
+    for path, span in rng.sample(sorted(choices), len(choices)):
+        mutated = mutate_code(sources[path], *rng.choice(choices[path, span]))
+        if mutated is not None and changes_code(sources[path], mutated):
+            diff = difflib.unified_diff(sources[path].splitlines(), mutated.splitlines(), n=0)
+            lines = (f"{line[0]} {line[1:].strip()}" for line in list(diff)[3:])
+            yield Mutant(path, span[0][0], mutated, "\n".join(lines))
+
+
+def changes_code(original: str, mutated: str) -> bool:
+    """Return whether a mutant is valid Python that differs in more than its annotations."""
+    try:
+        return _without_annotations(mutated) != _without_annotations(original)
+    except SyntaxError:
+        return False
+
+
+def _without_annotations(source: str) -> str:
+    tree = ast.parse(source)
+    for node in ast.walk(tree):
+        for field in {"annotation", "returns"}.intersection(node._fields):
+            setattr(node, field, None)
+    return ast.dump(tree)
+
+
+def affected_lines(source: str, line: int) -> range:
+    """Return the lines of which a test must run one to notice a change: its statement, or else the whole file."""
+    lines = range(1, source.count("\n") + 2)
+    is_in_function = False
+    for node in ast.walk(ast.parse(source)):  # Outer statements come first.
+        if isinstance(node, ast.stmt) and node.lineno <= line <= node.end_lineno:
+            is_in_function |= isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
+            if is_in_function:
+                lines = range(node.lineno, node.end_lineno + 1)
+    return lines
