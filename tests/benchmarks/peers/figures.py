@@ -77,7 +77,9 @@ class Figures:
             "made": time.strftime("%Y-%m-%d", time.gmtime()),
             "machine": machine(),
             "tools": _merge_versions(before.get("tools", {}), tools),
-            "places": before.get("places", {}),
+            "places": {
+                name: {"made": before["made"], **kept} for name, kept in before.get("places", {}).items()
+            },
         }
 
     def begin(self, cluster: BenchCluster) -> None:

@@ -25,6 +25,8 @@ def lines(document: Mapping[str, Any]) -> Iterator[str]:
                 cells.append([_heading(row), *(_cell(values, tool, row) for tool in tools)])
         widths = [max(len(line[column]) for line in cells) for column in range(len(tools) + 1)]
         yield from ("", f"### {name}", "")
+        if (made := cluster.get("made", document["made"])) != document["made"]:
+            yield from (f"Measured on {made}.", "")
         for number, line in enumerate(cells):
             yield (
                 "| " + " | ".join(text.ljust(width) for text, width in zip(line, widths, strict=True)) + " |"
