@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
+import time
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
 from typing import Final
@@ -18,6 +19,8 @@ from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind, 
 from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
 from ktui.aliases import method_aliases
 
+_MAX_TUNNEL_DISTANCE_S: Final = 1.0
+"""A tunnel that takes longer to open a socket was logging in, which says nothing about the distance."""
 _TUNNEL_TIMEOUT_SHARE: Final = 0.9
 """The tunnel's share of the connect timeout, so that a silent tunnel is reported before the time is up."""
 
@@ -79,7 +82,7 @@ async def _open_through_tunnel(
     via: Tunnel, address: Address, timeout_s: float, progress: DialProgress
 ) -> socket.socket:
     """Open a socket through the tunnel in a background thread. Raises `TunnelConnectError` if a hop fails."""
-    progress.step = ConnectStep.CONNECT
+    progress.step, started_at = ConnectStep.CONNECT, time.monotonic()
     opening = daemon_thread.start(
         partial(via.open, address, timeout_s * _TUNNEL_TIMEOUT_SHARE), f"reach {address}"
     )
@@ -92,6 +95,7 @@ async def _open_through_tunnel(
         raise TunnelConnectError(str(address), str(outcome), outcome.kind)
     if isinstance(outcome, Exception):
         raise outcome
+    progress._connect_s = min(time.monotonic() - started_at, _MAX_TUNNEL_DISTANCE_S)
     return outcome
 
 

@@ -120,10 +120,12 @@ class StartLookups:
         """Let other partitions' records pass an overdue leader, and mark its partitions unavailable if that lasts."""
         now = asyncio.get_running_loop().time()
         is_overdue = now >= self._overdue_at(lookup)
+        is_late = is_overdue and now >= self._silent_at(lookup, LATE_AFTER_FAILURE_S)
         is_unavailable = now >= self._silent_at(lookup, SILENCE_TIMEOUT_S)
         for cursor in lookup.cursors:
             if cursor.trouble is None:
-                cursor._is_overdue |= is_overdue  # A late handshake does not make its offsets timely.
+                cursor._is_overdue |= is_overdue
+                cursor._is_start_late |= is_late  # A late handshake does not make its offsets timely.
                 if is_unavailable:
                     cursor.trouble = f"broker {lookup.leader} is not responding"
                     self._context.is_dirty = True

@@ -110,6 +110,8 @@ class PartitionCursor:
     """The partition's leader epoch when the last batch was fetched."""
     _is_overdue: bool = False
     """Whether the tail has started without this partition, because its leader did not respond."""
+    _is_start_late: bool = False
+    """Whether its silence lasted longer than its distance explains."""
 
     def node(self, now: float) -> int:
         """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""
@@ -216,7 +218,7 @@ class PartitionCursor:
     def mark_healthy(self) -> None:
         """Clear the error, the backoff and the silence timer after a successful response."""
         self.trouble = self.silent_since = None
-        self._is_overdue = False
+        self._is_overdue = self._is_start_late = False
         self.failures = 0
         self.not_before = 0.0
 

@@ -229,7 +229,7 @@ async def _look_up_earlier_ends(
         for cursor in cursors
         if isinstance(ends.get(cursor.partition), int) and not cursor.is_added
         if beginning.is_late(
-            listed_at[cursor.partition], has_failed=bool(cursor.trouble) or cursor._is_overdue
+            listed_at[cursor.partition], has_failed=bool(cursor.trouble) or cursor._is_start_late
         )
     }
     if not leaders:

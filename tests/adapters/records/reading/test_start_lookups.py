@@ -142,6 +142,25 @@ def test_records_stay_in_order_behind_a_leader_in_another_region(cluster, run, m
     assert ([one.partition for one in view.window], view.notes) == ([0, 1, 2] * 3, ())
 
 
+@pytest.mark.parametrize(("handshake_s", "is_complete"), [(1.2, True), (3, False)], ids=["distant", "hung"])
+def test_leader_that_is_only_distant_has_a_known_start(cluster, run, monkeypatch, handshake_s, is_complete):
+    dial = cluster._dial
+
+    async def dial_far(found, progress):
+        if found[0][1][1] == 3:
+            await asyncio.sleep(0.4)
+            progress._connect_s = 0.4
+        return await dial(found, progress)
+
+    async def scenario():
+        tail = await start_tail(cluster, TailSpec("t", LastRecords(1)))
+        return await until(tail, lambda view: offsets(view) == [[2]] * 3)
+
+    monkeypatch.setattr(cluster, "_dial", dial_far)
+    delay(cluster, ApiKey.API_VERSIONS, handshake_s)
+    assert run(scenario()).is_complete is is_complete
+
+
 @pytest.mark.parametrize(("ahead_ms", "expected"), [(1_800_000, [3, 4, 5]), (-1_800_000, [5])])
 def test_late_leader_replays_old_records_only_with_a_note(cluster, run, ahead_ms, expected):
     async def scenario():
