@@ -7,6 +7,7 @@ from typing import Final
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.upgrades import config_limits
 from ktui.adapters.upgrades import detectors as find
+from ktui.adapters.upgrades._dynamic_lists import UNIQUE_LISTS, has_dynamic_duplicate
 from ktui.adapters.upgrades.detectors import (
     DYNAMIC,
     BrokerSetting,
@@ -242,6 +243,12 @@ RULES: Final = (
          since=Release(4, 2), needs=_BROKERS,
          effect="The list is empty or has an empty item. From Kafka 4.2, the node does not start.",
          fix="Remove the stray comma, or the setting if it is empty.", source="KIP-1161"),
+    Rule("duplicate-list-item", _BLOCKER, _BEFORE_UPGRADE,
+         RejectedSetting(UNIQUE_LISTS, has_dynamic_duplicate, deletes=False), since=Release(4, 2), needs=_BROKERS,
+         effect="The upgraded broker ignores this dynamic value. If log.cleanup.policy falls back to delete, "
+                "retention deletes records from compacted topics.",
+         fix="Set the value again without the duplicate, with `ktui config set`.",
+         source="KIP-1161; DynamicBrokerConfig"),
     Rule("replica-fetchers", _BLOCKER, _BEFORE_UPGRADE, RejectedSetting(("num.replica.fetchers",), below(1)),
          since=Release(4, 2), needs=_BROKERS, effect=_REJECTED, fix="Set it to at least 1.", source="KafkaConfig"),
     Rule("avoid-4.2.0", _MANUAL, _BEFORE_UPGRADE, find.target_is(Release(4, 2)), since=Release(4, 2),

@@ -101,6 +101,9 @@ BREACHES = {
     "metadata-segment-bytes": kraft({"metadata.log.segment.bytes": "1048576"}),
     "quorum-timeout": facts(node(1), node(101, "3.9", {"controller.quorum.append.linger.ms": "-1"})),
     "empty-list-item": kraft({"listener.name.a.sasl.enabled.mechanisms": "PLAIN, "}),
+    "duplicate-list-item": zookeeper(
+        {"log.cleanup.policy": "delete, delete"}, source=ConfigSource.BROKER_DEFAULT
+    ),
     "replica-fetchers": kraft({"num.replica.fetchers": "0"}),
     "share-record-locks": kraft({"group.share.partition.max.record.locks": "4001"}),
     "upgrade-unconfirmed": facts(node(1, "4.4", level=25), voters=frozenset({101})),
@@ -171,6 +174,13 @@ def test_upgrade_check_proposes_the_next_step_for_each_cluster_state(
         (
             "delegation-token-key",
             kraft({"delegation.token.master.key": None, "delegation.token.secret.key": None}),
+            "4.4",
+        ),
+        ("duplicate-list-item", BREACHES["duplicate-list-item"], "4.1"),
+        ("duplicate-list-item", kraft({"log.cleanup.policy": "delete,delete"}), "4.4"),
+        (
+            "duplicate-list-item",
+            zookeeper({"log.cleanup.policy": "compact,delete"}, source=ConfigSource.BROKER),
             "4.4",
         ),
         ("empty-list-item", kraft({"ssl.cipher.suites": ""}), "4.4"),
