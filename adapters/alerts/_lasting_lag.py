@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from fnmatch import fnmatchcase
-
 from ktui.adapters.groups.health import FAR_BEHIND_S
 from ktui.adapters.groups.model import NORMAL_TIME_LAG_S, GroupDetail
 from ktui.adapters.problems.limits import ProblemLimits
@@ -14,8 +12,9 @@ def is_still_lagging(kind: str, detail: GroupDetail | None, limits: ProblemLimit
     """Return whether an assigned partition is too far behind for the group's alert of this kind to resolve."""
     if detail is None or kind not in (ProblemKind.GROUP_BEHIND, ProblemKind.GROUP_STUCK):
         return False
-    allowances = (seconds for pattern, seconds in limits.groups if fnmatchcase(detail.name, pattern))
-    allowed_s = next(allowances, FAR_BEHIND_S)
+    allowed_s = max(
+        FAR_BEHIND_S, limits._allowance_s(detail.name)
+    )  # An allowance never lowers the threshold.
     # Offsets on a topic that the group no longer consumes never catch up.
     lagging = [part for part in detail.parts or () if part.member and (part.behind_s or 0.0) >= allowed_s]
     if kind == ProblemKind.GROUP_STUCK:

@@ -63,12 +63,15 @@ class ProblemLimits:
         name = problem.about.group
         if name is None or problem.since is None or problem.kind not in LAG_KINDS:
             return False
-        allowances = (seconds for pattern, seconds in self.groups if fnmatchcase(name, pattern))
         lag_s = now - problem.since
         if problem.effect.members == 0:
             # Its topics may have been idle for most of the time since its consumers stopped.
             lag_s = min(lag_s, problem.effect.behind_s or lag_s)
-        return lag_s < next(allowances, 0.0)
+        return lag_s < self._allowance_s(name)
+
+    def _allowance_s(self, group: str) -> float:
+        """Return the group's lag allowance, or 0 if it has none."""
+        return next((seconds for pattern, seconds in self.groups if fnmatchcase(group, pattern)), 0.0)
 
 
 NO_LIMITS: Final = ProblemLimits()

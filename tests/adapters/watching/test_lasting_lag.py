@@ -6,8 +6,10 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.alerts._lasting_lag import is_still_lagging
 from ktui.adapters.groups.model import LagStatus, Stall
 from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from tests.adapters.watching.scripted_watcher import ScriptedWatcher, with_problems
 from tests.tui.group_builders import detail, listed, part, view
@@ -26,3 +28,13 @@ def test_alert_resolves_only_after_a_lasting_recovery(kind: ProblemKind) -> None
         for stalled_s in range(0, 120, 10):
             assert not watcher.show(lagging(1800, stalled_s), 10)
         assert [alert.key for alert in watcher.show(lagging(5, 1), 90)] == [problem.key]
+
+
+@pytest.mark.parametrize(
+    ("allowance_s", "behind_s", "is_held"), [(60, 120, False), (60, 400, True), (3600, 400, False)]
+)
+def test_allowance_can_only_raise_the_lag_that_holds_an_alert(
+    allowance_s: float, behind_s: float, is_held: bool
+) -> None:
+    group, limits = lagging(behind_s, 1).groups.details["g"], ProblemLimits((("g", allowance_s),))
+    assert is_still_lagging(ProblemKind.GROUP_BEHIND, group, limits) is is_held
