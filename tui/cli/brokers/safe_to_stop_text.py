@@ -106,14 +106,11 @@ def _format_answer(verdict: StopVerdict) -> str:
     """Return the verdict's answer as text, with a remark on an outage, a node that is down or the active controller."""
     if verdict.may_stop and verdict.is_away:
         return "yes, it is already down"
-    if verdict.may_stop and verdict.warnings:
-        order = "; stop it last because it is the active controller" if verdict.is_active else ""
-        return f"yes, but causes outage{order}"
-    if verdict.may_stop and verdict.is_active and verdict.role is NodeRole.BROKER:
-        return "yes, but stop it last because it is the active controller"
-    if verdict.may_stop and verdict.is_active:
-        return "yes, but stop it after the other controllers because it is the active controller"
-    return str(verdict.answer)
+    remarks = ["causes outage"] if verdict.warnings else []
+    if verdict.is_active:
+        order = "last" if verdict.role is NodeRole.BROKER else "after the other controllers"
+        remarks.append(f"stop it {order} because it is the active controller")
+    return f"yes, but {'; '.join(remarks)}" if verdict.may_stop and remarks else str(verdict.answer)
 
 
 def _format_reason(reason: UnsafeReason, *, is_warning: bool) -> Iterator[str]:

@@ -1,0 +1,19 @@
+"""The advice on when to stop the active controller."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from unittest.mock import Mock
+
+import pytest
+
+from ktui.adapters.restarts.model import NodeRole, Precondition, StopVerdict
+from ktui.tui.cli.brokers import safe_to_stop_text
+
+
+@pytest.mark.parametrize("role", NodeRole)
+def test_unavoidable_outage_does_not_change_the_stop_order(role: NodeRole) -> None:
+    verdict = StopVerdict(1, role, is_active=True, checked=frozenset(Precondition))
+    order = safe_to_stop_text._format_answer(verdict).removeprefix("yes, but ")
+    answer = safe_to_stop_text._format_answer(replace(verdict, warnings=(Mock(),)))
+    assert answer == f"yes, but causes outage; {order}"
