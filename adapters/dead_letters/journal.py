@@ -5,7 +5,8 @@ synced to disk, with the location of one of its records in the target topic. The
 If that line is missing, the outcome is read from the target topic.
 
 Format 2 adds "targets" to each batch: `[topic, count]` pairs that cover its dead letters in order. A batch
-without that key is in format 1, and its dead letters count as sent to an unknown topic.
+without that key is in format 1, and its dead letters count as sent to an unknown topic. The optional key
+"receipts" has `[receipt, count]` pairs in the same order. Older releases ignore it.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 from hashlib import sha256
@@ -25,6 +26,7 @@ from ktui.adapters.client.reader import OffsetOutOfRangeError
 from ktui.adapters.common._file_lock import lock_now
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import AuthorizationError, ConfigError
+from ktui.adapters.dead_letters._receipts import NO_RECEIPT, Receipt
 from ktui.adapters.dead_letters.letter import LetterId
 from ktui.adapters.dead_letters.topic_log import TopicAccess, TopicLog
 from ktui.aliases import method_aliases
@@ -52,6 +54,7 @@ class JournalBatch:
     """The location of one record of the batch, or None if it was sent without a transaction."""
     targets: tuple[str, ...] = ()
     """The target topic of each letter; empty if the journal did not record them."""
+    _receipts: tuple[Receipt, ...] = ()
 
 
 class BatchOutcome(Enum):
@@ -73,13 +76,27 @@ class JournalState:
     """The batch whose outcome the journal does not record."""
     by_target: dict[str | None, set[LetterId]] = field(default_factory=dict)
     """The sent dead letters by target topic. The key is None if the journal did not record the topic."""
+    _receipts: dict[tuple[str | None, LetterId], Receipt] = field(default_factory=dict)
+
+    def _receipt(self, target: str | None, letter: LetterId) -> Receipt:
+        """Return the receipt for a dead letter's latest delivery to a target."""
+        return self._receipts.get((target, letter), NO_RECEIPT)
+
+    def _mark_lost(self, lost: Mapping[tuple[str, LetterId], Receipt]) -> None:
+        """Mark these deliveries as lost, unless another run has repeated them in the meantime."""
+        for key, receipt in lost.items():
+            if self._receipt(*key) == receipt:
+                self._receipts[key] = receipt._replace(is_lost=True)
 
     def resolve_pending(self, *, is_stored: bool) -> None:
         """Clear the pending batch, first marking its dead letters as sent if `is_stored` is true."""
         if self.last is not None and is_stored:
             self.letters.update(self.last.letters)
-            for letter, target in zip_longest(self.last.letters, self.last.targets):
+            for letter, target, receipt in zip_longest(
+                self.last.letters, self.last.targets, self.last._receipts
+            ):
                 self.by_target.setdefault(target, set()).add(letter)
+                self._receipts[target, letter] = receipt or NO_RECEIPT
         self.last = None
 
 
@@ -120,13 +137,24 @@ def _apply_entry(sent: JournalState, entry: Mapping[str, Any]) -> None:
     letters = tuple(
         (int(partition), int(offset), int(timestamp)) for partition, offset, timestamp in entry["letters"]
     )
-    runs = entry.get("targets", ())
-    if runs and (sum(count for _, count in runs) != len(letters) or min(count for _, count in runs) < 1):
-        raise ValueError("the number of targets does not match the number of dead letters")
-    targets = tuple(str(topic) for topic, count in runs for _ in range(count))
+    targets = tuple(map(str, _expand_runs(entry.get("targets", ()), len(letters))))
+    runs = [
+        (Receipt(topic_id, int(partition), int(offset), *rest), count)
+        for (topic_id, partition, offset, *rest), count in entry.get("receipts", ())
+    ]
     sent.last = JournalBatch(
-        letters, entry["written"] and ProducedRecordLocation(**entry["written"]), targets
+        letters,
+        entry["written"] and ProducedRecordLocation(**entry["written"]),
+        targets,
+        _expand_runs(runs, len(letters)),
     )
+
+
+def _expand_runs(runs: Sequence[tuple[Any, int]], length: int) -> tuple[Any, ...]:
+    """Expand `[value, count]` pairs. Raises ValueError if there are pairs that do not add up to `length`."""
+    if runs and (sum(count for _, count in runs) != length or min(count for _, count in runs) < 1):
+        raise ValueError("the counts do not match the number of dead letters")
+    return tuple(value for value, count in runs for _ in range(count))
 
 
 async def check_batch_outcome(brokers: TopicAccess, batch: JournalBatch) -> BatchOutcome:
@@ -188,10 +216,10 @@ class Journal:
             letters.intersection_update(self.sent.letters)
             targets = () if target is None else (target,) * len(letters)
             if letters:
-                entries += [
-                    _serialize_batch(JournalBatch(tuple(sorted(letters)), targets=targets)),
-                    {"stored": True},
-                ]
+                receipts = {letter: self.sent._receipt(target, letter) for letter in letters}
+                ordered = tuple(sorted(letters, key=lambda letter: (receipts[letter].nonce, letter)))
+                batch = JournalBatch(ordered, None, targets, tuple(receipts[letter] for letter in ordered))
+                entries += [_serialize_batch(batch), {"stored": True}]
         if self.sent.last is not None:
             entries.append(_serialize_batch(self.sent.last))
         write_atomically(self._path, _json_lines(entries))
@@ -213,6 +241,7 @@ def _serialize_batch(batch: JournalBatch) -> dict[str, object]:
         "letters": batch.letters,
         "written": batch.written and batch.written._asdict(),
         "targets": [(topic, len(list(run))) for topic, run in groupby(batch.targets)],
+        "receipts": [(receipt, len(list(run))) for receipt, run in groupby(batch._receipts)],
     }
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from secrets import token_hex
 from typing import Final
 
 from ktui.adapters.changes.dead_letters.selection import OutgoingRecord
@@ -12,6 +13,7 @@ from ktui.adapters.client.producer import Producer, ProducerBatch
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.dead_letters._receipts import Receipt
 from ktui.adapters.dead_letters.journal import ProducedRecordLocation
 
 _CAUSED_BY_A_RECORD: Final = frozenset({
@@ -33,6 +35,8 @@ class Delivery:
     """The records that were sent but not acknowledged."""
     failure: tuple[OutgoingRecord, AdapterError] | None = None
     """The first record that failed for a reason unrelated to its content, and the error."""
+    _receipts: list[Receipt] = field(default_factory=list)
+    """The receipt for each stored record."""
 
 
 async def deliver(
@@ -75,6 +79,8 @@ def _record_batch_result(
             *batch.topic_partition, offset, producer_id
         )
         delivery.stored += group
+        topic_id = batch.topic.id.hex() if batch.topic.id else None
+        delivery._receipts += [Receipt(topic_id, batch.partition, offset, token_hex(4))] * len(group)
         return []
     if batch.may_be_stored or not isinstance(error, RequestError) or error.code not in _CAUSED_BY_A_RECORD:
         delivery.uncertain += group if batch.may_be_stored else []

@@ -19,6 +19,7 @@ from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.common.masking import Masks
+from ktui.adapters.dead_letters._receipts import Receipt
 from ktui.adapters.dead_letters.causes import MAX_COUNTED_LETTERS
 from ktui.adapters.dead_letters.journal import BatchOutcome, JournalState
 from ktui.adapters.dead_letters.letter import (
@@ -102,13 +103,17 @@ class SendBackSelection:
     """The number of records whose key maps to a different partition than they came from, by target topic."""
     guessed: Counter[str] = field(default_factory=Counter)
     """The number of records whose partition is chosen by a guessed partitioner, by target topic."""
+    _lost: Mapping[tuple[str, LetterId], Receipt] = field(default_factory=dict)
+    """The earlier deliveries whose target has since been recreated or truncated."""
 
     def unsent(self, sent: JournalState) -> set[LetterId]:
         """Return the planned letters that no other run has sent since the plan was made."""
         again = {
             letter
             for letter, target in self.resent.items()
-            if target is None or letter not in sent.by_target.get(target, ())
+            if target is None
+            or letter not in sent.by_target.get(target, ())
+            or sent._receipt(target, letter).is_lost
         }
         return (self.letters - sent.letters) | again
 
@@ -216,6 +221,14 @@ def _skip_if_already_sent(
 ) -> bool:
     """Return whether a letter that was sent before is skipped, and count it if so."""
     previous = _previous_target(choice, letter, target)
+    if (target, letter) in choice._lost:
+        # Consumers may have processed the record before it was lost, so the user decides.
+        if not change.resends:
+            reason = (
+                f"{target} was recreated or truncated after the last send-back. Use --resend to send again"
+            )
+            choice.left[reason] += 1
+        return not change.resends
     # Skipping what this target already has makes an interrupted --resend safe to repeat.
     if change.resends and (previous is None or previous != target or change.only is not None):
         return False
@@ -253,7 +266,8 @@ def _add_to_selection(choice: SendBackSelection, prepared: OutgoingRecord, *, wa
         choice.payloads_from[letter.origin.topic] += 1
     if was_sent:
         previous = _previous_target(choice, letter.id, prepared.topic)
-        choice.resent[letter.id] = None if previous == prepared.topic else prepared.topic
+        is_in_target = previous == prepared.topic and (previous, letter.id) not in choice._lost
+        choice.resent[letter.id] = None if is_in_target else prepared.topic
         choice.resent_after[previous] += 1
 
 

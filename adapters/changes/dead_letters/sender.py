@@ -35,6 +35,7 @@ from ktui.adapters.common.errors import (
     UnknownOutcomeError,
 )
 from ktui.adapters.common.formats import counted
+from ktui.adapters.dead_letters._receipts import Receipt
 from ktui.adapters.dead_letters.journal import (
     BatchOutcome,
     Journal,
@@ -201,9 +202,13 @@ class DeadLetterSender:
         failures.
         """
         admin = self._context.admin
-        await self._write_journal(partial(self._journal.compact, self._choice.firsts))
+        compact = partial(self._journal.compact, self._choice.firsts)
+        await self._write_journal(compact)
         await self._start_producer()
         await self._resolve_interrupted_batch()
+        if self._choice._lost:  # This run's records will fill the offsets whose absence shows the loss.
+            self._journal.sent._mark_lost(self._choice._lost)
+            await self._write_journal(compact)
         letters = self._choice.unsent(self._journal.sent)
         self.due = len(letters)
         log = TopicLog(admin, await require_topic(admin, self._change.topic, self._choice.topic_id))
@@ -342,8 +347,8 @@ class DeadLetterSender:
         await self._write_journal(partial(self._journal.begin, _journal_batch(batch)))
         delivery = await deliver(self._producer, batch, self._targets)
         self._tally.sent += len(delivery.stored)
-        if len(delivery.stored) < len(batch):  # The new entry replaces the one above.
-            await self._write_journal(partial(self._journal.begin, _journal_batch(delivery.stored)))
+        stored = _journal_batch(delivery.stored, receipts=delivery._receipts)
+        await self._write_journal(partial(self._journal.begin, stored))  # It replaces the entry above.
         await self._write_journal(partial(self._journal.end, is_stored=True))
         if delivery.failure is None:
             return delivery
@@ -362,7 +367,7 @@ class DeadLetterSender:
             if not delivery.stored:
                 await self._producer.abort()
                 return delivery
-            entry = _journal_batch(delivery.stored, delivery.written)
+            entry = _journal_batch(delivery.stored, delivery.written, delivery._receipts)
             await self._write_journal(partial(self._journal.begin, entry))
         except AdapterError:
             await self._producer.abort()
@@ -390,10 +395,14 @@ class DeadLetterSender:
 
 
 def _journal_batch(
-    batch: Sequence[OutgoingRecord], written: ProducedRecordLocation | None = None
+    batch: Sequence[OutgoingRecord],
+    written: ProducedRecordLocation | None = None,
+    receipts: Sequence[Receipt] = (),
 ) -> JournalBatch:
     """Return the journal entry for a batch of records."""
-    return JournalBatch(tuple(item.letter.id for item in batch), written, tuple(item.topic for item in batch))
+    return JournalBatch(
+        tuple(item.letter.id for item in batch), written, tuple(item.topic for item in batch), tuple(receipts)
+    )
 
 
 def _unknown_outcome_error(

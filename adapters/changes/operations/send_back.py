@@ -21,6 +21,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.dead_letters import plan_text
+from ktui.adapters.changes.dead_letters._lost_deliveries import find_lost_deliveries
 from ktui.adapters.changes.dead_letters.selection import (
     DEFAULT_SEND_RATE,
     DEFAULT_TRIAL_WAIT_S,
@@ -121,7 +122,7 @@ class SendBackOperation(Operation[SendBack]):
         Field("keeps_timestamp", "Keep timestamps", "Keep each record's timestamp instead of using the current time.",
               option="--keep-timestamp", is_flag=True, hint="no: each record gets the current time"),
         Field("resends", "Resend",
-              "Include dead letters that were already sent to another topic, or whose target was not recorded. "
+              "Include dead letters that were already sent to another topic, or whose target lost them or is unknown. "
               "With --record, resend the record even to the same topic.", option="--resend",
               is_flag=True, hint="yes: include those already sent to another topic"),
         Field("partitioner", "Partitioner", "Partitioner of the target topic, such as murmur2 (Java), "
@@ -315,6 +316,7 @@ async def _select_letters(
             choice.broken_off = len(sent.last.letters), ending
         sent.resolve_pending(is_stored=ending is BatchOutcome.COMMITTED)
     choice.history = sent.by_target
+    choice._lost = await find_lost_deliveries(context.admin, sent)
     if change.only is not None:
         partition, offset = change.only
         spans = {partition: range(offset, offset + 1)} if offset in spans.get(partition, ()) else {}

@@ -400,6 +400,48 @@ def test_resend_option_sends_a_selected_dead_letter_to_the_same_topic_again(stag
     assert stage.seen == [b"v0", b"v1", b"v1"]
 
 
+@pytest.mark.parametrize("without_transactions", [False, True])
+@pytest.mark.parametrize("loss", ["recreated", "one partition", "journal without receipts"])
+def test_dead_letters_that_the_target_lost_are_reported_and_resent_exactly_once(
+    stage: Stage, loss: str, without_transactions: bool
+) -> None:
+    cluster = stage.fake_cluster
+    for number in range(6):
+        cluster.fail(number)
+    stage.send(without_transactions=without_transactions)
+    del cluster.logs["orders", 0]
+    if loss != "one partition":
+        del cluster.logs["orders", 1]
+    if loss == "recreated":
+        cluster.admin.put("orders", ((1,),) * 2, topic_id=b"r" * 16)
+        for number in range(8):
+            cluster.put(("orders", number % 2), None, b"new")
+    if loss == "journal without receipts":
+        stage.journal.write_text(stage.journal.read_text().replace('"receipts"', '"ignored"'))
+    with pytest.raises(RequestError, match=r"recreated or truncated.*--resend"):
+        stage.plan()
+    first, rival = stage.plan(resends=True, first=1), stage.plan(resends=True, first=2)
+    stage.apply(first)
+    stage.apply(rival)
+    for _ in range(4):
+        cluster.put(("orders", 0), None, b"new")
+    stage.send(resends=True)
+    assert [value for value in stage.seen if value != b"new"] == ALL
+    with pytest.raises(NothingToDoError):
+        stage.plan(resends=True)
+
+
+def test_unavailable_partition_or_open_transaction_in_the_target_is_not_a_loss(stage: Stage) -> None:
+    for number in range(6):
+        stage.fake_cluster.fail(number)
+    stage.send()
+    stage.fake_cluster.logs["orders", 0][0].state = "open"
+    for unavailable in (set(), {("orders", 1)}):
+        stage.fake_cluster.unavailable = unavailable
+        with pytest.raises(NothingToDoError):
+            stage.plan(resends=True)
+
+
 def test_dlq_send_back_skips_records_marked_as_sent_in_a_version_1_journal(stage: Stage) -> None:
     fail(stage, 6)
     admin = stage.fake_cluster.admin
