@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator
 from selectors import DefaultSelector, SelectorKey
 from typing import Final, TypeVar
 
+from ktui.adapters.common._idle_ui import UI_OF_LOOP
 from ktui.aliases import method_aliases
 
 T = TypeVar("T")
@@ -73,4 +74,6 @@ class _YieldingSelector(DefaultSelector):
 
 def create_yielding_loop(screen: ScreenPriority) -> asyncio.AbstractEventLoop:
     """Create an event loop for a background thread that pauses between long iterations while the UI is busy."""
-    return asyncio.SelectorEventLoop(_YieldingSelector(screen))
+    loop = asyncio.SelectorEventLoop(_YieldingSelector(screen))
+    UI_OF_LOOP[loop] = screen
+    return loop

@@ -28,6 +28,7 @@ from ktui.adapters.client.requests.fetch_wire import (
     PartitionFetch,
 )
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common._idle_ui import wait_for_idle_ui
 from ktui.adapters.common.errors import (
     AdapterError,
     ConnectionLostError,
@@ -443,6 +444,7 @@ class BrokerReader:
 
     async def _scan_or_fail(self, sets: Sequence[RecordSet], generation: int) -> None:
         """Scan the records, and fail the tail if a regular expression takes too long or a decoder command fails."""
+        await wait_for_idle_ui()
         try:
             await self._scan_sets(sets, generation)
         except DecoderCommandError as error:

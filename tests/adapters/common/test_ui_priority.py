@@ -1,11 +1,13 @@
 from __future__ import annotations
 
 import itertools
+from contextlib import closing
 from types import SimpleNamespace
 
 import pytest
 
 from ktui.adapters.common import ui_priority
+from ktui.adapters.common._idle_ui import wait_for_idle_ui
 from ktui.adapters.common.ui_priority import MAX_PAUSE_S, MIN_RUN_S, ScreenPriority
 
 
@@ -48,3 +50,18 @@ def test_permanently_busy_ui_does_not_starve_background_work(
         next(clock)
     way.wait()
     assert len(waited) > first, "it is over"
+
+
+@pytest.mark.parametrize(("busy_polls", "expected"), [(0, 0), (2, 2), (99, 4)])
+def test_task_waits_briefly_for_the_ui_of_its_loop(busy_polls, expected, monkeypatch) -> None:
+    ui, polls = ScreenPriority(), []
+    ui.is_taken = busy_polls > 0
+
+    async def sleep(seconds):
+        polls.append(seconds)
+        ui.is_taken = len(polls) < busy_polls
+
+    monkeypatch.setattr("asyncio.sleep", sleep)
+    with closing(ui_priority.create_yielding_loop(ui)) as loop:
+        loop.run_until_complete(wait_for_idle_ui())
+    assert len(polls) == expected
