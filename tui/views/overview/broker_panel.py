@@ -147,9 +147,9 @@ def _broker_line(
         return (*name, *state) if cell_width((*name, *state)) <= width else (*name[:-1], *state)
     leaders = number(share.leaders) if snapshot.knows_topics else UNKNOWN
     per_s, cells = rate(broker_rate(facts.rates, broker.id)), widths.spark - 1
-    spark = (
-        render_sparkline(broker_samples(facts.rates, broker.id, cells), cells, top=top) if cells > 0 else ""
-    )
+    samples = broker_samples(facts.rates, broker.id, cells) if cells > 0 else ()
+    # A flat line at zero adds nothing to the number, and would redraw an idle screen as it grows.
+    spark = render_sparkline(samples, cells, top=top) if any(samples) else ""
     disk = _disk_usage(snapshot, broker)
     return (
         *name,
