@@ -43,8 +43,8 @@ def idle(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
 def test_idle_console_writes_nothing_to_the_terminal_and_uses_little_cpu(
     idle: Sandbox, screen: str, report: Report
 ) -> None:
-    # An idle KRaft quorum still appends two records per second, and this screen shows its offsets.
-    is_moving = screen == "quorum" and not idle.zookeeper
+    # Even in an idle cluster, response times vary and a KRaft quorum appends two records per second.
+    is_moving = screen == "brokers" or (screen == "quorum" and not idle.zookeeper)
     arguments = ["-b", idle.bootstrap_servers, "--screen", screen]
     if idle.zookeeper:
         arguments += ["-z", idle.zookeeper]

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 import pytest
-from confluent_kafka.admin import AdminClient, NewTopic
+from confluent_kafka.admin import AdminClient
 
 from tests.benchmarks.targets import judge
 from tests.support.clients.independent import Librdkafka, time_listing, wait_until
@@ -56,7 +56,7 @@ def test_status_of_a_healthy_cluster_is_nearly_as_fast_as_a_metadata_listing(
 def test_describing_one_topic_does_not_download_all_cluster_metadata(big: BigCluster, report: Report) -> None:
     """The topic has one partition, because each simulated leader rejects ListOffsets and causes retries."""
     admin = AdminClient({"bootstrap.servers": big.bootstrap_servers, "log_level": 0})
-    admin.create_topics([NewTopic("small", 1, 3)])["small"].result(120)
+    big.create_topic("small", 1)
     wait_until(lambda: admin.list_topics("small", 60).topics["small"].partitions, 120, "the topic exists")
     with SlowLink() as link:
         command = ktui("topic", "describe", "small", "--json", "-b", link.route(big.bootstrap_servers))
