@@ -213,7 +213,11 @@ class LiveCluster(Generic[Maker]):
                 watch = supervise_watch("connectors", self.connectors.run, self.pictures)
                 tasks.create_task(watch, name="connectors")
             if with_groups:
-                await self._checks_may_start.wait()
+                if not self._checks_may_start.is_set():
+                    from ktui.adapters.groups.snapshot import GroupsSnapshot
+
+                    self.pictures.take_groups(GroupsSnapshot())  # Unchecked groups must not count as healthy.
+                    await self._checks_may_start.wait()
                 tasks.create_task(supervise_watch("groups", self.groups.run, self.pictures), name="groups")
                 watch = supervise_watch("transactions", self.transactions.run, self.pictures)
                 tasks.create_task(watch, name="transactions")

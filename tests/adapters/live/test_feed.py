@@ -14,6 +14,7 @@ from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.live.state_publisher import ClusterState
+from tests.support.clients.independent import wait_until
 from tests.support.network.non_kafka_servers import closed_port
 
 
@@ -39,6 +40,11 @@ def test_task_submitted_to_the_cluster_monitor_runs_only_after_the_monitor_start
     assert succeeding.result(20) == closed_port()
     with pytest.raises(LookupError):
         failing.result(20)
+
+
+def test_groups_are_unknown_while_their_check_is_postponed(feed: Feed) -> None:
+    with feed._metadata_first():
+        wait_until(lambda: "groups" in feed.cluster.pictures.picture.problems.not_known, 10, "unknown groups")
 
 
 def test_group_list_requested_before_the_cluster_monitor_starts_is_still_requested_afterwards(
