@@ -382,7 +382,7 @@ def test_topic_description_lists_its_leaderless_partitions() -> None:
         ),
         (["topic", "list"], 2, "no cluster specified"),
         (["topic", "describe", "-b", closed_port()], 2, "TOPIC..."),
-        (["topic", "list", "-b", closed_port(), "--timeout", "3"], 2, closed_port()),
+        (["topic", "list", "-b", closed_port(), "--timeout", "3"], 2, ": connect: "),
     ],
 )
 def test_failed_topic_command_prints_a_one_line_error_and_exits_nonzero(
