@@ -75,6 +75,8 @@ class LineReader:
     def _read(self) -> None:
         assert self.process.stdout is not None
         for line in self.process.stdout:
+            if not line.endswith("\n"):  # The signal ended the process in the middle of a line.
+                return
             document = json.loads(line)
             with self._updated:
                 self._documents.append(document)
