@@ -40,7 +40,7 @@ class Console:
         self.requested = Counter[tuple[ApiKey, str]]()
         self._monkeypatch, self._rests = monkeypatch, rests
         leaders = {name: (1 if number < 20 else BROKERS[number % 3],) for number, name in enumerate(NAMES)}
-        monkeypatch.setattr(simulated_cluster, "TOPICS", leaders)
+        self.brokers.topics = leaders
         monkeypatch.setattr(topics, "_RESTING_BYTES_PER_S", 100)
         handlers = {
             ApiKey.METADATA: self._metadata,
@@ -52,7 +52,7 @@ class Console:
         monkeypatch.setattr(simulated_cluster, "_HANDLERS", {**simulated_cluster._HANDLERS, **handlers})
 
     def _metadata(self, request: Any, broker: int) -> Values:
-        response = simulated_cluster._metadata(request, broker)
+        response = self.brokers._metadata(request, broker)
         for topic in response["topics"]:
             self.requested[ApiKey.METADATA, topic["name"]] += 1
             if topic["name"] in self.out_of_sync:

@@ -136,7 +136,7 @@ class SimulatedCluster:
             ApiKey.METADATA: self._metadata,
             ApiKey.CREATE_TOPICS: self._create_topics,
         }
-        values = {**{**_HANDLERS, **own}[key](request, broker), **self.overrides.get((broker, key), {})}
+        values = {**{**own, **_HANDLERS}[key](request, broker), **self.overrides.get((broker, key), {})}
         tags = b"\0" * (schema.__flexible__ and key != ApiKey.API_VERSIONS)
         return frame[4:8] + tags + response(key, version, {"cluster_id": self.cluster_ids[broker], **values})
 
