@@ -10,6 +10,7 @@ from typing import Any, Final
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.restarts.judge import combine_verdicts
 from ktui.adapters.restarts.model import NodeRole, StopAssessment, StopVerdict, UnsafeReason
+from ktui.tui.text._stop_warnings import outage_label
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.stop_reasons import describe_stop_reason, format_nodes, unverified_list
 
@@ -25,8 +26,10 @@ def verdict_lines(judgement: StopAssessment) -> Iterator[str]:
     """Yield a verdict for each node, or one for all nodes together, followed by its blockers and warnings."""
     if judgement.are_together and len(judgement.verdicts) > 1:
         subject = format_nodes([verdict.id for verdict in judgement.verdicts], _common_noun(judgement))
-        yield f"{subject} together: {judgement.answer}"
-        yield from _reason_lines(combine_verdicts(judgement))
+        combined = combine_verdicts(judgement)
+        label = outage_label(combined) if judgement.may_stop else None
+        yield f"{subject} together: {judgement.answer}" + (f", but {label}" if label else "")
+        yield from _reason_lines(combined)
         return
     for verdict in judgement.verdicts:
         yield f"{_node_name(verdict)}: {_format_answer(verdict)}"
@@ -106,7 +109,7 @@ def _format_answer(verdict: StopVerdict) -> str:
     """Return the verdict's answer as text, with a remark on an outage, a node that is down or the active controller."""
     if verdict.may_stop and verdict.is_away:
         return "yes, it is already down"
-    remarks = ["causes outage"] if verdict.warnings else []
+    remarks = [label] if (label := outage_label(verdict)) else []
     if verdict.is_active:
         order = "last" if verdict.role is NodeRole.BROKER else "after the other controllers"
         remarks.append(f"stop it {order} because it is the active controller")

@@ -9,6 +9,7 @@ from typing import Final
 from ktui.adapters.restarts.model import MissingEvidence, NodeRole, ReasonKind, StopAnswer, StopVerdict
 from ktui.adapters.restarts.rolling_restart import NodeRestart, RestartAdvice, RestartStage, RollingRestart
 from ktui.adapters.restarts.survey import merge_partitions
+from ktui.tui.text._stop_warnings import outage_label
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.labels import CONTROLLER_SYMBOL
 from ktui.tui.text.sanitise import safe
@@ -31,6 +32,7 @@ COLUMNS: Final = (
 VERDICT_TONES: Final = {
     "yes": Tone.GOOD,
     "causes outage": Tone.WARN,
+    "risks outage": Tone.WARN,
     "no": Tone.BAD,
     "unknown": Tone.WARN,
     "wait": Tone.WARN,
@@ -48,6 +50,7 @@ _NO_COUNTS: Final = (TextRun(""),) * 4
 _VERDICT_SYMBOLS: Final = {
     "yes": "●",
     "causes outage": "▲",
+    "risks outage": "▲",
     "no": "✕",
     "unknown": "?",
     "wait": "○",
@@ -70,7 +73,7 @@ def verdict_label(verdict: StopVerdict, *, is_sure: bool, is_held: bool = False)
         return "wait"
     if verdict.blocks or not is_sure:
         return "checking"
-    return "causes outage" if verdict.warnings else "yes"
+    return outage_label(verdict) or "yes"
 
 
 def rows(looked: StopPollResult, turns: RollingRestart, now: float, marks: Collection[Hashable]) -> list[Row]:

@@ -32,7 +32,7 @@ from ktui.adapters.restarts import stop_check
 from ktui.tui.cli.brokers import safe_to_stop as command
 from tests.adapters.client.requests.metadata.responses import P, T
 from tests.adapters.restarts.fake_brokers import FakeBrokers
-from tests.tui.builders import NOW, broker, kraft, partition, topic
+from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, topic
 
 AUDIT = T("audit", (P(0, 3, replicas=(3,), isr=(3,)),), id=None)
 HEALTHY = (T("orders", (P(0), P(1)), id=None), AUDIT)
@@ -338,3 +338,20 @@ async def test_safe_to_stop_does_not_count_on_a_dropped_bootstrap_broker(cluster
     cluster.current = replace(cluster.known, brokers=brokers)
 
     assert await may_stop(1) == 1
+
+
+async def test_nodes_that_stop_together_get_the_outage_remark(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert await may_stop(3, 102) == 0
+    assert capsys.readouterr().out.splitlines()[0].endswith("together: yes, but causes outage")
+
+
+async def test_unknown_min_isr_is_not_called_an_outage(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    cluster.known = kraft([topic("orders", 2, id=None, settings=replace(SETTINGS, min_isr=None))])
+    assert await may_stop(1) == 0
+    headline, *warnings = capsys.readouterr().out.splitlines()
+    assert headline == "broker 1: yes, but risks outage"
+    assert warnings
