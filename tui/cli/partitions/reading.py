@@ -20,7 +20,8 @@ from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
-from ktui.tui.text.formats import UNKNOWN, ids, percent, size_with_unit
+from ktui.tui.text._reassignment_progress import progress_text
+from ktui.tui.text.formats import ids, size_with_unit
 from ktui.tui.text.sanitise import safe
 
 _CSV_COLUMNS: Final = ("topic", "partition", "replicas", "adding", "removing", "copied_bytes", "total_bytes")
@@ -98,12 +99,11 @@ def reassignments_document(
 
 def _reassignment_row(move: ReassignmentProgress) -> tuple[str, ...]:
     """Return the table cells for one running reassignment."""
-    copied, total = move.copied_bytes, move.total_bytes
     return (
         safe(f"{move.topic}-{move.partition}"),
         ids(move.adding),
         ids(move.removing),
-        size_with_unit(copied),
-        size_with_unit(total),
-        UNKNOWN if copied is None or total is None else percent(copied, total) if copied < total else "wait",
+        size_with_unit(move.copied_bytes),
+        size_with_unit(move.total_bytes),
+        progress_text(move.share),
     )

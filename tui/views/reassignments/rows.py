@@ -11,7 +11,8 @@ from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
 from ktui.adapters.common.formats import counted, format_throughput
 from ktui.aliases import method_aliases
 from ktui.tui.cells.values import size_cell
-from ktui.tui.text.formats import UNKNOWN, age, ids, percent, rate
+from ktui.tui.text._reassignment_progress import progress_text
+from ktui.tui.text.formats import UNKNOWN, age, ids, rate
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
@@ -84,20 +85,13 @@ def _reassignment_row(move: ReassignmentProgress, per_s: float | None, marks: Co
         TextRun(str(move.partition)),
         TextRun(ids(move.removing) or "-", Tone.MUTED, value=move.removing),
         TextRun(ids(move.adding) or "-", value=move.adding),
-        _done_cell(move.share),
+        TextRun(progress_text(move.share), Tone.WARN if move.share == 1 else Tone.ACCENT, value=move.share),
         size_cell(move.copied_bytes),
         size_cell(move.total_bytes, Tone.MUTED),
         TextRun(rate(per_s), value=per_s),
         _eta_cell(move, per_s),
     )
     return Row(key, cells, marked=key in marks)
-
-
-def _done_cell(share: float | None) -> TextRun:
-    """Format the fraction copied. A reassignment with nothing left to copy is still waiting for the ISR."""
-    if share == 1:
-        return TextRun("wait", Tone.WARN, value=share)
-    return TextRun(UNKNOWN if share is None else percent(int(share * 1000), 1000), Tone.ACCENT, value=share)
 
 
 def _eta_cell(move: ReassignmentProgress, per_s: float | None) -> TextRun:
@@ -117,7 +111,8 @@ def summary(seen: Sequence[ReassignmentProgress], pace: CopyRateTracker) -> str:
     total = [move.total_bytes for move in seen if move.total_bytes is not None]
     total_bytes = sum(total)
     if len(copied) == len(total) == len(seen) and total_bytes:
-        parts.append(f"{percent(min(sum(copied), total_bytes), total_bytes)} done")
+        share = sum(map(min, copied, total)) / total_bytes
+        parts.append(f"{progress_text(share)} done" if share < 1 else "waiting for the ISR")
     if pace.total is not None:
         parts.append(format_throughput(pace.total))
     return ", ".join(parts)

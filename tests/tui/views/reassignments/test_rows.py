@@ -77,3 +77,10 @@ def test_reassignment_rate_is_steady_across_bursts_and_drops_to_zero_when_copyin
         rates.append(pace.rate_for(move(0)))
     assert set(rates[15:41]) == {100.0}
     assert rates[-1] == 0
+
+
+def test_running_reassignment_is_never_100_percent_done() -> None:
+    pace = CopyRateTracker()
+    assert cells(move(999), pace)[4] == "99%"
+    assert summary([move(999)], pace) == "1 partition, 99% done"
+    assert "%" not in summary([move(1000)], pace)
