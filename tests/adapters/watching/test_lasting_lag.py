@@ -12,7 +12,7 @@ from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from tests.adapters.watching.scripted_watcher import ScriptedWatcher, with_problems
-from tests.tui.group_builders import detail, listed, part, view
+from tests.tui.group_builders import READER, detail, listed, part, view
 
 
 def lagging(behind_s: float, stalled_s: float, *problems: Problem) -> ClusterState:
@@ -38,3 +38,11 @@ def test_allowance_can_only_raise_the_lag_that_holds_an_alert(
 ) -> None:
     group, limits = lagging(behind_s, 1).groups.details["g"], ProblemLimits((("g", allowance_s),))
     assert is_still_lagging(ProblemKind.GROUP_BEHIND, group, limits) is is_held
+
+
+@pytest.mark.parametrize(("assigned", "is_held"), [(None, True), ({}, False)])
+def test_partition_without_an_owner_holds_an_alert_only_if_assignments_are_unknown(assigned, is_held) -> None:
+    unowned = part(0, 5, 900, member=None, status=LagStatus.OK, behind_s=1800.0)
+    group = detail("g", unowned, members=[replace(READER, assigned=assigned)])
+    group = replace(group, manned_at=group.read_at)
+    assert is_still_lagging(ProblemKind.GROUP_BEHIND, group, ProblemLimits()) is is_held
