@@ -5,7 +5,8 @@ An operation is imported on first use, because all of them together take 10 MB a
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections import UserDict
+from collections.abc import Mapping
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, Final
 
@@ -64,29 +65,24 @@ _CLASSES: Final = {
 }
 """The module in `operations/` and the class of each operation. The class for the change `X` is `XOperation`."""
 _NAMES_BY_CLASS: Final = {path.partition(".")[2]: name for name, path in _CLASSES.items()}
+_INSTANCES: Final[dict[str, Operation[Any]]] = {}
 
 
-class _LazyOperations(Mapping[str, Operation[Any]]):
-    """The single instance of each operation, by name."""
-
-    def __init__(self) -> None:
-        self._loaded: dict[str, Operation[Any]] = {}
+class _LazyOperations(UserDict[str, Any]):
+    """The operations by name. A value that is the path of a class stands for its single instance."""
 
     def __getitem__(self, name: str) -> Operation[Any]:
-        if name not in self._loaded:
-            module, _, class_name = _CLASSES[name].partition(".")
+        entry: Operation[Any] | str = self.data[name]
+        if not isinstance(entry, str):
+            return entry
+        if entry not in _INSTANCES:
+            module, _, class_name = entry.partition(".")
             create = getattr(import_module(f"ktui.adapters.changes.operations.{module}"), class_name)
-            self._loaded.setdefault(name, create())  # Another thread may have been faster.
-        return self._loaded[name]
-
-    def __iter__(self) -> Iterator[str]:
-        return iter(_CLASSES)
-
-    def __len__(self) -> int:
-        return len(_CLASSES)
+            _INSTANCES.setdefault(entry, create())  # Another thread may have been faster.
+        return _INSTANCES[entry]
 
 
-OPERATIONS_BY_NAME: Final[Mapping[str, Operation[Any]]] = _LazyOperations()
+OPERATIONS_BY_NAME: Final[Mapping[str, Operation[Any]]] = _LazyOperations(_CLASSES)
 OPERATIONS: tuple[Operation[Any], ...]
 """Every operation. Reading this attribute imports them all."""
 
