@@ -33,6 +33,8 @@ def parse_addresses(text: str, what: str) -> tuple[Address, ...]:
 
     Raises ConfigError that names the invalid address and the setting (`what`) that it belongs to.
     """
+    if "@" in text:  # Splitting could turn part of a password into an address, which the error would quote.
+        raise ConfigError(f"{what}: an address cannot contain '@' or a login; expected HOST:PORT")
     parts = split_addresses(text)
     if not parts:
         raise ConfigError(f"{what}: no address given; expected HOST:PORT")

@@ -217,6 +217,14 @@ def _log_path() -> Path:
     )
 
 
+def _redacted_log(path: Path) -> str:
+    """Return the end of the log without the credentials in addresses."""
+    log = path.read_bytes()
+    if len(log) > MAX_BUNDLE_LOG_BYTES:  # A partial line could start in the middle of a password.
+        log = log[-MAX_BUNDLE_LOG_BYTES:].partition(b"\n")[2]
+    return redact_url_logins(log.decode(errors="replace"))
+
+
 def _write_bundle(bundle: Path, printed: list[str]) -> None:
     """Write a zip file with the printed output, the redacted config and the end of the log. Raises ConfigError
     on failure.
@@ -227,7 +235,7 @@ def _write_bundle(bundle: Path, printed: list[str]) -> None:
             if config_path().exists():
                 archive.writestr("config.toml", _redacted_config())
             if (path := _log_path()).exists():
-                archive.writestr("ktui.log", path.read_bytes()[-MAX_BUNDLE_LOG_BYTES:])
+                archive.writestr("ktui.log", _redacted_log(path))
     except OSError as error:
         raise ConfigError(f"--bundle {bundle}: {error.strerror or error}") from None
     print_error(f"wrote {bundle}. Review its contents before you share it.")

@@ -15,6 +15,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, ConnectionCheck, check_connection
+from ktui.tui.cli.cluster import doctor
 from ktui.tui.cli.cluster.doctor_text import finding_lines, guard_lines
 from ktui.tui.profiles.redaction import redact_config
 from tests.support.clusters.foreign import Foreign
@@ -199,6 +200,7 @@ def test_support_bundle_contains_the_doctor_output_and_redacted_settings(tmp_pat
     [
         ('client.sasl.password "hunter2"', "line 3", False),
         ('bootstrap_controllers = "kafka://alice:hunter2@127.0.0.1:x"', "bootstrap_controllers", False),
+        ('bootstrap_controllers = "alice:hunter2,x@127.0.0.1:1"', "bootstrap_controllers", False),
         ('passwort = "hunter2"', "passwort", False),
         ('command_config = "absent.properties"', "absent.properties", True),
     ],
@@ -250,3 +252,21 @@ def test_inline_webhook_url_is_redacted() -> None:
 def test_secret_redaction_is_not_quadratic_in_the_length_of_a_word() -> None:
     word = "token" * 40_000
     assert redact_config(f"{word}\n{word} = 1") == f"{word}\n{word} = ***\n"
+
+
+@pytest.mark.parametrize("scheme", ["", "https://"])
+@pytest.mark.parametrize("symbol", "-@/:,'=#")
+def test_no_file_of_the_support_bundle_contains_a_login(scheme, symbol, tmp_path, monkeypatch) -> None:
+    from ktui.tui.profiles.config import config_path
+
+    line = '# "{}@host:1", http://other:2 for kafka/host@REALM\n'.format
+    secret = line(f"{scheme}alice:hun{symbol}ter2")
+    config_path().parent.mkdir(parents=True)
+    config_path().write_text(secret)
+    config_path().chmod(0o600)
+    (tmp_path / "log").write_text(secret * 2)
+    monkeypatch.setattr(doctor, "_log_path", lambda: tmp_path / "log")
+    monkeypatch.setattr(doctor, "MAX_BUNDLE_LOG_BYTES", 2 * len(secret) - secret.index("hun"))
+    doctor._write_bundle(tmp_path / "b.zip", [secret.strip()])
+    with zipfile.ZipFile(tmp_path / "b.zip") as bundle:
+        assert [bundle.read(name).decode() for name in bundle.namelist()] == [line(f"{scheme}***")] * 3
