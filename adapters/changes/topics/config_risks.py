@@ -82,6 +82,13 @@ _SMALL_SEGMENTS: Final = (
 _SEGMENT_SIZE: Final = _Risk(
     _lowered, f"{_SMALL_SEGMENTS} A batch that exceeds a segment will be rejected.", True
 )
+_TIME_INDEX_ENTRY_BYTES: Final = 12
+_UNUSABLE_INDEX: Final = _Risk(
+    _changed,
+    f"Brokers cannot create an index below {_TIME_INDEX_ENTRY_BYTES} bytes, so writes to any new segment will fail "
+    "although the partition looks healthy.",
+    True,
+)
 _CONNECTION_LIMIT: Final = _Risk(
     _lowered, "Clients beyond this limit cannot connect, so their writes may fail."
 )
@@ -209,7 +216,7 @@ def config_warnings(
     policies = TopicSettings(cleanup_policy=policy).policies
     warnings = []
     for key, new in changes.items():
-        risk = _find_risk(key)
+        risk = _find_risk(key, new)
         if risk is None or (risk.policy and policy is not None and risk.policy not in policies):
             continue
         if risk.applies(current.get(key), new):
@@ -231,8 +238,10 @@ def _activated_limits(current: Mapping[str, str | None], changes: Mapping[str, s
             yield f"{key} takes effect{condition}: {text}"
 
 
-def _find_risk(key: str) -> _Risk | None:
+def _find_risk(key: str, value: str | None) -> _Risk | None:
     name = _TOPIC_NAMES.get(key) or _LISTENER_PREFIX.sub("", key).removeprefix("log.")
+    if name == "segment.index.bytes" and (size := _limit(value)) and size < _TIME_INDEX_ENTRY_BYTES:
+        return _UNUSABLE_INDEX
     return _SECURITY if name.startswith(("ssl.", "sasl.")) else _RISKS.get(name)
 
 

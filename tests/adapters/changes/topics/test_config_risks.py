@@ -10,6 +10,7 @@ from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import build_config_change
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics._config_warnings import new_topic_risks
 from ktui.adapters.changes.topics.config_risks import config_warnings
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.common.errors import GuardError
@@ -141,3 +142,13 @@ def test_cordoning_a_log_directory_gets_a_warning_and_uncordoning_does_not() -> 
     key = "cordoned.log.dirs"
     assert [warning.key for warning in config_warnings({key: ""}, {key: "*"})] == [key]
     assert config_warnings({key: "*"}, {key: None}) == config_warnings({key: "*"}, {key: ""}) == []
+
+
+@pytest.mark.parametrize(("size", "stops_writes"), [("4", True), ("11", True), ("12", False)])
+def test_index_that_cannot_hold_one_entry_is_said_to_stop_writes(size: str, stops_writes: bool) -> None:
+    for warnings in (
+        new_topic_risks({"segment.index.bytes": size}),
+        config_warnings({"segment.index.bytes": "8"}, {"segment.index.bytes": size}),
+        config_warnings({}, {"log.index.size.max.bytes": size}),
+    ):
+        assert any("will fail" in warning.text for warning in warnings) is stops_writes
