@@ -216,7 +216,7 @@ def test_schema_check_reports_whether_a_file_is_compatible(stub: StubRegistry, t
     )
     assert document(stub, "check", "orders-value", str(file)) == {
         "subject": "orders-value", "compatible": False, "compatibility": "FULL", "versions": [2],
-        "broken_with": 2, "reason": "shop is new and has no default",
+        "checked": True, "broken_with": 2, "reason": "shop is new and has no default",
     }  # fmt: skip
     stub.responses[path] = {"is_compatible": True}
     done = run(stub, "check", "orders-value", str(file))
@@ -267,3 +267,13 @@ def test_avro_schema_in_a_json_file_is_registered_as_avro(tmp_path: Path) -> Non
     with StatefulRegistry() as registry:
         assert run(registry, "register", "new-value", str(file)).returncode == 0
         assert [version.schema for version in registry.versions] == [{"schema": json.dumps(order())}]
+
+
+@pytest.mark.parametrize(("typed", "may_list"), [("orders", True), ("order-value", True), ("orders", False)])
+def test_schema_check_suggests_a_similar_subject(stub, tmp_path, typed, may_list) -> None:
+    (file := tmp_path / "order.avsc").write_text(json.dumps(order()))
+    if not may_list:
+        stub.responses["/subjects"] = 403
+    done = run(stub, "check", typed, str(file), "--json")
+    assert (done.returncode, json.loads(done.stdout)["checked"]) == (0, False)
+    assert ("'orders-value'" in done.stderr) is may_list
