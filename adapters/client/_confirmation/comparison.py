@@ -126,7 +126,7 @@ class Comparison:
             return Doubt(Verdict.UNCONFIRMED, f"{name_brokers(absent)} did not respond")
         if len(senders) > 1 or addresses <= _senders(self.views):
             return None
-        return _NO_SECOND_BROKER
+        return Doubt(Verdict.UNCONFIRMED, f"{_NO_SECOND_BROKER.reason} in time")
 
     def _is_behind(self, group: Sequence[BrokerView], others: Sequence[BrokerView]) -> bool:
         """Return whether one set of equal views is older than another. The first evidence that orders them decides."""

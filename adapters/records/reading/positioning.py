@@ -26,6 +26,7 @@ from ktui.adapters.common.errors import (
     RequestError,
     WrongClusterError,
 )
+from ktui.adapters.records.reading._future_records import skip_old_future_records
 from ktui.adapters.records.reading._late_start import WHY_UNKNOWN, TailBeginning, earlier_end, is_future
 from ktui.adapters.records.reading._unconfirmed_end import (
     accepts_unconfirmed_ends,
@@ -235,6 +236,9 @@ async def _look_up_earlier_ends(
     if not leaders:
         return {}
     results = await lookup._records_at_time(leaders, beginning.lookup_ms, run.topic_id, Lane.READ)
+    if any(map(is_future, results.values())):
+        reader = run.reader(lookup._pool, read_committed=False)
+        results = await skip_old_future_records(reader, results, ends, beginning.lookup_ms)
     if undated := sorted(partition for partition, result in results.items() if is_future(result)):
         run.note_once(
             f"{format_partitions(undated)} may show old records as new: "

@@ -161,17 +161,38 @@ def test_leader_that_is_only_distant_has_a_known_start(cluster, run, monkeypatch
     assert run(scenario()).is_complete is is_complete
 
 
-@pytest.mark.parametrize(("ahead_ms", "expected"), [(1_800_000, [3, 4, 5]), (-1_800_000, [5])])
-def test_late_leader_replays_old_records_only_with_a_note(cluster, run, ahead_ms, expected):
+@pytest.mark.parametrize("back", [0, 2])
+@pytest.mark.parametrize(
+    ("before", "shown"),
+    [("oo", ""), ("fo", ""), ("fo", "non"), ("ff" + "o" * 300, "n" * 150), ("fofo", "ffn"), ("", "ff")],
+    ids=lambda ages: ages[:4],
+)
+def test_late_leader_replays_only_future_records_that_may_be_new(cluster, run, before, shown, back):
+    """Each letter is a record whose timestamp is old, now or in the future."""
+
     async def scenario():
         log, now_ms = cluster.topics["t"][2], time.time_ns() // 1_000_000
-        log.append_at(now_ms + ahead_ms, 40)
-        delay(cluster, ApiKey.API_VERSIONS, 1.5)
-        tail = await start_tail(cluster, TailSpec("t", LATEST))
-        await until(tail, lambda view: view.state is TailState.WAITING)
+        log.append_at(*({"o": 40, "n": now_ms, "f": now_ms + 1_800_000}[age] for age in before + shown))
+        delay(cluster, ApiKey.API_VERSIONS, 3)
+        tail = await start_tail(cluster, TailSpec("t", LastRecords(back) if back else LATEST))
+        await until(tail, lambda view: view.places and view.places[2].start is not None)
         log.append_at(now_ms)
-        view = await until(tail, lambda view: 5 in offsets(view)[2])
-        assert offsets(view)[2] == expected
-        assert any("old records" in note for note in view.notes) == (ahead_ms > 0)
+        last = 3 + len(before + shown)
+        view = await until(tail, lambda view: last in offsets(view)[2])
+        assert offsets(view)[2] == list(range(3 + len(before) - back, last + 1))
+        assert any("old records" in note for note in view.notes) == shown.startswith("f")
 
     run(scenario())
+
+
+def test_doubt_about_the_metadata_says_that_the_other_brokers_were_late(cluster, run):
+    async def scenario():
+        cluster.hung = {2, 3}
+        tail = await start_tail(cluster, TailSpec("t", EARLIEST, follows=False))
+        await until(tail, unavailable)
+        cluster.heal()
+        return await until(tail, lambda view: view.stopped)
+
+    view = run(scenario())
+    assert offsets(view) == [[0, 1, 2]] * 3
+    assert view._doubt.reason.endswith("in time")
