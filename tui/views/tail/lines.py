@@ -343,7 +343,7 @@ def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int, k
     if not is_following:
         return (
             TextRun(
-                f"Paused, {newer:,} new ({key} to follow)" if newer else f"Paused ({key} to follow)",
+                f"Paused, {newer:,} newer ({key} to follow)" if newer else f"Paused ({key} to follow)",
                 Tone.ACCENT,
             ),
         )
@@ -402,7 +402,7 @@ def _count_segments(
         )
     if counts.dropped:
         parts.append(
-            StatusSegment((TextRun(f"showing the newest {format_count(counts.shown)}", Tone.MUTED),), rank=1)
+            StatusSegment((TextRun(f"keeping the newest {format_count(counts.shown)}", Tone.MUTED),), rank=1)
         )
     if counts.behind:
         parts.append(StatusSegment((TextRun(f"{format_count(counts.behind)} to read", Tone.ACCENT),)))

@@ -133,6 +133,7 @@ class TailView(View):
         """The record that a command from the record page acts on. It may be a neighbour that is not in the list."""
         self._stop_timer: Timer | None = None
         self._restarts_when_shown = False
+        self._awaits_cluster = False
         self.away: str | None = None
         """The message that explains why the tail was stopped in the background, or None if it was not."""
 
@@ -229,6 +230,7 @@ class TailView(View):
         """Replace the screen's tail with one for `spec`. A pinned tail continues, unless this restarts it."""
         self.away, self._restarts_when_shown = None, False
         self._tail = self._list.revision = self._list.in_full = None
+        self._awaits_cluster = self.state.snapshot.is_unanswered
         self.lines.empty_text = "Reading…"
         self._tails.open(spec, self._create_run, is_restart=is_restart)
         self.state._tail = self._tails
@@ -334,6 +336,7 @@ class TailView(View):
         midnight.
         """
         self._follow_playback()
+        self._retry_once_connected()
         if self._list.is_outdated:
             self.update_view()
         else:
@@ -341,6 +344,16 @@ class TailView(View):
         if self._list.has_newer:
             # Only for a newer record, or the changing age would redraw an idle screen.
             self._list.update_record_pane()
+
+    def _retry_once_connected(self) -> None:
+        """Restart a tail that could not look up its topics while the cluster was unreachable."""
+        cluster, tail = self.state.snapshot, self._tail
+        if tail is not None and any(topic.places for topic in (tail, *tail.topics)):
+            return
+        if cluster.is_unanswered or (self._has_failed and not cluster.brokers_loaded):
+            self._awaits_cluster = True
+        elif self._awaits_cluster and self._has_failed and self._run and not self._run._is_stopped:
+            self._start_tail(self._run.spec, is_restart=True)
 
     def _follow_playback(self) -> None:
         """Read again after the demo has gone back in time, because the list would show its future."""

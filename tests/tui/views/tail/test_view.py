@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.cluster.model import NO_BROKER, ReadFailure
 from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import (
@@ -17,7 +18,7 @@ from ktui.adapters.records.tail_snapshot import (
 from ktui.adapters.records.tail_start import Earliest, LastRecords, Since
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.views.tail.read_options import INITIAL_OFFSETS_BACK, KEY_SEARCH_OFFSETS_BACK
-from tests.tui.builders import small
+from tests.tui.builders import NOW, small
 from tests.tui.harness import console
 from tests.tui.scripted_tail import EVIDENCE, Tails, record
 from tests.tui.views.tailing import publish_tail, screen_of, tail_of
@@ -157,7 +158,8 @@ async def test_paused_record_list_does_not_scroll_when_records_arrive(tails: Tai
         before = ui.lines[3:-2]
         await publish_tail(ui, tails.last, numbered(40_000, 40_100), first=40_000)
         assert ui.lines[3:-2] == before
-        assert ui.lines[2].endswith("Paused, 40,000 new (f to follow)")
+        assert ui.lines[2].endswith("Paused, 40,000 newer (f to follow)")
+        assert "keeping the newest 100" in ui.lines[-2]
         assert ui.lines[-2].startswith("40,100 records: last 20 per partition, then live")
         await ui.press("f")
         assert "no 40099;" in ui.text
@@ -357,3 +359,14 @@ async def test_first_escape_discards_an_invalid_tail_filter_and_the_second_clear
         assert "invalid" not in ui.lines[2]
         await ui.press("escape")
         assert ui.app.pages.view.filter_text == ""
+
+
+async def test_tail_that_could_not_start_during_an_outage_is_retried_once_after_it(tails: Tails) -> None:
+    unreachable = replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),))
+    async with tail_of(tails) as ui:
+        for snapshot, starts in ((small(), 1), (unreachable, 1), (small(), 2), (small(), 2)):
+            await publish_tail(ui, tails.last, state=TailState.ENDED, stopped=StopReason.FAILED, places=())
+            await ui.publish(snapshot)
+            await ui.pass_time(1)
+            await ui.until(lambda: screen_of(ui)._run._running is tails.last)
+            assert tails.count == starts
