@@ -122,8 +122,9 @@ class ApplyContext:
         return await self.patience.poll_until(has_taken_effect, bool)
 
     def _report_lost(self, message: str) -> str:
-        """Report that the response was lost and that the outcome is being checked, and return the message."""
-        self.report(ChangeProgress(ChangeStage.LOST, f"{message} Checking whether the change was applied."))
+        """Report that the outcome is being checked, and return the message, which the outcome will include."""
+        progress = "No confirmation arrived. Checking whether the change was applied."
+        self.report(ChangeProgress(ChangeStage.LOST, progress))
         return message
 
 

@@ -36,7 +36,8 @@ class LastAttempt:
         if time.time() - saved_at > _MAX_AGE_S:
             return None
         when = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(saved_at))
-        return f"The last attempt ({when}) was interrupted{message.removeprefix('Interrupted')}"
+        # Later attempts leave no record if they fail or are killed.
+        return f"An earlier attempt ({when}) was interrupted{message.removeprefix('Interrupted')}"
 
     def forget(self) -> None:
         """Forget the interruption, because a later attempt has finished."""
