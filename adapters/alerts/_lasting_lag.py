@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
-from ktui.adapters.groups.health import FAR_BEHIND_S, assigned_partitions
+from ktui.adapters.groups.health import FAR_BEHIND_S, assigned_partitions, has_members, is_still_committed
 from ktui.adapters.groups.model import NORMAL_TIME_LAG_S, GroupDetail
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import ProblemKind
 
 
 def is_still_lagging(kind: str, detail: GroupDetail | None, limits: ProblemLimits) -> bool:
-    """Return whether an assigned partition is too far behind for the group's alert of this kind to resolve."""
+    """Return whether a consumed partition is too far behind for the group's alert of this kind to resolve."""
     if detail is None or kind not in (ProblemKind.GROUP_BEHIND, ProblemKind.GROUP_STUCK):
         return False
     # An allowance never lowers the threshold.
     allowed_s = max(FAR_BEHIND_S, limits._allowance_s(detail.name))
     # Offsets on a topic that the group no longer consumes never catch up.
-    lagging = [part for part in assigned_partitions(detail) if (part.behind_s or 0.0) >= allowed_s]
+    consumed = assigned_partitions(detail)
+    if kind == ProblemKind.GROUP_BEHIND and not has_members(detail):
+        consumed = [part for part in detail.parts or () if is_still_committed(part)]
+    lagging = [part for part in consumed if (part.behind_s or 0.0) >= allowed_s]
     if kind == ProblemKind.GROUP_STUCK:
         return any(part.standing is not None and part.standing.for_s >= NORMAL_TIME_LAG_S for part in lagging)
     return bool(lagging)

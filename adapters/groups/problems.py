@@ -12,6 +12,7 @@ from dataclasses import replace
 from math import inf
 from typing import Final, NamedTuple, TypeAlias
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.health import classify_by_numbers
 from ktui.adapters.cluster.model import Broker, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
@@ -57,6 +58,8 @@ _CAUSE_WINDOW_S: Final = 90.0
 """A broker that went down more than this long after a group stalled is not the cause."""
 _MAX_CHECKED_PARTITIONS: Final = 20
 """The maximum number of a group's partitions whose brokers are checked as possible causes."""
+_MIN_COMMITS: Final = 3
+"""The number of commits that distinguishes a consumer without membership from an operator who resets offsets."""
 _STUCK: Final = frozenset({LagStatus.STALLED, LagStatus.BEYOND_END})
 
 Connectors: TypeAlias = Mapping[str, tuple[str, ...]]
@@ -69,6 +72,8 @@ class _Assessment(NamedTuple):
     detail: GroupDetail
     problems: tuple[Problem, ...] = ()
     parts: tuple[GroupPartition, ...] = ()
+    commits: Mapping[TopicPartition, int] = {}
+    """How often each partition without a member has advanced while it was far behind."""
 
 
 class _ExplainedAssessment(NamedTuple):
@@ -161,14 +166,39 @@ def assess_group(
         )
     parts = assigned_partitions(detail)
     if not parts:
-        abandoned = [part for part in detail.parts or () if part.status is LagStatus.STOPPED]
-        return _Assessment(detail, tuple(_abandoned_group_problems(detail, abandoned)), tuple(abandoned))
+        return _assess_unassigned(detail, before)
     stalled = [part for part in parts if is_stalled_too_long(part, detail, watched_s)]
     found = [
         *_lost_record_problems(detail, parts),
         *(list(_stall_problems(detail, stalled)) or _lag_problems(detail, parts)),
     ]
     return _assessments(found, detail, stalled or parts, before)
+
+
+def _assess_unassigned(detail: GroupDetail, before: _Assessment | None) -> _Assessment:
+    """Assess a group without assignments. It is abandoned, unless its consumers commit without joining."""
+    parts = detail.parts or ()
+    commits = {} if before is None else _count_commits(parts, before)
+    if consumed := [part for part in parts if commits.get((part.topic, part.index), 0) >= _MIN_COMMITS]:
+        return _assessments(_lag_problems(detail, consumed), detail, consumed, before)._replace(
+            commits=commits
+        )
+    abandoned = [part for part in parts if part.status is LagStatus.STOPPED]
+    return _Assessment(detail, tuple(_abandoned_group_problems(detail, abandoned)), tuple(abandoned), commits)
+
+
+def _count_commits(parts: Sequence[GroupPartition], before: _Assessment) -> dict[TopicPartition, int]:
+    """Update the commit counts. They outlast the last commit, so that a consumer's crash does not end its problem."""
+    commits = {}
+    earlier = {(part.topic, part.index): part.committed for part in before.detail.parts or ()}
+    for part in parts:
+        has_caught_up = part.behind_s is not None and part.behind_s < FAR_BEHIND_S
+        if has_caught_up or (part.standing is not None and part.standing.for_s >= RECENT_S):
+            continue
+        offset = earlier.get(key := (part.topic, part.index))
+        if count := before.commits.get(key, 0) + (offset is not None and offset < (part.committed or 0)):
+            commits[key] = count
+    return commits
 
 
 def _assessments(
@@ -187,7 +217,7 @@ def _can_skip(detail: GroupDetail) -> bool:
     """Return whether the group needs no assessment because it appears healthy or has no data."""
     if detail.read_at is None or not detail.parts or detail.standby_of is not None:
         return True
-    return appears_healthy(detail) and not detail.lost and not is_far_behind(detail)
+    return appears_healthy(detail) and not detail.lost and (detail.behind_s or 0.0) < FAR_BEHIND_S
 
 
 def _is_membership_settled(detail: GroupDetail) -> bool:

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.alerts._lasting_lag import is_still_lagging
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.history.commit_patterns import (
@@ -72,6 +73,37 @@ def test_memberless_group_becomes_critical_only_after_it_stops_committing(
         at for at, problems in group.watch(2_400.0) for one in problems if one.severity is Severity.RED
     ]
     assert 2_100 <= critical[0] <= 2_140
+
+
+@pytest.mark.parametrize("interval_s", [1, 30, 60, 120])
+def test_slow_consumer_without_membership_is_falling_behind_even_after_it_stops(
+    monkeypatch, interval_s
+) -> None:
+    group = WatchedGroup(
+        monkeypatch, lambda at: end_at(min(at, 2_000) // interval_s * interval_s / 2), lambda at: ()
+    )
+    for at, problems in group.watch(3_000.0):
+        if not 400 < at < 1_100:
+            expected = [(ProblemKind.GROUP_BEHIND, Severity.AMBER)] if at > 400 else []
+            assert [(one.kind, one.severity) for one in problems] == expected, at
+        if 1_100 < at < 2_000:
+            assert is_still_lagging(ProblemKind.GROUP_BEHIND, group.detail, ProblemLimits())
+
+
+@pytest.mark.parametrize(
+    "position",
+    [
+        pytest.param(lambda at: at // 60 * 60, id="keeps-up"),
+        pytest.param(lambda at: at // 600 * 600, id="commits-rarely"),
+        pytest.param(lambda at: min(at, at // 60 * 120 - 2_000), id="catches-up"),
+        pytest.param(lambda at: at // 1_100 - 2_000, id="reset-twice"),
+    ],
+)
+def test_group_without_membership_gets_no_warning_unless_a_consumer_is_too_slow(
+    monkeypatch, position
+) -> None:
+    group = WatchedGroup(monkeypatch, lambda at: end_at(position(at)), lambda at: ())
+    assert {one.severity for _, problems in group.watch(3_000.0) for one in problems} <= {Severity.NOTE}
 
 
 def test_empty_group_gets_separate_problems_for_its_lag_and_its_lost_records() -> None:
