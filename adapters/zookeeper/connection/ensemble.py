@@ -37,7 +37,13 @@ def parse_ensemble(text: str, what: str) -> Ensemble:
         raise ConfigError(
             f"{what}: the chroot must appear once, after the last address: HOST:PORT,HOST:PORT/CHROOT"
         )
-    addresses = parse_addresses(",".join(map(_with_default_port, split_addresses(servers))), what)
+    try:
+        addresses = parse_addresses(",".join(map(_with_default_port, split_addresses(servers))), what)
+    except ConfigError:
+        if "@" not in chroot:
+            raise
+        # The slash may be part of a password, whose start the error quotes.
+        raise ConfigError(f"{what}: invalid address; expected HOST:PORT/CHROOT, without a login") from None
     return Ensemble(addresses, _parse_chroot(chroot, what))
 
 

@@ -270,3 +270,12 @@ def test_no_file_of_the_support_bundle_contains_a_login(scheme, symbol, tmp_path
     doctor._write_bundle(tmp_path / "b.zip", [secret.strip()])
     with zipfile.ZipFile(tmp_path / "b.zip") as bundle:
         assert [bundle.read(name).decode() for name in bundle.namelist()] == [line(f"{scheme}***")] * 3
+
+
+@pytest.mark.parametrize("setting", ["zookeeper", "schema_registry"])
+def test_support_bundle_has_no_part_of_a_password_with_a_slash(setting: str, tmp_path: Path) -> None:
+    config = f'[profiles.a]\nbootstrap_servers = "{closed_port()}"\n'
+    config += f'{setting} = "localhost:hunter2/x@{closed_port()}"\n'
+    run_with_config(tmp_path, config, "doctor", "-p", "a", "--bundle", str(tmp_path / "b.zip"))
+    with zipfile.ZipFile(tmp_path / "b.zip") as bundle:
+        assert b"hunter2" not in b"".join(map(bundle.read, bundle.namelist()))
