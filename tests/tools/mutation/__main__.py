@@ -1,6 +1,6 @@
 """Print the mutants of a seeded sample that the required tests miss, and fail if there are too many.
 
-Tests on real servers are not run, and child processes are not traced, so the score is a lower bound.
+Only the tests closest to the mutated code run, and none on real servers, so the score is a lower bound.
 """
 
 from __future__ import annotations
@@ -19,6 +19,17 @@ from tests.tools.mutation.workspace import Workspace
 ROOT: Final = Path(__file__).parents[3]
 CACHE: Final = ROOT / ".mutation_cache"
 MIN_SCORE: Final = 0.95
+TESTS: Final = (
+    "tests/adapters/changes",
+    "tests/adapters/client/fetching/test_account.py",
+    "tests/adapters/client/fetching/test_healthy_logs.py",
+    "tests/adapters/cluster",
+    "tests/adapters/common/test_topic_patterns.py",
+    "tests/adapters/records/test_account.py",
+    "tests/adapters/records/test_account_gaps.py",
+    "tests/tui/cli/changes",
+    "tests/tui/test_partition_health_agreement.py",
+)
 
 
 def main() -> None:
@@ -28,7 +39,7 @@ def main() -> None:
     parser.add_argument(
         "--only", type=int, action="append", metavar="N", help="run only mutant N (repeatable)"
     )
-    parser.add_argument("tests", nargs="*", default=["tests/adapters", "tests/tui/cli"], metavar="DIRECTORY")
+    parser.add_argument("tests", nargs="*", default=TESTS, metavar="PATH", help="the tests that judge them")
     options = parser.parse_args()
     listed = tomllib.loads(Path(__file__).with_name("equivalent.toml").read_text()).get("mutant", ())
     equivalent = {(each["path"], each["change"].strip()) for each in listed}
@@ -43,8 +54,9 @@ def main() -> None:
         workspace = Workspace(ROOT, Path(directory).resolve() / "ktui", CACHE)
         workspace.trace(options.tests)
         for number, mutant in islice(mutants, len(options.only or ()) or options.count):
-            results.append(workspace.catches(mutant))
-            outcome = "caught" if results[-1] else f"SURVIVED\n{mutant.change}"
+            test = workspace.catching_test(mutant)
+            results.append(test is not None)
+            outcome = f"caught by {test}" if test else f"SURVIVED\n{mutant.change}"
             print(f"{number} {mutant.path}:{mutant.line} {outcome}", flush=True)  # noqa: T201
     print(f"caught {sum(results)} of {len(results)}")  # noqa: T201
     sys.exit(not results or sum(results) < MIN_SCORE * len(results))

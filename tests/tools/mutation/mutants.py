@@ -5,21 +5,30 @@ from __future__ import annotations
 import ast
 import difflib
 import random
+import warnings
 from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final, NamedTuple
 
 TARGETS: Final = {
-    "guards": "changes/guard.py changes/lock.py",
-    "executor": "changes/executor.py changes/evidence.py",
+    "guards": (
+        "changes/guard.py changes/lock.py changes/change.py changes/permissions.py changes/topic_checks.py"
+        " common/topic_patterns.py changes/topics/remote_metadata.py"
+        " changes/reassignments/batched/_unclean_cancellation.py"
+    ),
+    "executor": "changes/executor.py changes/evidence.py changes/operation.py",
     "destructive operations": (
         "changes/operations/delete_*.py changes/backups.py changes/bulk_deletion.py"
         " changes/operations/elect_unclean.py changes/operations/abort_transaction.py"
         " changes/operations/reset_offsets.py changes/operations/cancel_reassignment.py"
+        " changes/_offsets_at_time.py"
     ),
-    "account of a read": "records/_account.py client/_fetching/account.py",
-    "partition health": "cluster/health.py cluster/_partition_states.py cluster/served_topics.py",
+    "account of a read": "records/_account.py client/_fetching/account.py common/_offset_account.py",
+    "partition health": (
+        "cluster/health.py cluster/_partition_states.py cluster/served_topics.py"
+        " cluster/_reassigning.py cluster/problems/stalls.py"
+    ),
 }
 """Shell patterns, relative to `adapters/`."""
 
@@ -57,13 +66,15 @@ def sample(root: Path, seed: int) -> Iterator[Mutant]:
         mutated = mutate_code(sources[path], *rng.choice(choices[path, span]))
         if mutated is not None and changes_code(sources[path], mutated):
             diff = difflib.unified_diff(sources[path].splitlines(), mutated.splitlines(), n=0)
-            lines = (f"{line[0]} {line[1:].strip()}" for line in list(diff)[3:])
+            lines = (f"{line[0]} {line[1:].strip()}" for line in list(diff)[3:] if line[1:].strip())
             yield Mutant(path, span[0][0], mutated, "\n".join(lines))
 
 
 def changes_code(original: str, mutated: str) -> bool:
-    """Return whether a mutant is valid Python that differs in more than its annotations."""
+    """Return whether a mutant is valid Python that differs in more than its annotations and protocols."""
     try:
+        with warnings.catch_warnings(action="error"):  # Any test would fail on the warning about `x is 0`.
+            compile(mutated, "mutant", "exec")
         return _without_annotations(mutated) != _without_annotations(original)
     except SyntaxError:
         return False
@@ -72,6 +83,8 @@ def changes_code(original: str, mutated: str) -> bool:
 def _without_annotations(source: str) -> str:
     tree = ast.parse(source)
     for node in ast.walk(tree):
+        if isinstance(node, ast.ClassDef) and "Protocol" in map(ast.unparse, node.bases):
+            node.body = []
         for field in {"annotation", "returns"}.intersection(node._fields):
             setattr(node, field, None)
     return ast.dump(tree)

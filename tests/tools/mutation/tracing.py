@@ -1,4 +1,4 @@
-"""Pytest plugin that saves each test's duration, and the lines of the mutation targets that it runs."""
+"""Pytest plugin that saves each passing test's duration, and the lines of the mutation targets that it runs."""
 
 from __future__ import annotations
 
@@ -25,7 +25,9 @@ class Tracer:
         self._output = output
         self._targets = {str(root / path): path for path in target_files(root)}
         self._coverage = Coverage(data_file=None, config_file=False, include=list(self._targets))
+        self._coverage.set_option("run:disable_warnings", ["no-data-collected"])
         self._durations: dict[str, float] = {}
+        self._failed: set[str] = set()
 
     def pytest_collection_finish(self) -> None:
         self._coverage.start()
@@ -35,6 +37,8 @@ class Tracer:
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         self._durations[report.nodeid] = self._durations.get(report.nodeid, 0.0) + report.duration
+        if not report.passed:
+            self._failed.add(report.nodeid)
 
     def pytest_sessionfinish(self) -> None:
         self._coverage.stop()
@@ -43,5 +47,5 @@ class Tracer:
             for line, tests in data.contexts_by_lineno(file).items():
                 for test in tests:
                     lines[test][path].append(line)
-        tests = self._durations.keys() & lines.keys()
+        tests = self._durations.keys() - self._failed
         self._output.write_text(json.dumps({test: [self._durations[test], lines[test]] for test in tests}))
