@@ -1,23 +1,30 @@
 from __future__ import annotations
 
 import asyncio
+from unittest.mock import AsyncMock
 
 import pytest
 
 from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.change import ConfirmKind
-from ktui.adapters.changes.executor import ChangePaths
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, TopicImpact
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation
+from ktui.adapters.changes.plan import ChangePlan, ChangeProgress, ChangeStage, OutcomeState, TopicImpact
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.definition import load_definition
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common._last_attempt import LastAttempt
+from ktui.adapters.common._running_work import running_work
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AuthorizationError,
+    ClusterMismatchError,
     ConfigError,
     ConnectionLostError,
     GuardError,
@@ -26,6 +33,7 @@ from ktui.adapters.common.errors import (
 )
 from tests.adapters.changes.audit_lines import Make, audit_lines, phases
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
+from tests.adapters.changes.in_memory_groups import with_groups
 from tests.tui.builders import topic
 
 
@@ -425,3 +433,92 @@ async def test_deletion_plan_warns_if_a_protected_topic_glob_was_mistakenly_writ
     plan = await operator_of(ConnectionConfig(protected_topics=patterns)).plan(DeleteTopic("orders"))
     warning = f"The pattern {patterns[0]!r} does not protect orders"
     assert any(each.startswith(warning) for each in plan.warnings) == warns
+
+
+@pytest.mark.parametrize("is_dry_run", [True, False])
+async def test_address_of_another_cluster_stops_planning_and_is_audited_unless_in_a_dry_run(
+    admin, paths, is_dry_run
+) -> None:
+    verify = AsyncMock(side_effect=[None, ClusterMismatchError("one:9092", "a", "b")])
+    executor = ChangeExecutor(
+        admin, ConnectionConfig(is_dry_run=is_dry_run), paths=paths, verify_cluster=verify
+    )
+    assert (await executor.plan(CreateTopic("orders"))).cluster_id == "cluster-a"
+    with pytest.raises(GuardError, match="belongs to cluster a"):
+        await executor.plan(CreateTopic("orders"))
+    assert len(audit_lines(paths)) == (not is_dry_run)
+
+
+async def test_final_check_that_reaches_another_cluster_refuses_the_change(admin, operator_of) -> None:
+    with_groups(admin)
+    plan = await operator_of().plan(DeleteRecords("orders", 5))
+    admin.describe_error = ClusterMismatchError("one:9092", "a", "b")
+    with pytest.raises(GuardError, match="belongs to cluster a"):
+        await operator_of().apply(plan, typed="orders")
+
+
+async def test_topic_that_only_the_broker_calls_internal_is_not_deleted(admin, operator_of) -> None:
+    admin.put("orders", ((1,),), is_internal=True)
+    plan = await operator_of().plan(DeleteTopic("orders"))
+    assert [each.guard for each in plan.refusals] == [GuardName.INTERNAL]
+    with pytest.raises(GuardError, match="internal"):
+        await operator_of().apply(plan, typed="orders")
+
+
+async def test_topic_is_kept_if_its_definition_cannot_be_saved(admin, operator_of, paths) -> None:
+    admin.put("orders", ((1,),))
+    paths.definitions.parent.mkdir()
+    paths.definitions.touch()
+    with pytest.raises(GuardError) as caught:
+        await operator_of().apply(await operator_of().plan(DeleteTopic("orders")), typed="orders")
+    assert (caught.value.guard, admin.sent) == (GuardName.SAVE, [])
+
+
+async def test_revert_ignores_the_lock_and_is_not_listed_as_running_work(admin, operator_of) -> None:
+    listed = []
+    admin.on_change = lambda: listed.append(
+        [(work.progress[:4], bool(work.last_attempt)) for work in running_work()]
+    )
+    await operator_of().apply(plan := await operator_of().plan(CreateTopic("orders")))
+    await operator_of(ConnectionConfig(environment="production")).revert(plan, DeleteTopic("orders"))
+    assert listed == [[("Sent", True)], []]
+
+
+@pytest.mark.parametrize(
+    ("stages", "audited", "words"),
+    [
+        ([], "not sent", "was not deleted"),
+        (["sent"], "unknown", "whether orders was"),
+        (["sent", "waiting"], "unknown", "has accepted"),
+        (["lost", "waiting"], "unknown", "whether orders was"),
+    ],
+)
+async def test_interruption_is_audited_by_the_stage_that_was_reached(
+    admin, operator_of, paths, monkeypatch, stages, audited, words
+) -> None:
+    async def interrupted(_, context, *__):
+        for stage in stages:
+            context.report(ChangeProgress(ChangeStage(stage), ""))
+        raise asyncio.CancelledError
+
+    admin.put("orders", ((1,),))
+    monkeypatch.setattr(DeleteTopicOperation, "apply", interrupted)
+    with pytest.raises(asyncio.CancelledError):
+        await operator_of().apply(await operator_of().plan(DeleteTopic("orders")), typed="orders")
+    assert phases(paths)[-1] == ("result", audited)
+    assert words in paths.audit.read_text()
+
+
+@pytest.mark.parametrize("is_deleted", [True, False])
+async def test_interrupted_work_on_a_topic_is_forgotten_once_the_topic_is_gone(
+    admin, paths, is_deleted
+) -> None:
+    admin.put("orders", ((1,),))
+    admin.takes_effect, executor = (
+        is_deleted,
+        ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0, 0)),
+    )
+    attempt = LastAttempt(executor.state_folder, "produce", "cluster-a", "topic", "orders")
+    attempt.save("Interrupted.")
+    await executor.apply(await executor.plan(DeleteTopic("orders")), typed="orders")
+    assert (attempt.reminder() is None) == is_deleted

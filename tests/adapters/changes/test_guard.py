@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import dataclasses
+from contextlib import nullcontext
 
 import pytest
 
@@ -11,9 +12,10 @@ from ktui.adapters.changes.guard import (
     GuardName,
     check_confirmation,
     check_same_cluster,
+    wrong_cluster_refusal,
 )
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import GuardError
+from ktui.adapters.common.errors import ClusterMismatchError, GuardError
 
 ORDERS = ChangeSubject.topics("orders")
 
@@ -108,3 +110,34 @@ def test_read_only_mode_cannot_be_turned_off_at_runtime() -> None:
     guard = ChangeGuard(is_read_only=True)
     with pytest.raises(dataclasses.FrozenInstanceError):
         guard.is_read_only = False  # type: ignore[misc]
+
+
+@pytest.mark.parametrize("actual", ["cluster-a", "cluster-b", "cluster-c", None])
+def test_only_an_equal_cluster_id_is_accepted(actual: str | None) -> None:
+    expected = b"cluster-b".decode()
+    refusals = ChangeGuard(expect_cluster_id=expected).refusals(guarded_change(cluster_id=actual))
+    assert [f"is {actual or 'unknown'}," in each.sentence for each in refusals] == [True] * (
+        actual != expected
+    )
+    with nullcontext() if actual == expected else pytest.raises(GuardError):
+        check_same_cluster(expected, actual)
+
+
+@pytest.mark.parametrize(("is_expected", "broker"), [(True, None), (True, 2), (False, None)])
+def test_cluster_mismatch_is_quoted_unless_the_user_gave_the_address_and_the_id(is_expected, broker) -> None:
+    error = ClusterMismatchError("one:9092", "a", "b", is_expected=is_expected, broker=broker)
+    assert (str(error) in str(wrong_cluster_refusal(error, "orders was kept"))) == bool(
+        broker or not is_expected
+    )
+
+
+@pytest.mark.parametrize("kind", SubjectKind)
+def test_only_topics_can_be_internal(kind: SubjectKind) -> None:
+    change = GuardedChange(ChangeSubject(kind, ("__consumer_offsets",)), "deleted", "a", True)
+    assert bool(ChangeGuard().refusals(change)) == (kind is SubjectKind.TOPIC)
+    assert not ChangeGuard().refusals(dataclasses.replace(change, subject=ORDERS))
+
+
+def test_near_miss_names_one_topic_and_counts_the_rest() -> None:
+    (warning,) = ChangeGuard(protected_topics=("a.*",)).near_misses(["a1", "a2", "a3"])
+    assert "a1 and 2 more" in warning

@@ -55,3 +55,17 @@ def test_locking_an_unlocked_cluster_takes_effect_immediately() -> None:
     assert lock.remaining_s is None
     lock.lock()
     assert lock.is_locked
+
+
+@pytest.mark.parametrize(("for_s", "remaining_s"), [(0.5, 0.5), (500, 500), (-0.5, None)])
+def test_lock_counts_down_to_its_deadline(for_s: float, remaining_s: float | None) -> None:
+    lock = WriteLock(is_locked=False, monotonic=lambda: 100.0)
+    lock.unlock(for_s)
+    assert (lock.remaining_s, lock.is_locked) == (remaining_s, remaining_s is None)
+
+
+def test_lock_holds_whatever_the_origin_of_the_clock() -> None:
+    lock = WriteLock(is_locked=True, monotonic=lambda: -5.0)
+    assert lock.is_locked
+    lock.lock()
+    assert lock.is_locked

@@ -437,3 +437,10 @@ async def test_throttle_rate_can_be_changed_even_if_the_broker_marks_the_config_
     assert fake_cluster.brokers["1"] == {}
     with pytest.raises(RequestError, match="Set it in the broker's properties file"):
         await stage.run(AlterConfig(broker, {"node.id": "2"}))
+
+
+@pytest.mark.parametrize("name", ["delete-records", "elect-unclean", "cancel-reassignment"])
+async def test_server_gives_up_before_the_client_does(stage: Stage, name: str) -> None:
+    EXAMPLES[name].prepare(stage.admin)
+    await stage.run(EXAMPLES[name].change)
+    assert 0.55 < stage.admin.link.changes[0][1].timeout.total_seconds() / stage.operator.timeout_s < 0.8

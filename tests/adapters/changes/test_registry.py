@@ -1,11 +1,15 @@
-"""The registry names its operations in strings, which must agree with the classes."""
+"""The registry of operations, and what each of them declares."""
 
 from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
+from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME, operation_for
 from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from tests.adapters.changes.examples import EXAMPLES
 
 
 def test_every_operation_is_found_by_its_name_and_by_its_change() -> None:
@@ -25,3 +29,60 @@ def test_registry_can_be_copied_merged_and_patched_like_a_dict(monkeypatch: pyte
     replacement = type(expected["create-topic"])()
     monkeypatch.setitem(OPERATIONS_BY_NAME, "create-topic", replacement)
     assert OPERATIONS_BY_NAME["create-topic"] is replacement
+
+
+SELECTED_FIELDS = {
+    "abort-transaction": "topic partition start_offset",
+    "delete-group": "group",
+    "delete-group-offsets": "group topics",
+    "delete-groups": "groups",
+    "delete-records": "topic",
+    "delete-schema": "subject",
+    "delete-topic": "name",
+    "delete-topics": "topics",
+}
+
+
+@pytest.mark.parametrize("name", SELECTED_FIELDS)
+def test_destructive_operation_requires_its_subject_and_takes_it_from_the_selection(name: str) -> None:
+    fields = {field.name: field for field in OPERATIONS_BY_NAME[name].fields}
+    for field in map(fields.get, SELECTED_FIELDS[name].split()):
+        assert (field.is_needed, field.is_here, field.is_many) == (True, True, field.name.endswith("s"))
+
+
+@pytest.mark.parametrize("name", EXAMPLES)
+def test_change_cannot_be_modified_after_it_was_confirmed(name: str) -> None:
+    assert not hasattr(EXAMPLES[name].change, "__dict__")
+
+
+@pytest.mark.parametrize(
+    "name", ["abort-transaction", "cancel-reassignment", "elect-unclean", "delete-records", "delete-topic"]
+)
+async def test_internal_topic_can_be_repaired_but_not_deleted(admin, operator_of, name: str) -> None:
+    assert bool(await operator_of().refusals(EXAMPLES[name].internal)) == name.startswith("delete")
+
+
+@pytest.mark.parametrize("name", ["delete-topic", "delete-topics", "delete-records"])
+async def test_delete_permission_on_the_cluster_covers_topics_but_not_records(
+    admin, operator_of, name: str
+) -> None:
+    admin.granted = {
+        (SubjectKind.TOPIC, "orders"): frozenset(),
+        (SubjectKind.CLUSTER, CLUSTER_RESOURCE): frozenset({AclOperation.DELETE}),
+    }
+    assert bool(await operator_of().refusals(EXAMPLES[name].change)) == (name == "delete-records")
+
+
+@pytest.mark.parametrize("name", ["cancel-reassignment", "delete-records"])
+def test_forms_offer_no_flag_that_widens_a_change_or_overrides_a_guard(name: str) -> None:
+    assert {
+        field.is_for_shell for field in OPERATIONS_BY_NAME[name].fields if getattr(field, "is_flag", False)
+    } == {True}
+
+
+def test_only_operations_that_implement_validation_offer_it() -> None:
+    assert not [
+        each.name
+        for each in OPERATIONS
+        if each.supports_validation and type(each).validate is Operation.validate
+    ]

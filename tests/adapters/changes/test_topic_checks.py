@@ -7,9 +7,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.changes.topic_checks import check_topic_unchanged
+from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
 
@@ -80,3 +81,12 @@ async def test_check_for_a_recreated_topic_tests_only_existence_if_the_cluster_h
     await check_topic_unchanged(Brokers([bare, bare]), "orders", None, BRIEF)
     with pytest.raises(RequestError, match="Topic orders does not exist"):
         await check_topic_unchanged(Brokers([None, None]), "orders", None, BRIEF)
+
+
+@pytest.mark.parametrize("check", [require_topic, check_topic_unchanged])
+@pytest.mark.parametrize("topic_id", [bytes(16), SECOND_ID], ids=["lower", "higher"])
+async def test_any_other_topic_id_is_refused_and_named(admin, check, topic_id) -> None:
+    admin.put("orders", ((1,),), topic_id=topic_id)
+    await check(admin, "orders", bytes(bytearray(topic_id)))
+    with pytest.raises(RequestError, match=topic_id_text(topic_id)):
+        await check(admin, "orders", FIRST_ID)

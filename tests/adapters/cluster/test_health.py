@@ -1,6 +1,10 @@
 from __future__ import annotations
 
 import random
+from collections import Counter
+from dataclasses import replace
+from itertools import product
+from unittest.mock import Mock
 
 import pytest
 
@@ -8,11 +12,16 @@ from ktui.adapters.cluster.health import (
     ALL_HEALTHY,
     PartitionClass,
     PartitionHealth,
+    adjust_health,
     classify_partition,
     compute_health,
+    compute_health_batch,
+    sum_health,
     unhealthy_partitions,
+    update_health,
 )
-from ktui.adapters.cluster.partitions import NO_LEADER, build_table
+from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, build_table, changed_rows
+from ktui.adapters.cluster.replica_sets import lookup_replicas
 from tests.adapters.cluster.clusters import partition, table
 
 
@@ -105,3 +114,90 @@ def test_full_isr_is_under_a_min_isr_above_the_replica_count_only_before_kafka_3
     is_strict: bool, under_min_isr: int
 ) -> None:
     assert compute_health(table(2), 4, is_strict=is_strict).under_min_isr == under_min_isr
+
+
+def expected_health(rows, min_isr, is_strict=False) -> PartitionHealth:
+    """Count by the definitions in ARCHITECTURE.md."""
+    counts = Counter()
+    for row in rows:
+        if row.leader == NOT_LOADED:
+            counts["not_loaded"] += 1
+            continue
+        is_led, in_sync, replicas = row.leader >= 0, len(row.isr), len(row.replicas)
+        needed = -1 if min_isr is None else min_isr if is_strict else min(min_isr, replicas)
+        counts.update(
+            offline=not is_led,
+            under_min_isr=is_led and in_sync < needed,
+            at_min_isr=is_led and in_sync == needed < replicas,
+            under_replicated=in_sync < replicas,
+            unjudged=is_led and in_sync < replicas and min_isr is None,
+            not_preferred_leader=is_led and row.replicas[:1] not in ((), (row.leader,)),
+            troubled=not is_led or in_sync < max(needed, replicas),
+            without_replicas=not replicas,
+        )
+    return PartitionHealth(**counts)
+
+
+ROWS = [
+    partition(0, leader, replicas=(1, 0, 1_001)[:replicas], isr=(1, 0, 1_001)[:in_sync])
+    for leader, replicas, in_sync in product((NOT_LOADED, NO_LEADER, 0, 1, 1_001), range(4), range(4))
+    if replicas or leader >= 0
+]
+EVERY_MIN_ISR = pytest.mark.parametrize("settings", [(None,), (1,), (2,), (4,), (2, True)], ids=str)
+
+
+@EVERY_MIN_ISR
+def test_every_classifier_follows_the_definitions(settings) -> None:
+    for row in (*ROWS, partition(0, 1_001, replicas=(1_001, 1), isr=(1_001,))):
+        packed, expected = build_table([row]), expected_health([row], *settings)
+        assert compute_health(packed, settings[0], *((0, True) if settings[1:] else ())) == expected, row
+        assert list(unhealthy_partitions(packed, *settings)) == [(0, expected.worst)] * expected.troubled
+        assert expected.of_class(expected.worst) == expected.troubled
+        if row.is_loaded:
+            assert classify_partition(row, *settings) is expected.worst
+
+
+@EVERY_MIN_ISR
+@pytest.mark.parametrize("healthy", [0, 20, 1_500])
+def test_batches_and_totals_match_a_recount(settings, healthy) -> None:
+    chance = random.Random(healthy)
+    topics = [[*chance.choices(ROWS, k=9), *[partition(0)] * healthy] for _ in range(5)]
+    tables = [build_table(replace(row, index=index) for index, row in enumerate(rows)) for rows in topics]
+    parts = list(compute_health_batch(tables, *settings))
+    assert parts == [expected_health(rows, *settings) for rows in topics]
+    total = adjust_health(sum_health([*parts[:3], ALL_HEALTHY]), parts[:2], [parts[3]] * 3)
+    assert total == expected_health(topics[2] + topics[3] * 3, *settings)
+
+
+@EVERY_MIN_ISR
+def test_incremental_updates_match_a_recount(settings) -> None:
+    chance, rows = (
+        random.Random(1),
+        [partition(index, replicas=(1, 0, 1_001), isr=(1, 0, 1_001)) for index in range(3)],
+    )
+    health = ALL_HEALTHY
+    for row in chance.choices([row for row in ROWS if len(row.replicas) == 3], k=40):
+        before, index = build_table(rows), chance.randrange(3)
+        rows[index] = replace(row, index=index)
+        health = update_health(health, changed_rows(before, build_table(rows)), *settings)
+        assert health == expected_health(rows, *settings)
+
+
+def test_batch_yields_before_it_has_read_all_tables() -> None:
+    tables = iter([table(2_000)] * 9)
+    next(compute_health_batch(tables, 2))
+    assert len(list(tables)) == 6
+
+
+def test_each_distinct_partition_state_is_classified_once(monkeypatch) -> None:
+    packed = build_table(partition(index, 7_001 + index % 2) for index in range(50))
+    monkeypatch.setattr(f"{compute_health.__module__}.lookup_replicas", lookup := Mock(wraps=lookup_replicas))
+    for _ in range(2):
+        lookup.reset_mock()
+        assert compute_health(packed, 2).not_preferred_leader == 50
+        assert list(unhealthy_partitions(packed, 2)) == []
+    assert not lookup.called
+
+
+def test_totals_of_the_largest_clusters_do_not_overflow() -> None:
+    assert sum_health([PartitionHealth(offline=1_000_000)] * 9) == PartitionHealth(offline=9_000_000)

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
-from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.broker_shares import BrokerShare, in_sync_counts
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, build_table, partition_at
 from ktui.adapters.cluster.served_topics import ServedTopics
 from ktui.adapters.cluster.topics import TopicMap
@@ -68,3 +69,10 @@ def test_down_broker_still_counts_as_in_sync_where_it_is_the_last_isr_member() -
     served = ServedTopics().follow(reported, {1})
     assert served.shares[1] == BrokerShare(leaders=0, replicas=4, in_sync=1)
     assert served.shares == TopicMap(served.chunks).shares
+
+
+@pytest.mark.parametrize(("isr", "recounts"), [((1,), 1), ((1, 2), 0)])
+def test_isrs_are_recounted_only_if_a_down_broker_remains_in_one(monkeypatch, isr, recounts) -> None:
+    monkeypatch.setattr(f"{ServedTopics.__module__}.in_sync_counts", recount := Mock(wraps=in_sync_counts))
+    served = ServedTopics().follow(TopicMap.of([topic("orders", isr=isr)]), {1})
+    assert served.shares[1].in_sync == recount.call_count == recounts

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -11,9 +12,11 @@ from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import (
     RequestError,
 )
+from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import InMemoryGroups, with_groups
 from tests.adapters.groups.requests.assignments import assignment
@@ -42,6 +45,17 @@ class Stage:
     async def do(self, change: Change) -> ChangeOutcome:
         plan = await self.plan(change)
         return await self.operator.apply(plan, typed=plan.confirmation.expected)
+
+    async def warnings(self, change: Change) -> str:
+        return " ".join((await self.plan(change)).warnings)
+
+    def set_partitions(self, *rows: Partition) -> None:
+        self.admin.topics["orders"] = replace(self.admin.topics["orders"], partitions=rows)
+
+    @property
+    def audited(self) -> object:
+        """Return the parameters of the first change in the audit log."""
+        return audit_lines(self.paths)[0]["parameters"]
 
     async def refused(self, change: Change) -> str:
         with pytest.raises(RequestError) as caught:

@@ -1,4 +1,4 @@
-"""Deleting a group deletes all its offsets, so the guards of their topics apply."""
+"""Deleting a group, which deletes all its offsets."""
 
 from __future__ import annotations
 
@@ -7,11 +7,14 @@ import pytest
 from ktui.adapters.changes.groups import coordinators
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operations.delete_group import DeleteGroup
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import GuardError, NoResponseError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import with_groups
+from tests.adapters.changes.operations.group_stage import Stage
 
 
 async def test_group_deletion_is_refused_if_the_group_has_offsets_on_a_protected_topic(
@@ -58,3 +61,24 @@ async def test_group_deletion_plan_says_that_offsets_on_topics_hidden_by_acls_ar
     groups.hidden = set()
     (fact, *_) = (await operator.plan(DeleteGroup("billing"))).facts
     assert fact.endswith(there_may_be)
+
+
+async def test_plan_counts_all_topics_but_lists_only_the_first(stage: Stage) -> None:
+    stage.groups.offsets["billing"] = {(f"t{number:02}", 0): 1 for number in range(25)}
+    summary, *_, last = (await stage.plan(DeleteGroup("billing"))).facts
+    assert ("25 topics" in summary, last) == (True, "t19")
+
+
+@pytest.mark.parametrize("kind", ["classic", "share"])
+async def test_plan_names_the_reset_config_of_the_group_type(stage: Stage, kind) -> None:
+    stage.groups.types["billing"] = kind
+    assert ("share.auto" in (await stage.plan(DeleteGroup("billing"))).undo) == (kind == "share")
+
+
+async def test_group_that_another_client_deletes_first_counts_as_deleted(stage: Stage) -> None:
+    def respond(_):
+        stage.groups.offsets.clear()
+        return {"results": [{"group_id": "billing", "error_code": ErrorCode.GROUP_ID_NOT_FOUND}]}
+
+    stage.admin.link.set_handler(ApiKey.DELETE_GROUPS, respond)
+    assert (await stage.do(DeleteGroup("billing"))).is_done

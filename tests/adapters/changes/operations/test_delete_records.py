@@ -1,19 +1,33 @@
-"""The groups that a plan to delete records names."""
+"""The plan to delete records, and its outcome for each partition."""
 
 from __future__ import annotations
 
 import re
+from contextlib import nullcontext
+from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
 
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, OutcomeState
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client._doubt import Doubt, Verdict
+from ktui.adapters.client._time_lookup.lookup import TimeLookup
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import NothingToDoError, RequestError
+from ktui.adapters.client.types import OffsetAndTimestamp
+from ktui.adapters.common.errors import NoResponseError, NothingToDoError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_groups import with_groups
+from tests.adapters.changes.operations.group_stage import Stage
+from tests.support.patience import PATIENCE_S
+from tests.tui.builders import partition
 
 
 @pytest.mark.parametrize(
@@ -80,3 +94,140 @@ async def test_plan_to_delete_records_by_time_warns_that_out_of_order_older_reco
     assert any("older records follow" in warning for warning in plan.warnings)
     with pytest.raises(NothingToDoError, match="older records follow"):
         await operator_of().plan(DeleteRecords("orders", time_ms=0))
+
+
+async def test_plan_counts_the_offsets_between_each_log_start_and_the_cutoff(stage: Stage) -> None:
+    stage.admin.put("orders", ((0,), (1,), (2,)))
+    InMemoryCluster(stage.admin, cut={0: 303, 1: 1_000, 2: 1_500}, end=2_000)
+    plan = await stage.plan(DeleteRecords("orders", 1_000))
+    assert plan.request.endswith(" 697 offsets in 1 partition")
+    assert plan.facts == (
+        "partition 0   303 → 1,000   deletes 697 of 1,697 offsets",
+        "partition 1   unchanged, starts at 1,000",
+        "partition 2   unchanged, starts at 1,500",
+    )
+    assert (await stage.do(plan.change)).is_done
+    assert stage.audited == {"offset": 1_000, "time_ms": None, "before": {"0": 1_000}}
+
+
+@pytest.mark.parametrize(("cutoff", "is_emptied"), [(999, False), (1_000, True)])
+async def test_plan_warns_only_about_partitions_that_it_empties(stage: Stage, cutoff, is_emptied) -> None:
+    InMemoryCluster(stage.admin, cut={1: 1_000}, end=1_000)
+    warnings = await stage.warnings(DeleteRecords("orders", cutoff))
+    assert re.findall(r"(\d) partitions? will be left empty", warnings) == ["1"] * is_emptied
+    assert (
+        "older records follow" in await stage.warnings(DeleteRecords("orders", time_ms=cutoff))
+    ) != is_emptied
+
+
+async def test_empty_topic_has_no_records_before_any_time(stage: Stage) -> None:
+    InMemoryCluster(stage.admin, first=1_000, end=1_000)
+    assert "has no records before 1970" in await stage.refused(DeleteRecords("orders", time_ms=5))
+
+
+@pytest.mark.parametrize(("count", "rest"), [(200, ()), (201, ("and 1 more",)), (450, ("and 250 more",))])
+async def test_long_plan_counts_the_partitions_that_it_omits(stage: Stage, count, rest) -> None:
+    stage.admin.put("orders", ((1,),) * count)
+    assert (await stage.plan(DeleteRecords("orders", 5))).facts[200:] == rest
+
+
+async def test_deletion_by_time_keeps_its_planned_cutoff_if_older_records_arrive(stage: Stage) -> None:
+    cluster = InMemoryCluster(stage.admin, end=500)
+    for plan in [await stage.plan(DeleteRecords("orders", time_ms=900))] * 2:
+        await stage.operator.apply(plan, typed="orders")
+        assert cluster.cut == {0: 500, 1: 500}
+        cluster.end = 600
+
+
+def respond_with(stage: Stage, *codes: int) -> None:
+    """Give the topic a partition for each code, which DeleteRecords returns without deleting anything."""
+    stage.admin.put("orders", ((1,),) * len(codes))
+    rows = [{"partition_index": index, "error_code": code} for index, code in enumerate(codes)]
+    stage.admin.link.set_handler(
+        ApiKey.DELETE_RECORDS, lambda _: {"topics": [{"name": "orders", "partitions": rows}]}
+    )
+
+
+@pytest.mark.parametrize("code", [ErrorCode.OFFSET_OUT_OF_RANGE, ErrorCode.POLICY_VIOLATION])
+async def test_rejection_by_one_partition_leaves_the_deletion_incomplete(stage: Stage, code) -> None:
+    respond_with(stage, 0, code, 0, 0)
+    outcome = await stage.do(DeleteRecords("orders", 5))
+    assert outcome.state is OutcomeState.INCOMPLETE
+    assert "in 3 of 4 partitions. Partition 1 failed" in outcome.sentence
+
+
+@pytest.mark.parametrize(("start", "is_done"), [(499, False), (500, True), (501, True)])
+async def test_timed_out_deletion_is_done_only_if_the_log_start_reached_the_cutoff(
+    stage: Stage, start, is_done
+) -> None:
+    cluster = InMemoryCluster(stage.admin, end=900)
+    respond_with(stage, *[ErrorCode.REQUEST_TIMED_OUT] * 12)
+    plan = await stage.plan(DeleteRecords("orders", 500))
+    cluster.first = start
+    with nullcontext() if is_done else pytest.raises(UnknownOutcomeError, match=r"partitions 0, 1, .* 9\.$"):
+        assert (await stage.operator.apply(plan, typed="orders")).is_done
+
+
+@pytest.mark.parametrize(("replicas", "is_done"), [((), False), ((1,), True), ((1, 2), False)])
+async def test_unconfirmed_leader_proves_a_deletion_only_if_it_is_the_only_replica(
+    stage: Stage, replicas, is_done
+) -> None:
+    stage.set_partitions(partition(0, replicas, leader=1))
+    stage.admin.topics["orders"] = replace(
+        stage.admin.topics["orders"], _doubt=Doubt(Verdict.UNCONFIRMED, "alone")
+    )
+    stage.admin.link.breaks = {ApiKey.DELETE_RECORDS}
+    with nullcontext() if is_done else pytest.raises(UnknownOutcomeError):
+        assert (await stage.do(DeleteRecords("orders", 5))).is_done
+
+
+async def test_only_a_deletion_stops_at_a_newer_record_that_tiered_storage_hides(
+    stage: Stage, monkeypatch
+) -> None:
+    found = {("orders", index): OffsetAndTimestamp(2, 900) for index in range(2)}
+    monkeypatch.setattr(TimeLookup, "find_including_tiered", AsyncMock(return_value=found))
+    assert (await stage.plan(DeleteRecords("orders", time_ms=8))).change.before == {0: 2, 1: 2}
+    await stage.do(ResetOffsets("billing", ResetTarget.TIME, 8))
+    assert set(stage.offsets.values()) == {8}
+
+
+@pytest.mark.parametrize("topic_id", [bytes(16), SECOND_ID], ids=["lower", "higher"])
+async def test_nothing_is_sent_to_a_topic_that_is_recreated_after_the_last_check(
+    stage: Stage, topic_id
+) -> None:
+    def recreate(progress: ChangeProgress) -> None:
+        if progress.stage is ChangeStage.SENT:
+            stage.admin.put("orders", ((1,), (2,)), topic_id=topic_id)
+
+    with pytest.raises(NoResponseError, match=r"^orders was not changed\. Partition 0"):
+        await stage.operator.apply(
+            await stage.plan(DeleteRecords("orders", 5)), typed="orders", report=recreate
+        )
+    assert stage.admin.link.changes == []
+
+
+@pytest.mark.parametrize("code", [0, ErrorCode.POLICY_VIOLATION])
+async def test_only_a_successful_retry_settles_a_request_that_timed_out(stage: Stage, code) -> None:
+    def respond(request):
+        respond_with(stage, code)
+        return time_out(request)
+
+    respond_with(stage, ErrorCode.REQUEST_TIMED_OUT)
+    time_out = stage.admin.link.responses[ApiKey.DELETE_RECORDS]
+    stage.admin.link.set_handler(ApiKey.DELETE_RECORDS, respond)
+    executor = ChangeExecutor(
+        stage.admin, ConnectionConfig(), patience=WaitPolicy(0.05 if code else PATIENCE_S, 0)
+    )
+    with pytest.raises(UnknownOutcomeError) if code else nullcontext():
+        assert (await executor.apply(await stage.plan(DeleteRecords("orders", 5)), typed="orders")).is_done
+
+
+@pytest.mark.parametrize(
+    ("index", "reason"), [(1, "was not changed: partition 1 has no leader"), (2, "Nothing was deleted")]
+)
+async def test_offline_or_missing_partition_is_refused_before_any_request(
+    stage: Stage, index, reason
+) -> None:
+    stage.admin.put("orders", ((1,), (2,)), leaderless=(1,))
+    assert reason in await stage.refused(DeleteRecords("orders", 5, partitions=(0, index)))
+    assert stage.admin.link.sent == []

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
+from contextlib import nullcontext
 from dataclasses import replace
 from unittest.mock import AsyncMock
 
@@ -12,14 +14,25 @@ from ktui.adapters.changes.elections import plan_text
 from ktui.adapters.changes.elections.forecast import Candidate, ElectionForecast, OfflinePartition
 from ktui.adapters.changes.elections.stale_leaders import require_live_leaders
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui.adapters.changes.operations.elect_unclean import ElectUnclean, forecast_documents
+from ktui.adapters.changes.operations.elect_unclean import ElectUnclean, forecast_documents, offline_topics
+from ktui.adapters.changes.plan import ChangeStage
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.common.errors import GuardError, NoResponseError, NothingToDoError, RequestError
+from ktui.adapters.cluster.partitions import NOT_LOADED
+from ktui.adapters.common.errors import (
+    ConfigError,
+    GuardError,
+    NoResponseError,
+    NothingToDoError,
+    RequestError,
+)
 from ktui.adapters.rates.last_offsets import LastEndOffsets
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_incidents import DOWN, with_offline_orders
+from tests.adapters.changes.operations.group_stage import Stage
+from tests.tui.builders import kraft, partition, topic
 
 Executors = Callable[..., ChangeExecutor]
 SEEN = ElectUnclean("orders", observed=LastEndOffsets(FIRST_ID, {0: (40, 0)}))
@@ -266,3 +279,100 @@ async def test_unclean_election_requires_an_offline_partition_with_a_live_replic
     admin.brokers = {3: "three:9092"}
     with pytest.raises(RequestError, match=f"no replica is live. Bringing back broker {DOWN}"):
         await operator_of().plan(SEEN)
+
+
+def take_offline(stage: Stage, count: int) -> None:
+    """Leave only broker 0 with a stale replica of each partition."""
+    stage.admin.brokers[0] = "zero:9092"
+    stage.set_partitions(*(partition(index, (DOWN, 0), (DOWN,), leader=-1) for index in range(count)))
+
+
+@pytest.mark.parametrize(("selected", "elected"), [((1,), [1]), ((0, 2), [0, 2]), ((), list(range(12)))])
+async def test_election_covers_exactly_the_selected_partitions(stage: Stage, selected, elected) -> None:
+    take_offline(stage, 12)
+    plan = await stage.plan(ElectUnclean("orders", selected))
+    assert plan.kafka_command.endswith("--partition 1" if len(elected) == 1 else "FILE")
+    reports = []
+    outcome = await stage.operator.apply(plan, typed="orders", report=reports.append)
+    assert (outcome.is_done, reports[-1].stage) == (True, ChangeStage.WAITING)
+    assert [row.index for row in stage.admin.topics["orders"].partitions if row.leader == 0] == elected
+    assert [note.partition(".")[0] for note in outcome.notes] == [
+        f"orders-{index} continues on broker 0 from offset 10" for index in elected[:10]
+    ]
+    assert (
+        ("Loss:" in outcome.notes[0]) == (f"for {len(elected)} of" in outcome.sentence) == (len(elected) > 1)
+    )
+
+
+async def test_partial_election_names_the_rejected_and_the_waiting_partitions(stage: Stage) -> None:
+    def respond(_):
+        stage.admin.put("orders", ((0,),) * 3, leaderless=(1, 2))
+        rows = [{"partition_id": index, "error_code": code} for index, code in enumerate((0, 0, 83))]
+        return {"replica_election_results": [{"topic": "orders", "partition_result": rows}]}
+
+    take_offline(stage, 3)
+    stage.admin.link.set_handler(ApiKey.ELECT_LEADERS, respond)
+    outcome = await stage.do(ElectUnclean("orders"))
+    assert (outcome.is_done, "1 of 3 partitions" in outcome.sentence) == (False, True)
+    assert outcome.notes[0].startswith("orders-2: ")
+    assert outcome.notes[1].endswith("yet for partition 1.")
+
+
+async def test_writes_after_the_election_do_not_reduce_the_reported_loss(stage: Stage) -> None:
+    cluster = with_offline_orders(stage.admin)
+    stage.admin.on_change = lambda: setattr(cluster, "end", 35)
+    assert "at least 30 offsets" in (await stage.do(SEEN)).sentence
+
+
+@pytest.mark.parametrize(
+    ("selected", "dead", "reason"),
+    [((), set(), "every partition"), ((1,), {0}, "every selected"), ((), {0}, "active controller")],
+)
+async def test_only_the_leaders_of_selected_partitions_must_be_alive(
+    stage: Stage, selected, dead, reason
+) -> None:
+    stage.admin.put("orders", ((0,), (1,)))
+    stage.admin.dead = dead
+    assert reason in await stage.refused(ElectUnclean("orders", selected))
+
+
+@pytest.mark.parametrize("count", [2, 3])
+async def test_election_is_limited_in_size(stage: Stage, monkeypatch, count) -> None:
+    monkeypatch.setattr(f"{ElectUnclean.__module__}.MAX_ELECTION_PARTITIONS", 2)
+    take_offline(stage, count)
+    with pytest.raises(ConfigError) if count > 2 else nullcontext():
+        await stage.plan(ElectUnclean("orders"))
+
+
+@pytest.mark.parametrize(("broker", "names"), [(None, ["a"]), (1, ["a"]), (2, []), (3, [])])
+def test_offline_topics_of_a_broker_have_an_offline_replica_on_it(broker, names) -> None:
+    rows = [partition(0, (1,), ()), partition(1, (2,)), partition(2, (3,), leader=NOT_LOADED)]
+    assert offline_topics(kraft([topic("a", rows), topic("b")]), broker) == names
+
+
+@pytest.mark.parametrize(("count", "ending"), [(10, "t09"), (11, "t09, …")])
+def test_form_suggests_the_first_offline_topics(count, ending) -> None:
+    snapshot = kraft(topic(f"t{number:02}", [partition(0, (1,), ())]) for number in range(count))
+    assert operation_for(SEEN).hints(snapshot, {})["topic"].endswith(ending)
+
+
+@pytest.mark.parametrize(("leader", "reason"), [(0, "has a leader"), (-1, "different live replicas")])
+async def test_outdated_plan_says_what_has_changed(stage: Stage, leader, reason) -> None:
+    take_offline(stage, 1)
+    plan = await stage.plan(SEEN)
+    stage.set_partitions(partition(0, (DOWN, 0, 1), (DOWN,), leader=leader))
+    with pytest.raises(GuardError, match=reason):
+        await stage.operator.apply(plan, typed="orders")
+
+
+async def test_outcome_has_the_leader_and_end_offset_of_each_partition(stage: Stage) -> None:
+    def come_back() -> None:
+        stage.admin.brokers |= {7: "seven:9092", 8: "eight:9092"}
+        cluster.end = 40
+
+    cluster, stage.admin.on_change = InMemoryCluster(stage.admin), come_back
+    stage.set_partitions(
+        *(partition(index, (down, 2, 1, 3), (down,), leader=-1) for index, down in enumerate((7, 8, DOWN)))
+    )
+    notes = "\n".join((await stage.do(SEEN)).notes)
+    assert re.findall(r"on broker (\d).* from offset (\d+)", notes) == [("7", "40"), ("8", "40"), ("2", "10")]

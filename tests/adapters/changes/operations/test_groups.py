@@ -469,3 +469,11 @@ async def test_deletion_plans_do_not_take_a_partition_without_an_offset_for_cons
     for index in (0, 1):
         plan = await stage.plan(DeleteRecords("orders", offset=2, partitions=(index,)))
         assert any("billing" in warning for warning in plan.warnings) is (index == 1)
+
+
+@EACH
+@pytest.mark.parametrize("code", [ErrorCode.NON_EMPTY_GROUP, ErrorCode.POLICY_VIOLATION])
+async def test_rejection_blames_the_members_only_if_the_group_is_active(stage: Stage, change, code) -> None:
+    stage.groups.errors[API[type(change)]] = [code]
+    blame = "consuming orders." if isinstance(change, DeleteGroupOffsets) else "now has active members"
+    assert (blame in await stage.refused(change)) == (code == ErrorCode.NON_EMPTY_GROUP)

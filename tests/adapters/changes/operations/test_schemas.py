@@ -5,7 +5,9 @@ source code.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import nullcontext
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -13,10 +15,10 @@ from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.delete_schema import DeleteSchema
 from ktui.adapters.changes.operations.register_schema import RegisterSchema
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
-from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import ConfigError, ConnectionLostError, RequestError
+from ktui.adapters.common.errors import ConfigError, ConnectionLostError, RequestError, UnknownOutcomeError
 from ktui.adapters.records.decoding.registry_client import RegistryError
 from ktui.adapters.schemas.subjects import SubjectRegistry, SubjectVersion
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -291,3 +293,68 @@ async def test_global_compatibility_level_accepts_the_value_none_but_rejects_the
     )
     with pytest.raises(ConfigError, match="DEFAULT is not a valid compatibility level for all subjects"):
         await operator.plan(SetCompatibility(registry, None, "DEFAULT"))
+
+
+@pytest.mark.parametrize(("for_good", "versions"), [(False, (1, 3)), (True, (1, 2, 3))])
+async def test_only_a_permanent_deletion_is_planned_as_irreversible(
+    registry, operator, for_good, versions
+) -> None:
+    registry.delete("orders-value", 2)
+    plan = await operator.plan(DeleteSchema(registry, "orders-value", for_good=for_good))
+    assert plan.change.numbers == versions
+    signs = {
+        "permanent" in plan.request,
+        "--permanent" in plan.command,
+        "not possible" in plan.undo,
+        bool(plan.warnings),
+    }
+    assert signs == {for_good}
+
+
+@pytest.mark.parametrize(
+    ("referrer", "version", "code"),
+    [("orders-value", None, None), ("orders-value", 1, 422), ("z", None, 422), ("z", 9, 404)],
+)
+async def test_reference_blocks_a_deletion_unless_it_is_deleted_too(
+    server, registry, operator, referrer, version, code
+) -> None:
+    server.add(referrer, '"Order"', "AVRO", ("Order", "orders-value", 1))
+    with pytest.raises(RequestError, check=lambda error: error.code == code) if code else nullcontext():
+        await operator.plan(DeleteSchema(registry, "orders-value", version))
+
+
+async def test_deletion_is_refused_if_a_version_disappeared_after_planning(registry, operator) -> None:
+    plan = await operator.plan(DeleteSchema(registry, "orders-value"))
+    registry.delete("orders-value", 3)
+    with pytest.raises(RequestError, match="modified"):
+        await operator.apply(plan, typed="orders-value")
+
+
+async def test_outcome_names_a_version_that_was_registered_just_before_the_deletion(
+    server, registry, operator
+) -> None:
+    def race(progress: ChangeProgress) -> None:
+        if progress.stage is ChangeStage.SENT:
+            registry.delete("orders-value", 1)
+            server.add("orders-value", '"string"')
+
+    plan = await operator.plan(DeleteSchema(registry, "orders-value"))
+    (note,) = (await operator.apply(plan, typed="orders-value", report=race)).notes
+    assert note.endswith("also deleted: 4.")
+
+
+@pytest.mark.parametrize("for_good", [True, False])
+async def test_soft_deletion_without_a_response_is_never_made_permanent(
+    server, registry, operator, monkeypatch, for_good
+) -> None:
+    def lose(*args, **options):
+        if not for_good:
+            original(*args, **options)
+        raise ConnectionLostError("no response")
+
+    original = registry.delete
+    monkeypatch.setattr(registry, "delete", sent := Mock(wraps=lose))
+    plan = await operator.plan(DeleteSchema(registry, "orders-value", for_good=for_good))
+    with pytest.raises(UnknownOutcomeError) if for_good else nullcontext():
+        assert "no response" in (await operator.apply(plan, typed="orders-value")).notes[0]
+    assert [call.kwargs for call in sent.call_args_list] == [{"for_good": False}]

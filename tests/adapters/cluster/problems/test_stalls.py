@@ -8,11 +8,12 @@ from unittest.mock import Mock
 
 import pytest
 
+from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.partitions import build_table
 from ktui.adapters.cluster.problems import stalls
 from ktui.adapters.cluster.topics import Topic, TopicSettings
 from tests.adapters.timeline.scripted_cluster import START, up
-from tests.tui.builders import kraft, partition
+from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 
 def with_broker_1_silent(*topics: Topic) -> stalls.Stalls:
@@ -42,3 +43,35 @@ def test_counting_stalled_partitions_evaluates_identical_replica_assignments_onl
     monkeypatch.setattr(stalls, "_is_stalled", classify := Mock(wraps=stalls._is_stalled))
     assert [found.count_in("large") for _ in range(3)] == [100] * 3
     assert classify.call_count == 1
+
+
+@pytest.mark.parametrize(
+    ("isr", "leader", "with_controller", "without"),
+    [
+        ((0, 1), 0, 1, 1),
+        ((0, 1), -1, 0, 0),
+        ((0, 1, 2), 2, 0, 0),
+        ((1, 2), 1, 0, 0),
+        ((0, 2, 3), 0, 0, 1),
+        ((0, 1, 2), 1, 1, 1),
+    ],
+)
+def test_dead_broker_stalls_writable_partitions_only_without_a_controller(
+    isr, leader, with_controller, without
+) -> None:
+    brokers = (broker(0), broker(1, silent_since=NOW - 20), broker(2, BrokerState.MISSING), broker(3))
+    snapshot = kraft(
+        [topic("a", [partition(0, range(4), isr, leader=leader)], settings=TopicSettings(2))], brokers=brokers
+    )
+    frozen = replace(snapshot, controller=None, quorum=None, has_no_controller=True)
+    assert list(map(stalls.count_stalled, (snapshot, frozen, snapshot))) == [
+        with_controller,
+        without,
+        with_controller,
+    ]
+
+
+def test_unchanged_topics_and_replicas_that_are_out_of_sync_are_not_classified(monkeypatch) -> None:
+    found = with_broker_1_silent(topic("a", [partition(0, (1, 2, 3)), partition(1, (1, 2, 3), (2, 3))]))
+    monkeypatch.setattr(stalls, "_is_stalled", classify := Mock(wraps=stalls._is_stalled))
+    assert (found.total(), found.total(), classify.call_count) == (1, 1, 1)

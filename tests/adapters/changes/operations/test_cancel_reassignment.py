@@ -1,0 +1,113 @@
+"""The plan to cancel reassignments, and its outcome if some of them end first."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import nullcontext
+
+import pytest
+
+from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import UnknownOutcomeError
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.adapters.changes.operations.group_stage import Stage
+from tests.support.virtual_time import run_virtual
+from tests.tui.builders import partition
+
+FIRST = CancelReassignment({"orders": (0,)})
+ALL = CancelReassignment({"orders": tuple(range(8))})
+API = ApiKey.ALTER_PARTITION_REASSIGNMENTS
+
+
+@pytest.fixture(autouse=True)
+def cluster(stage: Stage) -> InMemoryCluster:
+    """Move eight partitions from brokers 1 and 2 to brokers 2 and 3."""
+    stage.admin.put("orders", ((1, 2),) * 8)
+    return InMemoryCluster(stage.admin, moving={("orders", index): ((3,), (1,)) for index in range(8)})
+
+
+async def test_plan_covers_only_the_partitions_that_are_moving(stage: Stage, cluster) -> None:
+    cluster.moving = {("orders", 0): ((3,), (1,)), ("orders", 1): ((), (1,)), ("orders", 2): ((3,), ())}
+    plan = await stage.plan(CancelReassignment({**ALL.partitions, "others": (0,)}))
+    assert plan.change.partitions == {"orders": (0, 1, 2)}
+    assert plan.facts[:2] == (
+        "orders-0   stops copying to 3   stays on 1, 2",
+        "orders-1   stops copying to none   stays on 1, 2",
+    )
+    assert "Skipping 6 partitions" in plan.warnings[0]
+
+
+@pytest.mark.parametrize(
+    ("isr", "warns"), [((1, 2), False), ((1, 2, 3), False), ((1,), False), ((1, 3), True)]
+)
+async def test_plan_warns_if_a_new_replica_stands_in_for_an_original_one(
+    stage: Stage, cluster, isr, warns
+) -> None:
+    stage.set_partitions(*(partition(index, (1, 2, 3), isr) for index in range(8)))
+    assert ("removes an in-sync replica" in await stage.warnings(FIRST)) == warns
+
+
+@pytest.mark.parametrize("adding", [(), (3,), (3, 4)])
+@pytest.mark.parametrize(
+    ("original", "removing", "warns"), [((1, 2), (1,), True), ((1, 2), (), False), ((1,), (1,), False)]
+)
+async def test_plan_warns_if_the_preferred_leader_may_change(
+    stage: Stage, cluster, original, adding, removing, warns
+) -> None:
+    stage.admin.put("orders", (original,))
+    cluster.moving = {("orders", 0): (adding, removing)}
+    assert ("replica order" in await stage.warnings(FIRST)) == warns
+
+
+async def test_plan_names_only_the_throttled_brokers_that_take_part(stage: Stage, cluster) -> None:
+    stage.admin.brokers[4] = "four:9092"
+    cluster.brokers = {broker: {"leader.replication.throttled.rate": "1000"} for broker in "34"}
+    assert "Broker 3 is throttled" in await stage.warnings(FIRST)
+
+
+@pytest.mark.parametrize("code", [ErrorCode.POLICY_VIOLATION, ErrorCode.THROTTLING_QUOTA_EXCEEDED])
+async def test_outcome_separates_cancelled_completed_and_rejected_partitions(
+    stage: Stage, cluster, code
+) -> None:
+    def respond(_):
+        cluster.moving = {("orders", 0): ((3,), (1,))}
+        codes = [code, *[ErrorCode.NO_REASSIGNMENT_IN_PROGRESS] * 2, *[0] * 5]
+        rows = [{"partition_index": index, "error_code": each} for index, each in enumerate(codes)]
+        return {"responses": [{"name": "orders", "partitions": rows}]}
+
+    stage.admin.link.set_handler(API, respond)
+    outcome = await stage.do(ALL)
+    assert outcome.state is OutcomeState.INCOMPLETE
+    assert " 5 partitions" in outcome.sentence
+    assert " 2 partitions had already" in outcome.notes[0]
+    assert " orders-0 was not cancelled" in outcome.notes[1]
+
+
+@pytest.mark.parametrize(
+    ("replicas", "start"), [((1, 2), "Cancelled"), ((2, 3), "Nothing"), ((2,), None), ((1, 2, 3), None)]
+)
+async def test_replicas_decide_the_outcome_after_a_lost_response(stage: Stage, replicas, start) -> None:
+    stage.admin.link.breaks = {API}
+    stage.admin.on_change = lambda: stage.admin.put("orders", (replicas,) * 8)
+    with nullcontext() if start else pytest.raises(UnknownOutcomeError):
+        assert (await stage.do(FIRST)).sentence.startswith(start)
+
+
+async def test_accepted_cancellation_is_incomplete_while_the_partition_still_moves(stage: Stage) -> None:
+    stage.admin.takes_effect = False
+    outcome = await stage.do(FIRST)
+    assert (outcome.is_done, "still reassigning 1 partition" in outcome.sentence) == (False, True)
+
+
+def test_lost_response_waits_for_the_metadata_to_show_the_original_replicas(
+    stage: Stage, monkeypatch
+) -> None:
+    def lag() -> None:
+        stage.admin.put("orders", ((1, 2, 3),) * 8)
+        asyncio.get_running_loop().call_later(0.01, stage.admin.put, "orders", ((1, 2),) * 8)
+
+    stage.admin.link.breaks, stage.admin.on_change = {API}, lag
+    assert run_virtual(stage.do(FIRST), monkeypatch).is_done

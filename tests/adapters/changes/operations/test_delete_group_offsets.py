@@ -1,0 +1,29 @@
+"""The plan to delete a group's offsets."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from tests.adapters.changes.operations.group_stage import Stage
+
+DELETE = DeleteGroupOffsets("billing", ("orders",))
+
+
+@pytest.mark.parametrize(
+    ("kind", "script", "api"),
+    [("classic", "consumer", "OffsetDelete"), ("share", "share", "DeleteShareGroupOffsets")],
+)
+async def test_plan_follows_the_group_type(stage: Stage, kind, script, api) -> None:
+    stage.groups.types["billing"] = kind
+    plan = await stage.plan(DELETE)
+    assert plan.kafka_command.startswith(f"kafka-{script}-groups.sh")
+    assert plan.request.startswith(api)
+    assert ("delivery counts" in " ".join(plan.warnings)) == (kind == "share")
+
+
+async def test_audit_log_keeps_the_offsets_that_a_long_plan_omits(stage: Stage) -> None:
+    stage.offsets.update({("orders", index): 7 for index in range(210)})
+    assert (await stage.plan(DELETE)).facts[-1] == "orders 199   7 → none"
+    await stage.do(DELETE)
+    assert stage.audited["offsets"] == [["orders", index, 7] for index in range(210)]

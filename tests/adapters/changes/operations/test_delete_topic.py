@@ -1,0 +1,60 @@
+"""The backup in a plan to delete a topic, and the explanation of a deletion that does not finish."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from unittest.mock import AsyncMock
+
+import pytest
+
+from ktui.adapters.changes.plan import ChangeStage, OutcomeState
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import ConnectionLostError, RequestError
+from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID
+from tests.adapters.changes.operations.group_stage import Stage
+
+DELETE = DeleteTopic("orders")
+
+
+async def test_plan_with_a_backup_offers_no_command_that_would_skip_it(stage: Stage, tmp_path: Path) -> None:
+    plan = await stage.plan(replace(DELETE, backup_directory=tmp_path))
+    assert (plan.kafka_command, f"--backup {tmp_path}" in plan.command) == (None, True)
+    assert operation_for(DELETE).parameters(plan, plan.change)["backups"] == [str(plan.definitions[0].backup)]
+
+
+@pytest.mark.parametrize(
+    ("code", "is_quoted"), [(ErrorCode.INVALID_REQUEST, True), (ErrorCode.TOPIC_DELETION_DISABLED, False)]
+)
+async def test_broker_is_quoted_if_its_error_code_is_ambiguous(stage: Stage, code, is_quoted) -> None:
+    stage.admin.answer = ChangeResult(code, "Not today")
+    assert ("Not today" in await stage.refused(DELETE)) == is_quoted
+
+
+@pytest.mark.parametrize("code", [3, 100, 101])
+@pytest.mark.parametrize(
+    "topic_id", [bytes(16), bytes(range(16)), SECOND_ID], ids=["lower", "same", "higher"]
+)
+async def test_rejection_is_blamed_on_a_new_topic_only_if_the_id_changed(
+    stage: Stage, code, topic_id
+) -> None:
+    plan = await stage.plan(DELETE)
+    stage.admin.put("orders", ((1,),), topic_id=topic_id)
+    stage.admin.delete = AsyncMock(return_value=ChangeResult(code))
+    with pytest.raises(RequestError) as caught:
+        await stage.operator.apply(plan, typed="orders")
+    assert ("recreated" in str(caught.value)) == (code == ErrorCode.UNKNOWN_TOPIC_ID and topic_id != FIRST_ID)
+
+
+@pytest.mark.parametrize("error", [None, ConnectionLostError("it broke")])
+async def test_queued_deletion_is_known_even_without_a_response(stage: Stage, error) -> None:
+    stage.admin.mode, stage.admin.marked["orders"], stage.admin.error = Mode.ZOOKEEPER, True, error
+    del stage.admin.brokers[2]
+    reports = []
+    outcome = await stage.operator.apply(await stage.plan(DELETE), typed="orders", report=reports.append)
+    assert (outcome.state, len(outcome.notes)) == (OutcomeState.QUEUED, bool(error))
+    assert reports[-1].stage is (ChangeStage.LOST if error else ChangeStage.WAITING)

@@ -1,0 +1,58 @@
+"""The plan to delete several topics."""
+
+from __future__ import annotations
+
+import re
+from unittest.mock import AsyncMock
+
+import pytest
+
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
+from ktui.adapters.changes.plan import TopicImpact
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.adapters.changes.operations.group_stage import Stage
+
+BOTH = DeleteTopics((DeleteTopic("orders"), DeleteTopic("others")))
+
+
+@pytest.mark.parametrize(("sizes", "total"), [([5, 7], 12), ([5, None], None)])
+async def test_total_size_is_known_only_if_every_size_is(stage: Stage, sizes, total) -> None:
+    stage.admin.bytes_on_disk = AsyncMock(side_effect=sizes)
+    await stage.do(BOTH)
+    assert (stage.audited["partitions"], stage.audited["size_bytes"]) == (3, total)
+
+
+@pytest.mark.parametrize(
+    ("first", "leaderless", "ending"),
+    [
+        (0, (), "size unknown   20 offsets"),
+        (10, (), "0 bytes   no records"),
+        (10, (1,), "0 bytes   offsets unknown"),
+    ],
+)
+async def test_plan_tells_an_empty_topic_from_an_unreadable_one(
+    stage: Stage, first, leaderless, ending
+) -> None:
+    stage.admin.size = 0
+    stage.admin.put("orders", ((1,), (2,)), leaderless=leaderless)
+    InMemoryCluster(stage.admin, first=first)
+    assert (await stage.plan(BOTH)).facts[0] == f"orders   2 partitions   {ending}"
+
+
+@pytest.mark.parametrize(
+    ("age_s", "words"),
+    [
+        (-60.5, ["future"]),
+        (-60, ["minute"]),
+        (59.5, ["minute"]),
+        (60, ["hour"]),
+        (3_599, ["hour"]),
+        (3_600, ["day"]),
+        (86_399, ["day"]),
+        (86_400, []),
+    ],
+)
+def test_warning_names_the_shortest_period_that_includes_the_last_write(age_s, words) -> None:
+    warnings = write_warnings(TopicImpact(1, 1, last_write_ms=1_000_000_500), 1_000_000.5 + age_s)
+    assert re.findall("future|minute|hour|day", "".join(warnings)) == words

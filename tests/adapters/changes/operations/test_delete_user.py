@@ -1,0 +1,23 @@
+"""The warnings before a user's credentials are deleted."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.operations.delete_user import DeleteUser
+from ktui.adapters.client.connections.config import ConnectionConfig
+from tests.adapters.changes.in_memory_users import with_users
+
+
+@pytest.mark.parametrize("mechanisms", [(), ("SCRAM-SHA-256",)])
+@pytest.mark.parametrize("principal", ["User:al", "User:ann", "User:bob"])
+async def test_plan_says_who_loses_access(admin, mechanisms, principal) -> None:
+    with_users(admin).users["ann"]["SCRAM-SHA-512"] = (4_096, "password")
+    executor = ChangeExecutor(admin, ConnectionConfig(), principal=principal)
+    warnings = " ".join((await executor.plan(DeleteUser("ann", mechanisms))).warnings)
+    assert ("as ann with SCRAM-SHA-256." in warnings, "ACLs and quotas" in warnings) == (
+        bool(mechanisms),
+        not mechanisms,
+    )
+    assert ("ktui itself" in warnings) == (principal == "User:ann")

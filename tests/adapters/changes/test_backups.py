@@ -1,0 +1,102 @@
+"""The backup before a deletion: where it goes, what it reports and which late writes it notices."""
+
+from __future__ import annotations
+
+import os
+import re
+
+import pytest
+
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.changes.plan import ChangeOutcome
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.common.errors import GuardError
+from tests.adapters.changes.destructive.scenario import BACKUPS, Scenario, after_backup
+from tests.adapters.changes.in_memory_cluster import with_orders
+from tests.support.clusters.wired_cluster import WiredCluster
+from tests.support.virtual_time import run_virtual
+
+
+@pytest.mark.parametrize("fault", [None, "file", "read-only", "no search permission", "full"])
+async def test_plan_refuses_a_directory_that_cannot_hold_the_backup(
+    admin, operator_of, tmp_path, monkeypatch, fault
+) -> None:
+    with_orders(admin)
+    admin.size = 1 << 60 if fault == "full" else None
+    denied = {"read-only": os.W_OK, "no search permission": os.X_OK}.get(fault, 0)
+    monkeypatch.setattr(os, "access", lambda _, mode: not mode & denied)  # Root may access any directory.
+    if fault == "file":
+        (tmp_path / "new").touch()
+    plan = await operator_of().plan(DeleteTopic("orders", backup_directory=tmp_path / "new"))
+    assert [each.guard for each in plan.refusals] == [GuardName.BACKUP] * bool(fault)
+
+
+@pytest.mark.parametrize("has_backup", [True, False])
+def test_outcome_reports_the_backup_in_its_private_directory(tmp_path, monkeypatch, has_backup) -> None:
+    directory, reports = tmp_path / "a" / "b", []
+
+    async def delete() -> ChangeOutcome:
+        async with Scenario({}).cluster.connected() as cluster:
+            executor = ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target)
+            plan = await executor.plan(
+                DeleteTopic("orders", backup_directory=directory if has_backup else None)
+            )
+            return await executor.apply(
+                plan, typed="orders", report=lambda each: reports.append(each.sentence)
+            )
+
+    outcome = run_virtual(delete(), monkeypatch)
+    assert outcome.is_backed_up is has_backup
+    if has_backup:
+        assert directory.stat().st_mode & 0o777 == 0o700
+        assert outcome.notes[0].startswith("Backed up 18 records")
+        assert "Backing up orders: 100%" in reports
+
+
+@pytest.mark.parametrize("count", [1, 2, 8])
+@pytest.mark.parametrize(("is_only_record", "is_open"), [(True, False), (False, False), (False, True)])
+def test_topic_is_kept_if_a_new_leader_rewrote_just_its_last_record(
+    tmp_path, monkeypatch, count, is_only_record, is_open
+) -> None:
+    def rewrite(cluster: WiredCluster) -> None:
+        cluster.move_leaders()
+        data = log.batches[-1].data
+        log.batches[-1] = log.batches[-1]._replace(data=data[:12] + log.leader_epoch.to_bytes(4) + data[16:])
+        cluster.max_bytes = 1
+        log.open_from = count - 1 if is_open else None
+
+    monkeypatch.chdir(tmp_path)
+    scenario = Scenario({after_backup("orders"): rewrite})
+    _, log = scenario.cluster.create("orders", 2)
+    for _ in range(count):
+        log.append([(b"key", b"1")])
+    log.log_start = count - 1 if is_only_record else 0
+    _, message = run_virtual(scenario.run(DeleteTopic("orders", backup_directory=BACKUPS)), monkeypatch)
+    assert re.search("new leader has written to partition 1.* kept in ", message)
+    assert "orders" in scenario.cluster.topics
+
+
+@pytest.mark.parametrize("leader", [1, 2, 3])
+def test_topic_is_kept_if_any_leader_has_unreplicated_records(tmp_path, monkeypatch, leader) -> None:
+    monkeypatch.chdir(tmp_path)
+    scenario = Scenario({})
+    log = scenario.cluster.topics["orders"][1]
+    log.leader, log.unreplicated = leader, [b"1"]
+    _, message = run_virtual(scenario.run(DeleteTopic("orders", backup_directory=tmp_path)), monkeypatch)
+    assert "Partition 1 has records above" in message
+
+
+@pytest.mark.parametrize("broker", range(2, 6))
+def test_topic_is_kept_if_any_one_of_many_replicas_cannot_confirm_it(tmp_path, monkeypatch, broker) -> None:
+    async def delete() -> None:
+        async with WiredCluster(5).connected() as cluster:
+            cluster.create("orders")
+            executor = ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target)
+            plan = await executor.plan(DeleteTopic("orders", backup_directory=tmp_path))
+            cluster.hung.add(broker)
+            await executor.apply(plan, typed="orders")
+
+    with pytest.raises(GuardError, match="may have newer records"):
+        run_virtual(delete(), monkeypatch)

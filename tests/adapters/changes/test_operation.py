@@ -1,0 +1,50 @@
+"""What every operation inherits."""
+
+from __future__ import annotations
+
+from unittest.mock import Mock
+
+import pytest
+
+from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.plan import ChangeStage
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.polling.scope import CHANGE, LIVE
+from tests.adapters.changes.examples import EXAMPLES
+
+REQUIRED = ("subject", "command_args", "plan", "parameters", "apply")
+
+
+@pytest.mark.parametrize("missing", REQUIRED)
+def test_incomplete_operation_cannot_be_created(missing: str) -> None:
+    with pytest.raises(TypeError, match=missing):
+        type("Partial", (Operation,), {name: Mock() for name in REQUIRED if name != missing})()
+
+
+@pytest.mark.parametrize(
+    ("name", "subject"), [("delete-topic", "orders was"), ("delete-topics", "2 topics were")]
+)
+def test_messages_agree_with_the_number_of_resources(name: str, subject: str) -> None:
+    for stage in (ChangeStage.CHECKING, ChangeStage.SENT):
+        assert subject in OPERATIONS_BY_NAME[name].interruption_message(EXAMPLES[name].change, stage)
+
+
+@pytest.mark.parametrize(
+    ("name", "permissions"),
+    [
+        ("delete-topic", "Delete on topic orders or Delete on Cluster"),
+        ("delete-group", "Delete on group billing"),
+        ("elect-unclean", "Alter on Cluster"),
+    ],
+)
+def test_required_permissions_omit_describe(name: str, permissions: str) -> None:
+    assert [each.text for each in OPERATIONS_BY_NAME[name].required_permissions(EXAMPLES[name].change)] == [
+        permissions
+    ]
+
+
+def test_only_a_plan_that_reads_the_snapshot_waits_for_all_metadata() -> None:
+    assert [
+        OPERATIONS_BY_NAME[name].read_scope(EXAMPLES[name].change)
+        for name in ("delete-group", "unregister-broker")
+    ] == [CHANGE, LIVE]
