@@ -35,6 +35,7 @@ def test_messages_agree_with_the_number_of_resources(name: str, subject: str) ->
         ("delete-topic", "Delete on topic orders or Delete on Cluster"),
         ("delete-group", "Delete on group billing"),
         ("elect-unclean", "Alter on Cluster"),
+        ("produce", "Write on topic orders"),
     ],
 )
 def test_required_permissions_omit_describe(name: str, permissions: str) -> None:

@@ -201,3 +201,8 @@ def test_each_distinct_partition_state_is_classified_once(monkeypatch) -> None:
 
 def test_totals_of_the_largest_clusters_do_not_overflow() -> None:
     assert sum_health([PartitionHealth(offline=1_000_000)] * 9) == PartitionHealth(offline=9_000_000)
+
+
+def test_healthy_topic_is_recognized_without_classifying_its_partitions(monkeypatch) -> None:
+    monkeypatch.delattr(f"{compute_health.__module__}._health_keys")
+    assert compute_health(table(100), 2) is ALL_HEALTHY

@@ -74,6 +74,7 @@ GAPS = {
     ),
     "2 batches in partition 1 ": ("corrupt", view({}, {"damaged": 2}, counts=TailCounts(damaged=2))),
     "7 offsets in partition 0 ": ("corrupt", view({"offsets": OffsetAccount(unreadable=7)})),
+    "some keys or values": ("undecoded", view(UNREAD, has_undecoded=True, stopped=StopReason.MAX)),
     "offset 3 no longer exists in partition 0, which starts at offset 500": (
         "start-deleted",
         view({"missing_start": 3}),

@@ -11,6 +11,7 @@ import pytest
 from ktui.adapters.changes.plan import ChangeStage, OutcomeState
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import Mode
@@ -58,3 +59,14 @@ async def test_queued_deletion_is_known_even_without_a_response(stage: Stage, er
     outcome = await stage.operator.apply(await stage.plan(DELETE), typed="orders", report=reports.append)
     assert (outcome.state, len(outcome.notes)) == (OutcomeState.QUEUED, bool(error))
     assert reports[-1].stage is (ChangeStage.LOST if error else ChangeStage.WAITING)
+
+
+@pytest.mark.parametrize("name", ["Orders", "__remote_log_metadata", "orders"])
+async def test_only_the_index_of_tiered_storage_needs_the_override(stage: Stage, name) -> None:
+    stage.admin.put(name, ((1,),))
+    assert (
+        bool((await stage.plan(DeleteTopic(name))).refusals)
+        == bool(remote_metadata_warnings(name))
+        == name.startswith("__")
+    )
+    assert not (await stage.plan(DeleteTopic(name, ignores_tiered_storage=True))).refusals
