@@ -98,11 +98,11 @@ class ReadAccount:
     older_than_start: int
     is_read_through: bool
     """Whether every record that existed in one topic at the start was examined, so that "not found" is certain."""
-    starts_at_beginning: bool = False
+    starts_at_beginning: bool
     """Whether each selected partition is known to have no record before its start."""
-    is_confirmed: bool = True
+    is_confirmed: bool
     """Whether a second broker has confirmed the leaders. Without one, the result counts as complete with a note."""
-    offsets: OffsetAccount = OffsetAccount()
+    offsets: OffsetAccount
     """The offsets of the responses that were scanned to their end."""
 
     def of_kind(self, *kinds: GapKind) -> list[Gap]:

@@ -9,9 +9,17 @@ from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.change import ConfirmKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation
-from ktui.adapters.changes.plan import ChangePlan, ChangeProgress, ChangeStage, OutcomeState, TopicImpact
+from ktui.adapters.changes.plan import (
+    ChangePlan,
+    ChangeProgress,
+    ChangeStage,
+    OutcomeState,
+    PlanDraft,
+    TopicImpact,
+)
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.changes.waiting import WaitPolicy
@@ -34,6 +42,8 @@ from ktui.adapters.common.errors import (
 from tests.adapters.changes.audit_lines import Make, audit_lines, phases
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
 from tests.adapters.changes.in_memory_groups import with_groups
+from tests.support.clusters.wired_cluster import WiredCluster
+from tests.support.virtual_time import run_virtual
 from tests.tui.builders import topic
 
 
@@ -522,3 +532,18 @@ async def test_interrupted_work_on_a_topic_is_forgotten_once_the_topic_is_gone(
     attempt.save("Interrupted.")
     await executor.apply(await executor.plan(DeleteTopic("orders")), typed="orders")
     assert (attempt.reminder() is None) == is_deleted
+
+
+def test_change_is_not_planned_from_the_broker_list_of_a_stale_broker(monkeypatch) -> None:
+    async def plan() -> None:
+        async with WiredCluster().connected(2) as cluster:
+            cluster.cut_off(2)
+            await ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target).plan(DeleteTopic("orders"))
+
+    monkeypatch.setattr(
+        DeleteTopicOperation,
+        "plan",
+        draft := AsyncMock(return_value=PlanDraft(DeleteTopic("orders"), "", "")),
+    )
+    run_virtual(plan(), monkeypatch)
+    assert set(draft.call_args.args[0].identity.brokers) == {1, 3}

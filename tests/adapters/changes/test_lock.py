@@ -69,3 +69,7 @@ def test_lock_holds_whatever_the_origin_of_the_clock() -> None:
     assert lock.is_locked
     lock.lock()
     assert lock.is_locked
+
+
+def test_new_lock_does_not_inherit_the_state_of_an_open_one() -> None:
+    assert WriteLock(is_locked=False).from_config(ConnectionConfig(environment="production")).is_locked

@@ -75,9 +75,9 @@ async def test_delete_permission_on_the_cluster_covers_topics_but_not_records(
 
 @pytest.mark.parametrize("name", ["cancel-reassignment", "delete-records"])
 def test_forms_offer_no_flag_that_widens_a_change_or_overrides_a_guard(name: str) -> None:
-    assert {
-        field.is_for_shell for field in OPERATIONS_BY_NAME[name].fields if getattr(field, "is_flag", False)
-    } == {True}
+    options = ("--all", "--allow-unclean", "--ignore-tiered-storage")
+    flags = [field for field in OPERATIONS_BY_NAME[name].fields if getattr(field, "option", "") in options]
+    assert {(flag.is_flag, flag.is_for_shell) for flag in flags} == {(True, True)}
 
 
 def test_only_operations_that_implement_validation_offer_it() -> None:

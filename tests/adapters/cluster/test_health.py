@@ -183,10 +183,11 @@ def test_incremental_updates_match_a_recount(settings) -> None:
         assert health == expected_health(rows, *settings)
 
 
-def test_batch_yields_before_it_has_read_all_tables() -> None:
-    tables = iter([table(2_000)] * 9)
+@pytest.mark.parametrize(("size", "unread"), [(2_000, 6), (2_500, 7), (4_999, 7)])
+def test_batch_yields_as_soon_as_it_is_full(size: int, unread: int) -> None:
+    tables = iter([table(size)] * 9)
     next(compute_health_batch(tables, 2))
-    assert len(list(tables)) == 6
+    assert len(list(tables)) == unread
 
 
 def test_each_distinct_partition_state_is_classified_once(monkeypatch) -> None:

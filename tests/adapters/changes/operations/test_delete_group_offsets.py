@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from ktui.adapters.changes.registry import operation_for
 from tests.adapters.changes.operations.group_stage import Stage
 
 DELETE = DeleteGroupOffsets("billing", ("orders",))
@@ -27,3 +28,7 @@ async def test_audit_log_keeps_the_offsets_that_a_long_plan_omits(stage: Stage) 
     assert (await stage.plan(DELETE)).facts[-1] == "orders 199   7 → none"
     await stage.do(DELETE)
     assert stage.audited["offsets"] == [["orders", index, 7] for index in range(210)]
+
+
+def test_unplanned_deletion_assumes_a_consumer_group() -> None:
+    assert operation_for(DELETE).kafka_command_args(DELETE)[0] == "kafka-consumer-groups.sh"
