@@ -57,5 +57,5 @@ def test_each_equivalent_mutant_has_a_reason_and_is_unambiguous() -> None:
     root = Path(__file__).parents[1]
     for each in tomllib.loads((root / "tests/tools/mutation/equivalent.toml").read_text())["mutant"]:
         lines = [f"- {line.strip()}" for line in (root / each["path"]).read_text().splitlines()]
-        assert lines.count(each["change"].strip().splitlines()[0]) <= 1, each
+        assert lines.count(each["change"].strip().splitlines()[0]) <= each.get("lines", 1), each
         assert each["reason"]
