@@ -120,6 +120,7 @@ class GroupPoller:
         self._read_patterns = read_habits
         self._pattern_queue = CommitPatternQueue()
         self._publish_timer: asyncio.TimerHandle | None = None
+        self._was_unreachable = False
 
     @property
     def view(self) -> GroupsSnapshot:
@@ -159,6 +160,7 @@ class GroupPoller:
         self._publish()
         try:
             while True:
+                self._refresh_after_outage()
                 self._wakeup.clear()
                 self._start_due_jobs()
                 await self._publish_held_results()
@@ -169,6 +171,12 @@ class GroupPoller:
                     continue
         finally:
             self._jobs.stop()
+
+    def _refresh_after_outage(self) -> None:
+        """Poll as soon as the cluster is reachable again, so that failures do not outlast the outage."""
+        was_unreachable, self._was_unreachable = self._was_unreachable, self.snapshot().is_unanswered
+        if was_unreachable and not self._was_unreachable:
+            self.refresh()
 
     def _step_s(self) -> float:
         """Return the longest time until the scheduler runs again."""

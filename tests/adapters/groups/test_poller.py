@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.model import NO_BROKER, ReadFailure
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups import group_lists, lag, oneshot, schedule
 from ktui.adapters.groups import poller as watch_module
@@ -86,6 +88,20 @@ async def test_group_poller_sends_no_requests_while_no_group_data_is_needed() ->
         request_count = len(coordinator.received)
         await asyncio.sleep(3 * watch_module.STEP_S)
         assert len(coordinator.received) == request_count
+
+
+async def test_groups_are_listed_again_as_soon_as_the_cluster_is_reachable(monkeypatch) -> None:
+    monkeypatch.setattr(watch_module, "LIST_INTERVAL_S", 3_600.0)
+    coordinator = Coordinator(names(0, 2))
+    async with watching(coordinator) as watch:
+        healthy = watch.snapshot()
+        outage = replace(healthy, faults=(ReadFailure(*NO_BROKER, "refused", 0.0, blocks=True),))
+        watch.snapshot = lambda: outage
+        watch.set_interest(GroupInterest(has_list=True))
+        await until(lambda: watch.view.is_listed)
+        assert coordinator.keys() == [LIST]
+        watch.snapshot = lambda: healthy
+        await until(lambda: coordinator.keys() == [LIST, LIST])
 
 
 async def test_a_coordinator_that_hangs_delays_only_its_own_groups(
