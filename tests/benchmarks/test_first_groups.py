@@ -64,7 +64,7 @@ def commit_for_all(admin: AdminClient) -> None:
 def first_page(servers: str) -> tuple[float, float, set[str]]:
     """In a new console, return the seconds to the names and to complete rows, and the visible groups."""
     with Terminal(ktui("-b", servers), columns=120, rows=40) as terminal:
-        terminal.wait_for("● OK", 60)
+        terminal.wait_for("live", 60)  # The verdict comes a minute later, when every group has been polled.
         terminal.wait_quiet(1.0)
         pressed_at = terminal.press("6")
         names_s = terminal.wait_for(f"{GROUPS:,} of {GROUPS:,}", 30, since=pressed_at)

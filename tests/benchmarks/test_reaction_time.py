@@ -90,7 +90,8 @@ def report_times(report: Report, what: str, seconds: list[float], limit: float) 
 
 def test_connector_state_change_is_shown_promptly(connect: WithConnect, report: Report) -> None:
     def shows(state: str) -> Callable[[list[str]], bool]:
-        return lambda lines: any(SINK in line and state in line for line in lines)
+        state_cell = re.compile(rf"{SINK}\s.*(?<!\d ){state}")  # Not the tasks' "0 of 1 running".
+        return lambda lines: any(map(state_cell.search, lines))
 
     took: list[float] = []
     with Terminal(
