@@ -344,7 +344,7 @@ def _start_gaps(topic: str, selected: Sequence[PartitionPosition]) -> Iterator[G
         )
         yield Gap(GapKind.START_COMPACTED, topic, reason, partitions)
     for why, indexes in unknown.items():
-        reason = f"the offset for the start time is unknown in {name_partitions(indexes)}: {why}"
+        reason = f"the start offset is unknown in {name_partitions(indexes)}: {why}"
         yield Gap(GapKind.START_UNKNOWN, topic, reason, tuple(indexes))
     for kind, places, fate, edge in (
         (GapKind.START_DELETED, deleted, "no longer exists in", "starts"),
