@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import statistics
 import struct
+from collections import defaultdict
 from collections.abc import Iterator
 from typing import Final
 
@@ -32,8 +33,10 @@ COMMITTED: Final = 3
 ROUNDS: Final = 10
 PAGE_S: Final = 1.0
 NAME: Final = re.compile(r"group-\d{5}")
-WHOLE_ROW: Final = re.compile(rf"group-\d{{5}} +(Empty|NO CONSUMERS) +\d+[smh] +{RECORDS - COMMITTED} .* 0 ")
-"""Matches the name, state, time lag, lag and member count."""
+WHOLE_ROW: Final = re.compile(
+    rf"group-\d{{5}} +(Empty|NO CONSUMERS) +\d+[smh] +{RECORDS - COMMITTED} .* 0\W*$"
+)
+"""Matches the name, state, time lag, lag and member count, which the scrollbar may touch."""
 
 
 @pytest.fixture(scope="module", params=KINDS)
@@ -104,11 +107,17 @@ def test_console_requests_details_and_offsets_for_only_the_first_page_of_groups_
         _, _, shown = first_page(many.outer)
         first = {f"group-{number:05d}" for number in range(MAX_POLLED_GROUPS)}
         heard = [read_request(request) for request in proxy.heard]
-    requested = {api: names for api, names in heard if api is not ApiKey.LIST_GROUPS}
+    requested = defaultdict(list)
+    for api, names in heard:
+        requested[api] += names
     report("    asked for its page", ", ".join(f"{api.title} {len(names)}" for api, names in heard))
     assert shown <= first
-    assert requested == {ApiKey.DESCRIBE_GROUPS: first, ApiKey.OFFSET_FETCH: first}
-    assert len(heard) == len(requested) + 1
+    assert {api: sorted(names) for api, names in requested.items()} == {
+        ApiKey.LIST_GROUPS: [],
+        ApiKey.DESCRIBE_GROUPS: sorted(first),
+        ApiKey.OFFSET_FETCH: sorted(first),
+    }
+    assert [api for api, _ in heard].count(ApiKey.LIST_GROUPS) == 1
 
 
 def read_request(request: bytes) -> tuple[ApiKey, set[str]]:
