@@ -255,7 +255,7 @@ def test_secret_redaction_is_not_quadratic_in_the_length_of_a_word() -> None:
 
 
 @pytest.mark.parametrize("scheme", ["", "https://"])
-@pytest.mark.parametrize("symbol", "-@/:,'=#")
+@pytest.mark.parametrize("symbol", [*"-@/:,'=# \t", " /", "@ ", '@"', '\\" '])
 def test_no_file_of_the_support_bundle_contains_a_login(scheme, symbol, tmp_path, monkeypatch) -> None:
     from ktui.tui.profiles.config import config_path
 
@@ -279,3 +279,21 @@ def test_support_bundle_has_no_part_of_a_password_with_a_slash(setting: str, tmp
     run_with_config(tmp_path, config, "doctor", "-p", "a", "--bundle", str(tmp_path / "b.zip"))
     with zipfile.ZipFile(tmp_path / "b.zip") as bundle:
         assert b"hunter2" not in b"".join(map(bundle.read, bundle.namelist()))
+
+
+@pytest.mark.parametrize("login", ["alice:hun ter2", "alice:123 456", "al ice:hunter2", "alice:h@un ter2"])
+def test_login_with_a_space_is_redacted_in_an_unquoted_url(login: str) -> None:
+    line = "cannot reach http://{0}@host:1 or https://{0}@host:2: refused\n".format
+    assert redact_config(line(login)) == line("***")
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        'schema_registry = "http://registry:8081"  # ask ops@example.com\n',
+        "http://[::1]:8081/subjects refused alice@REALM\n",
+        "http://registry:8081\nalice@REALM\n",
+    ],
+)
+def test_url_without_a_login_is_kept_if_an_at_sign_follows_it(text: str) -> None:
+    assert redact_config(text) == text
