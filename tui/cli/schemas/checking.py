@@ -81,7 +81,7 @@ def outcome_document(subject: str, outcome: SchemaCheck) -> dict[str, Any]:
         "compatible": outcome.broken_with is None,
         "checked": is_checked,
         "compatibility": outcome.rule,
-        "versions": list(outcome.checked) if is_checked else [],
+        "versions": list(outcome.checked),
         "broken_with": outcome.broken_with,
         "reason": outcome.reason,
     }
