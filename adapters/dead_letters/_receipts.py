@@ -26,8 +26,9 @@ class Receipt(NamedTuple):
         """
         if self.is_lost or (self.topic_id and topic.id and self.topic_id != topic.id.hex()):
             return True
-        if self.partition >= len(topic.partitions) > 0:  # Only recreating a topic removes partitions.
-            return True
+        if self.partition >= len(topic.partitions) > 0:
+            # Only recreating a topic removes partitions. With the same ID, the metadata is merely stale.
+            return not (self.topic_id and topic.id)
         if self.offset < 0:
             return len(ends) == len(topic.partitions) and not any(ends.values())
         return self.partition in ends and ends[self.partition] <= self.offset
