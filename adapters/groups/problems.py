@@ -179,7 +179,9 @@ def _assess_unassigned(detail: GroupDetail, before: _Assessment | None) -> _Asse
     """Assess a group without assignments. It is abandoned, unless its consumers commit without joining."""
     parts = detail.parts or ()
     commits = {} if before is None else _count_commits(parts, before)
-    if consumed := [part for part in parts if commits.get((part.topic, part.index), 0) >= _MIN_COMMITS]:
+    keys = {key for key, count in commits.items() if count >= _MIN_COMMITS}
+    if keys:
+        consumed = [part for part in parts if (part.topic, part.index) in keys]
         return _assessments(_lag_problems(detail, consumed), detail, consumed, before)._replace(
             commits=commits
         )
@@ -189,6 +191,8 @@ def _assess_unassigned(detail: GroupDetail, before: _Assessment | None) -> _Asse
 
 def _count_commits(parts: Sequence[GroupPartition], before: _Assessment) -> dict[TopicPartition, int]:
     """Update the commit counts. They outlast the last commit, so that a consumer's crash does not end its problem."""
+    if not before.commits and not any(part.lag and is_still_committed(part) for part in parts):
+        return {}
     commits = {}
     earlier = {(part.topic, part.index): part.committed for part in before.detail.parts or ()}
     for part in parts:
