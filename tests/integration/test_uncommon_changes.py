@@ -61,7 +61,7 @@ def test_console_can_reconfigure_and_drain_a_broker_and_delete_records_by_time(r
         terminal.press("/")
         terminal.type("log.retention.hours")
         terminal.press("enter")
-        terminal.wait_for(lambda lines: "overridden by .ms" in lines[4], PATIENCE_S)
+        terminal.wait_for(lambda lines: "overridden by .ms" in lines[5], PATIENCE_S)
         terminal.press("enter")
         terminal.wait_for(has("log.retention.ms = ", "in effect", "log.retention.hours = 168"), PATIENCE_S)
         terminal.press("escape")
