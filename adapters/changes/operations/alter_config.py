@@ -63,6 +63,7 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.formats import plural
 from ktui.frozen import frozen
 
 _MIN_ISR = "min.insync.replicas"
@@ -476,13 +477,20 @@ async def _broker_override_warnings(context: PlanContext, change: AlterConfig) -
         return []
     owners = [ConfigOwner.broker(broker) for broker in sorted(context.identity.brokers)]
     reads = (_read_current(context.admin, owner, with_documentation=False) for owner in owners)
-    return [
+    results = list(zip(owners, await asyncio.gather(*reads), strict=True))
+    warnings = [
         f"Broker {owner.name} overrides {key} and will keep its own value. "
         f"To remove the override, run: ktui config delete --broker {owner.name} {key}"
-        for owner, configs in zip(owners, await asyncio.gather(*reads), strict=True)
+        for owner, configs in results
         for key in (*change.sets, *change.deletes)
         if configs and key in configs and configs[key].source is ConfigSource.BROKER
     ]
+    if unread := [owner.name for owner, configs in results if not configs]:
+        warnings.append(
+            f"Overrides were not checked on {plural(len(unread), 'broker')} {', '.join(unread)}, whose configs "
+            "could not be read. A broker with an override will keep its own value."
+        )
+    return warnings
 
 
 def _plan_warnings(

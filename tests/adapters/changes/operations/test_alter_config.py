@@ -238,3 +238,16 @@ async def test_plan_names_the_brokers_that_override_a_cluster_wide_default(
     InMemoryCluster(admin, brokers={"": {"log.retention.ms": "7"}, "2": {"log.retention.ms": "5"}})
     plan = await operator_of().plan(AlterConfig(ConfigOwner.all_brokers(), {"log.retention.ms": "9"}))
     assert [warning.split()[1] for warning in plan.warnings if " overrides " in warning] == ["2"]
+
+
+async def test_plan_names_the_brokers_whose_overrides_could_not_be_checked(
+    admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster = InMemoryCluster(admin, brokers={"2": {"log.retention.ms": "5"}})
+    describe, denied = cluster._described, {"resource_name": "3", "error_code": 31}
+    monkeypatch.setattr(
+        cluster, "_described", lambda one: denied if one.resource_name == "3" else describe(one)
+    )
+    plan = await operator_of().plan(AlterConfig(ConfigOwner.all_brokers(), {"log.retention.ms": "9"}))
+    assert sum("not checked on broker 3," in warning for warning in plan.warnings) == 1
+    assert sum("Broker 2 overrides" in warning for warning in plan.warnings) == 1
