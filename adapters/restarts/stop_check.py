@@ -35,6 +35,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupportedError
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.polling._shared_addresses import SharedAddress, find_shared_addresses
+from ktui.adapters.restarts._failed_replicas import without_failed_replicas
 from ktui.adapters.restarts.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
 from ktui.adapters.restarts.eligible import fetch_eligible_replicas, with_eligible
 from ktui.adapters.restarts.judge import assess_stop
@@ -173,6 +174,9 @@ class StopCheck:
             assessment = _with_shared_address(assessment, each)
         if refusal is not None:
             assessment = _with_quorum_refusal(assessment, refusal)
+        if not assessment.may_stop:
+            client = KafkaClient(self._pool, timeout_s=self._timeout_s)
+            assessment = await without_failed_replicas(client, snapshot.topics, assessment)
         if assessment.may_stop:
             self._gaps = None
             return assessment

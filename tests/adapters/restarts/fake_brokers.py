@@ -27,6 +27,8 @@ class FakeBrokers(KnownBrokers):
     """Each broker's view of all topics. A broker without an entry does not respond."""
     bytes: dict[int, Mapping[str, Mapping[int, int]]] = field(default_factory=dict)
     """The replica sizes by broker, topic and partition."""
+    failed_disks: set[int] = field(default_factory=set)
+    """The brokers that also have a failed log directory."""
     voters: Mapping[int, int] = field(default_factory=lambda: {101: 0, 102: 0, 103: 0})
     """The milliseconds since each controller was last caught up. The first controller is the leader."""
     quorum_error: AdapterError | None = None
@@ -80,6 +82,8 @@ class FakeBrokers(KnownBrokers):
             for name, sizes in self.bytes.get(node, {}).items()
         ]
         values: dict[str, Any] = {"results": [{"log_dir": "/data", "topics": topics}]}
+        if node in self.failed_disks:
+            values["results"].append({"log_dir": "/failed", "error_code": 56, "topics": []})
         return response(ApiKey.DESCRIBE_LOG_DIRS, 4, values)
 
 

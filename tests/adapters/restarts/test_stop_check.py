@@ -200,3 +200,30 @@ async def test_broker_whose_address_leads_to_another_is_not_counted_on(
 
     assert [each.id for each in found.verdicts[:3] if each.may_stop] == may_stop
     assert any(block.detail == shared.reason for block in found.blocks) != found.may_stop
+
+
+@pytest.mark.parametrize(
+    ("isr", "leader", "failed_disks", "working", "blocking"),
+    [
+        pytest.param((1,), 1, {3}, (), (), id="failed"),
+        pytest.param((1,), 1, {3}, (1,), (1,), id="one-can-catch-up"),
+        pytest.param((1,), 1, {1}, (), (0, 1), id="not-created-yet"),
+        pytest.param((3,), -1, {3}, (), (), id="already-offline"),
+        pytest.param((3,), 3, {3}, (), (0, 1), id="still-leading"),
+    ],
+)
+async def test_replica_in_a_failed_log_directory_does_not_block_the_restart_that_repairs_it(
+    isr: tuple[int, ...],
+    leader: int,
+    failed_disks: set[int],
+    working: tuple[int, ...],
+    blocking: tuple[int, ...],
+) -> None:
+    topics = (T("orders", tuple(P(index, leader, isr=isr) for index in (0, 1))),)
+    sizes = {"orders": dict.fromkeys(working, 5)}
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), topics), {3: sizes}, failed_disks)
+
+    assessment = await check(brokers, 3).check()
+
+    assert assessment.may_stop == (not blocking)
+    assert tuple(index for reason in assessment.blocks for _, index in reason.partitions) == blocking
