@@ -4,21 +4,24 @@ This follows Kafka's own authorizers (`StandardAuthorizerData`, `AclAuthorizer`)
 everything. A Deny overrides any Allow. An operation that no ACL allows is denied, unless no ACL covers the
 resource at all, in which case `allow.everyone.if.no.acl.found` decides. Read, Write, Delete and Alter imply
 Describe, and AlterConfigs implies DescribeConfigs. The super users and that default are authorizer settings,
-which clients cannot read.
+which clients cannot read. A few operations can also be granted on another resource (`_indirect_grants.py`).
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from enum import StrEnum
 from typing import Final
 
+from ktui.adapters.acls._indirect_grants import UNKNOWN_GRANTS, IndirectGrants
 from ktui.adapters.acls.hosts import host_matches, parse_cidr
 from ktui.adapters.acls.model import (
     ALL_OPERATIONS,
     ANY_HOST,
     CLUSTER_NAME,
     AclEntry,
+    AclPatternType,
     Permission,
     ResourceKind,
 )
@@ -62,6 +65,18 @@ OPERATIONS: Final = {
     ResourceKind.USER: (AclOperation.CREATE_TOKENS, AclOperation.DESCRIBE_TOKENS),
 }
 """The operations that each resource type supports (`AclEntry.supportedOperations`)."""
+_INDIRECT_RULES: Final = {
+    AclOperation.CREATE: "Create on Cluster creates any topic, whatever the topic's ACLs say.",
+    AclOperation.DELETE: (
+        "On KRaft, Delete on Cluster deletes any topic, whatever the topic's ACLs say. It does not allow "
+        "DeleteRecords."
+    ),
+    AclOperation.IDEMPOTENT_WRITE: "Since Kafka 2.8, Write on any topic also allows idempotent writes.",
+}
+_UNCONFIRMED_HOST: Final = (
+    "The client host must be given as an IP address, and a CIDR range applies only if all brokers run Kafka 4.4 "
+    "or later. ktui could not confirm this."
+)
 
 
 class AccessDecision(StrEnum):
@@ -75,7 +90,7 @@ class AccessDecision(StrEnum):
     NO_RULE = "no rule"
     """No ACL covers the resource, so `allow.everyone.if.no.acl.found` decides."""
     UNKNOWN = "unknown"
-    """An ACL for an address or range decides, and it is unknown whether the brokers apply it to this client."""
+    """It is unknown whether the brokers apply the deciding ACL, such as one for a range, to this client."""
 
 
 @method_aliases(sentence="explanation")
@@ -88,6 +103,8 @@ class AccessVerdict:
     """The ACLs that deny, or else those that allow. If the outcome is unknown, the ACLs that may decide it."""
     elsewhere: tuple[AclEntry, ...] = ()
     """The ACLs that would change the outcome for clients on certain hosts, if no host was given."""
+    _note: str = ""
+    """How another resource affects the outcome."""
 
     @property
     def explanation(self) -> str:
@@ -105,10 +122,10 @@ class AccessVerdict:
                     "No ACL covers this resource, so allow.everyone.if.no.acl.found decides (default: false)."
                 )
             case AccessDecision.UNKNOWN:
-                message = (
-                    f"Depends on: {deciding}. The client host must be given as an IP address, and a CIDR range "
-                    "applies only if all brokers run Kafka 4.4 or later. ktui could not confirm this."
-                )
+                message = f"Depends on: {deciding}."
+                if any(entry.host != ANY_HOST for entry in self.decided_by):
+                    message += f" {_UNCONFIRMED_HOST}"
+        message = f"{message} {self._note}".rstrip()
         hosts = "; ".join(entry.text for entry in self.elsewhere)
         return f"{message} The result differs for some hosts: {hosts}." if hosts else message
 
@@ -122,12 +139,73 @@ def evaluate_access(
     *,
     host: str | None = None,
     has_cidr: bool | None = None,
+    _grants: IndirectGrants = UNKNOWN_GRANTS,
 ) -> AccessVerdict:
     """Evaluate whether the ACLs allow a principal such as `User:alice` to perform an operation on a resource.
 
     Without `host`, the client may connect from anywhere. `has_cidr` says whether the brokers match CIDR ranges,
     and is None if that is unknown.
     """
+    acls = tuple(entries)
+
+    def evaluate(
+        among: Iterable[AclEntry], needed: AclOperation, on: ResourceKind, named: str
+    ) -> AccessVerdict:
+        return _evaluate_resource(among, principal, needed, on, named, host, has_cidr)
+
+    verdict = evaluate(acls, operation, kind, name)
+    if kind == ResourceKind.TOPIC and operation in (AclOperation.CREATE, AclOperation.DELETE):
+        applies = operation == AclOperation.CREATE or _grants.topic_deletion
+        on_cluster = evaluate(acls, operation, ResourceKind.CLUSTER, CLUSTER_NAME)
+        if (
+            applies
+            and verdict.answer is AccessDecision.DENIED
+            and on_cluster.answer is AccessDecision.NO_RULE
+        ):
+            note = "Cluster has no ACLs, so allow.everyone.if.no.acl.found=true would override this Deny."
+            return replace(verdict, _note=note)
+        return _either(verdict, on_cluster, operation, applies)
+    if kind == ResourceKind.CLUSTER and operation == AclOperation.IDEMPOTENT_WRITE:
+        own = [entry for entry in acls if entry.kind == ResourceKind.TOPIC and entry.concerns(principal)]
+        denying = [entry for entry in own if _denies(entry, AclOperation.WRITE)]
+        for entry in (entry for entry in own if _allows(entry, AclOperation.WRITE)):
+            # No topic has a space in its name, so only a Deny for the whole prefix covers this one.
+            topic = f"{entry.name} " if entry.pattern == AclPatternType.PREFIXED else entry.name
+            on_topic = evaluate((entry, *denying), AclOperation.WRITE, ResourceKind.TOPIC, topic)
+            verdict = _either(verdict, on_topic, operation, _grants.idempotent_write)
+    return verdict
+
+
+def _either(
+    direct: AccessVerdict, other: AccessVerdict, operation: AclOperation, applies: bool | None
+) -> AccessVerdict:
+    """Combine two permissions of which Kafka needs only one. `applies` says whether the cluster honours `other`."""
+    if applies is False:
+        return direct
+    note = _INDIRECT_RULES[operation]
+    if direct.answer is AccessDecision.ALLOWED:
+        is_wider = direct.elsewhere and other.answer is AccessDecision.ALLOWED and not other.elsewhere
+        return replace(other, _note=note) if applies and is_wider else direct
+    if other.answer in (AccessDecision.ALLOWED, AccessDecision.UNKNOWN):
+        if applies:
+            return replace(other, _note=note)
+        note += " ktui could not determine whether that applies to this cluster."
+        return replace(other, answer=AccessDecision.UNKNOWN, _note=note)
+    if other.elsewhere:
+        return replace(direct, elsewhere=direct.elsewhere + other.elsewhere, _note=note)
+    return direct
+
+
+def _evaluate_resource(
+    entries: Iterable[AclEntry],
+    principal: str,
+    operation: AclOperation,
+    kind: ResourceKind,
+    name: str,
+    host: str | None,
+    has_cidr: bool | None,
+) -> AccessVerdict:
+    """Evaluate the ACLs of a single resource, as one call to Kafka's authorizer does."""
     covering = [entry for entry in entries if entry.covers(kind, name)]
     if not covering:
         return AccessVerdict(AccessDecision.NO_RULE)
@@ -157,10 +235,13 @@ def evaluate_all_operations(
     *,
     host: str | None = None,
     has_cidr: bool | None = None,
+    _grants: IndirectGrants = UNKNOWN_GRANTS,
 ) -> dict[AclOperation, AccessVerdict]:
     """Evaluate a principal's access to a resource for every operation that its type supports."""
     return {
-        operation: evaluate_access(entries, principal, operation, kind, name, host=host, has_cidr=has_cidr)
+        operation: evaluate_access(
+            entries, principal, operation, kind, name, host=host, has_cidr=has_cidr, _grants=_grants
+        )
         for operation in OPERATIONS[kind]
     }
 

@@ -13,8 +13,10 @@ from ktui.adapters.acls.model import (
     ANY_NAME,
     AclEntry,
     AclPatternType,
+    Permission,
     ResourceKind,
 )
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 
 _USER: Final = "User"
 _STAR: Final = "*"
@@ -26,7 +28,13 @@ def ineffective_acl_warnings(entry: AclEntry, *, has_cidr: bool | None = None) -
     The warnings follow the exact comparisons of Kafka's own authorizer.
     """
     possible = OPERATIONS.get(ResourceKind(entry.kind), ())
-    if entry.operation not in (ALL_OPERATIONS, *possible):
+    if entry.kind == ResourceKind.CLUSTER and entry.operation == AclOperation.DELETE:
+        if entry.permission == Permission.ALLOW:
+            yield (
+                "On KRaft, Delete on Cluster allows deleting any topic, even one with a Deny ACL. With ZooKeeper, "
+                "it has no effect."
+            )
+    elif entry.operation not in (ALL_OPERATIONS, *possible):
         applicable = ", ".join(possible)
         yield f"{entry.operation} has no effect on a {entry.kind} resource. The operations that apply are {applicable}."
     stem = entry.name.removesuffix(_STAR)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Final
 
+from ktui.adapters.acls._indirect_grants import indirect_grants
 from ktui.adapters.acls.evaluate import AccessVerdict, evaluate_all_operations
 from ktui.adapters.acls.hosts import cluster_supports_cidr
 from ktui.adapters.acls.model import AclEntry, ResourceKind
@@ -62,7 +63,13 @@ async def check_access(
         snapshot = await cluster.snapshot()
         entries = await fetch_acls(cluster.pool, timeout_s=target.timeout_s)
     by_operation = evaluate_all_operations(
-        entries, principal, kind, name, host=host, has_cidr=cluster_supports_cidr(snapshot)
+        entries,
+        principal,
+        kind,
+        name,
+        host=host,
+        has_cidr=cluster_supports_cidr(snapshot),
+        _grants=indirect_grants(snapshot),
     )
     if as_json:
         operations = [verdict_document(operation, verdict) for operation, verdict in by_operation.items()]

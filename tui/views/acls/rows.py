@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
+from ktui.adapters.acls._indirect_grants import UNKNOWN_GRANTS, IndirectGrants
 from ktui.adapters.acls.evaluate import OPERATIONS, AccessDecision, AccessVerdict, evaluate_all_operations
 from ktui.adapters.acls.model import (
+    ALL_OPERATIONS,
     ANY_HOST,
     ANY_NAME,
     ANY_PRINCIPAL,
@@ -31,6 +33,7 @@ ACL_COLUMNS: Final = (
     ColumnSpec("host", "HOST", 16, min_width=9, rank=1),
 )
 ACL_SORTS: Final = ("principal", "name")
+_TOPIC_OPERATIONS_ON_CLUSTER: Final = (ALL_OPERATIONS, AclOperation.CREATE, AclOperation.DELETE)
 _DECISION_SYMBOLS: Final = {
     AccessDecision.ALLOWED: TextRun("✓", Tone.GOOD),
     AccessDecision.DENIED: TextRun("✕", Tone.BAD),
@@ -94,20 +97,33 @@ def name_cell(entry: AclEntry) -> Line:
 
 
 def principals_for_topic(entries: Iterable[AclEntry], topic: str) -> list[str]:
-    """Return the sorted principals whose ACLs cover a topic, with the wildcard principal last."""
-    named = {entry.principal for entry in entries if entry.covers(ResourceKind.TOPIC, topic)}
+    """Return the sorted principals whose ACLs can affect a topic, with the wildcard principal last."""
+    named = {
+        entry.principal
+        for entry in entries
+        if entry.covers(ResourceKind.TOPIC, topic)
+        or (entry.kind == ResourceKind.CLUSTER and entry.operation in _TOPIC_OPERATIONS_ON_CLUSTER)
+    }
     return [*sorted(named - {ANY_PRINCIPAL}), *sorted(named & {ANY_PRINCIPAL})]
 
 
 def topic_rows(
-    entries: Sequence[AclEntry], topic: str, matches: Callable[[str], bool], *, has_cidr: bool | None = None
+    entries: Sequence[AclEntry],
+    topic: str,
+    matches: Callable[[str], bool],
+    *,
+    has_cidr: bool | None = None,
+    _grants: IndirectGrants = UNKNOWN_GRANTS,
 ) -> list[Row]:
     """Return a row for each matching principal with ACLs on a topic, showing its access for each operation.
 
     The rows are keyed by principal.
     """
     return [
-        Row(principal, (_principal_cell(principal), *_access_cells(entries, principal, topic, has_cidr)))
+        Row(
+            principal,
+            (_principal_cell(principal), *_access_cells(entries, principal, topic, has_cidr, _grants)),
+        )
         for principal in principals_for_topic(entries, topic)
         if matches(principal)
     ]
@@ -121,13 +137,15 @@ def _principal_cell(principal: str) -> TextRun:
 
 
 def _access_cells(
-    entries: Sequence[AclEntry], principal: str, topic: str, has_cidr: bool | None
+    entries: Sequence[AclEntry], principal: str, topic: str, has_cidr: bool | None, grants: IndirectGrants
 ) -> Iterable[TextRun]:
     """Yield a symbol for each topic operation that shows whether the principal may perform it.
 
     An asterisk means that the decision differs for some hosts.
     """
-    by_operation = evaluate_all_operations(entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr)
+    by_operation = evaluate_all_operations(
+        entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr, _grants=grants
+    )
     for verdict in by_operation.values():
         symbol = _DECISION_SYMBOLS[verdict.answer]
         if verdict.elsewhere:
@@ -137,12 +155,17 @@ def _access_cells(
 
 
 def access_explanation_lines(
-    entries: Sequence[AclEntry], principal: str, topic: str, *, has_cidr: bool | None = None
+    entries: Sequence[AclEntry],
+    principal: str,
+    topic: str,
+    *,
+    has_cidr: bool | None = None,
+    _grants: IndirectGrants = UNKNOWN_GRANTS,
 ) -> tuple[Line, ...]:
     """Return lines that explain, for each topic operation, whether a principal is allowed and which ACL decides."""
     lines: list[Line] = []
     for operation, verdict in evaluate_all_operations(
-        entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr
+        entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr, _grants=_grants
     ).items():
         lines.append(
             line(
@@ -152,10 +175,6 @@ def access_explanation_lines(
             )
         )
     lines += [(), line(TextRun(SUPER_USERS_NOTE, Tone.MUTED))]
-    if any(entry.kind == ResourceKind.CLUSTER and entry.concerns(principal) for entry in entries):
-        lines.append(
-            line(TextRun("Create and Delete can also be granted on the Cluster resource.", Tone.MUTED))
-        )
     return tuple(lines)
 
 

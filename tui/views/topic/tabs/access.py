@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.acls._indirect_grants import indirect_grants
 from ktui.adapters.acls.hosts import cluster_supports_cidr
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.acls.queries import fetch_acls, has_no_authorizer
@@ -44,8 +45,10 @@ class AccessTab(TopicTab):
             return
         self._reader.refresh_if_due()
         entries = self._reader.value or ()
-        has_cidr = cluster_supports_cidr(self.state.snapshot)
-        rows = acl_rows.topic_rows(entries, topic.name, self.name_filter.matches, has_cidr=has_cidr)
+        has_cidr, grants = cluster_supports_cidr(self.state.snapshot), indirect_grants(self.state.snapshot)
+        rows = acl_rows.topic_rows(
+            entries, topic.name, self.name_filter.matches, has_cidr=has_cidr, _grants=grants
+        )
         self.table.empty_text = self._empty_text()
         self.table.show(TupleModel(rows))
 
@@ -74,9 +77,9 @@ class AccessTab(TopicTab):
     def open_row(self) -> None:
         """Show which ACLs determine the selected principal's permissions on the topic."""
         principal = str(self.table.cursor_key)
-        has_cidr = cluster_supports_cidr(self.state.snapshot)
+        has_cidr, grants = cluster_supports_cidr(self.state.snapshot), indirect_grants(self.state.snapshot)
         lines = acl_rows.access_explanation_lines(
-            self._reader.value or (), principal, self.topic_name, has_cidr=has_cidr
+            self._reader.value or (), principal, self.topic_name, has_cidr=has_cidr, _grants=grants
         )
         title = f"Permissions of {safe(principal)} on {safe(self.topic_name)}"
         self.table.app.push_screen(Notice(title, "From any host, according to the current ACLs:", lines))
