@@ -32,7 +32,7 @@ def test_all_on_cluster_overrides_a_topic_deny_only_for_creation_and_kraft_delet
     grants: IndirectGrants, deletion: AccessDecision
 ) -> None:
     verdicts = [
-        check(operation, DENY_TOPIC, on_cluster("All"), _grants=grants)
+        check(operation, DENY_TOPIC, on_cluster("All"), grants=grants)
         for operation in ("Create", "Delete", "Read", "Describe", "Alter")
     ]
     assert [verdict.answer for verdict in verdicts] == [ALLOWED, deletion, DENIED, DENIED, DENIED]
