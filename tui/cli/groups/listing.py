@@ -9,6 +9,7 @@ from ktui.adapters.client.client import LinkPool
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.groups._prefetch import GroupPrefetch
 from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import GroupDetail, GroupListing
@@ -16,7 +17,7 @@ from ktui.adapters.live.oneshot import require_topics
 from ktui.adapters.polling.scope import ALL_TOPICS, COORDINATORS
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.csv_output import print_csv
-from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.groups._opening import open_for_groups
 from ktui.tui.cli.groups.json import list_document
 from ktui.tui.cli.groups.list_text import list_lines
@@ -50,6 +51,7 @@ async def list_groups(
         else:
             print_lines(list_lines(groups, details, is_coloured=supports_colour()))
         print_read_failures(faults)
+        _print_lost_records(details or {})
         if not groups and reason is None:
             print_error(
                 "No consumer groups found. Groups that you are not authorized to describe are not listed."
@@ -57,6 +59,13 @@ async def list_groups(
     if reason is not None:
         print_error(f"No consumer groups found. {reason}")
     return ExitCode.DONE
+
+
+def _print_lost_records(details: Mapping[str, GroupDetail]) -> None:
+    """Name the groups with lost records, which are not lag. Standard error leaves the columns intact for scripts."""
+    for name, detail in sorted(details.items()):
+        if lost := sum(part.lost or 0 for part in detail.parts or ()):
+            print_note(f"Group {name} lost {counted(lost, 'record')}, deleted before being consumed.")
 
 
 async def _fetch_groups(lister: GroupLister) -> list[GroupListing]:

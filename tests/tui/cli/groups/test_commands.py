@@ -136,6 +136,27 @@ async def test_group_describe_json_includes_partitions_and_members(
     }  # fmt: skip
 
 
+@pytest.mark.parametrize("as_csv", [False, True])
+async def test_group_list_reports_lost_records_outside_the_table(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, as_csv: bool
+) -> None:
+    async def list_with(lost: int) -> tuple[str, str]:
+        async def details(*_: object, **__: object) -> dict[str, GroupDetail]:
+            return {
+                "billing": detail("billing", part(0, 3, 50, lag=0, lost=lost), part(1, 5, None, lost=None))
+            }
+
+        monkeypatch.setattr(Reader, "details", details)
+        await list_groups(ConnectionConfig(), with_lag=True, as_json=False, as_csv=as_csv)
+        return capsys.readouterr()
+
+    (table, notes), (usual_table, usual_notes) = await list_with(47), await list_with(0)
+    assert table == usual_table
+    (note,) = set(notes.splitlines()) - set(usual_notes.splitlines())
+    assert {"billing", "47"} <= set(note.split())
+    assert "billing" not in usual_notes
+
+
 async def test_group_lag_is_unknown_if_a_committed_offset_is_beyond_the_log_end(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
