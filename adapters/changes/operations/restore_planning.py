@@ -24,6 +24,7 @@ from ktui.adapters.changes.restores._consequences import (
     group_names,
     loses_append_time,
     offset_warnings,
+    restored_group_warnings,
     skipped_group_warnings,
 )
 from ktui.adapters.changes.restores.request import (
@@ -67,6 +68,7 @@ class RestorePlanner:
         self._header = backup.header
         self._warnings = list(backup_warnings(backup.header, backup.trailer))
         self._refusals: list[GuardRefusal] = []
+        self._ends: Sequence[int] = ()
 
     async def plan(self) -> PlanDraft:
         """Inspect the cluster and draft the restore."""
@@ -142,6 +144,7 @@ class RestorePlanner:
         return RestoreTarget(create, uses_append_time=timestamp_type == LOG_APPEND_TIME)
 
     def _warn_about_consumers(self, current: TopicGroups, ends: Sequence[int]) -> None:
+        self._ends = ends
         self._warnings += offset_warnings(self._backup, self._change.topic, ends)
         self._warnings += skipped_group_warnings(self._change, current, ends)
 
@@ -190,8 +193,8 @@ class RestorePlanner:
             except RequestError as error:
                 self._refuse(str(error))
                 continue
-            if any(key[0] == topic for key in group.offsets):
-                self._warnings.append(f"The current offsets of {name} on {topic} will be replaced.")
+            current = {index: offset for (on, index), offset in group.offsets.items() if on == topic}
+            self._warnings += restored_group_warnings(self._change, name, current, self._ends)
             self._warnings += await overwrite_warnings(admin, group, (topic,))
 
     def _refuse(self, reason: str) -> None:

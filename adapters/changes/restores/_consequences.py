@@ -60,6 +60,29 @@ def skipped_group_warnings(change: RestoreTopic, current: TopicGroups, ends: Seq
         )
 
 
+def restored_group_warnings(
+    change: RestoreTopic, name: str, current: Mapping[int, int], ends: Sequence[int]
+) -> Iterator[str]:
+    """Say which of a restored group's `current` offsets on the target are replaced, and which are kept."""
+    assert change.backup is not None
+    stored, topic = change.backup.header.groups[name], change.topic
+    kept = {index: offset for index, offset in current.items() if index not in stored}
+    if replaced := current.keys() - kept.keys():
+        where = _partition_names(topic, replaced) if kept else topic
+        yield f"The current offsets of {name} on {where} will be replaced."
+    if kept:
+        yield f"{name} keeps its current offsets on {_partition_names(topic, kept)}, because the backup has none."
+    if ahead := [index for index, end in enumerate(ends) if kept.get(index, 0) > end]:
+        yield (
+            f"{name} may skip restored records, because its offsets are past the end of "
+            f"{_partition_names(topic, ahead)}. Reset them to the earliest offset after the restore."
+        )
+
+
+def _partition_names(topic: str, indexes: Collection[int]) -> str:
+    return group_names([f"{topic}-{index}" for index in sorted(indexes)])
+
+
 def _is_ahead(offsets: Mapping[int, int], ends: Sequence[int]) -> bool:
     return any(offsets.get(index, 0) > end for index, end in enumerate(ends))
 

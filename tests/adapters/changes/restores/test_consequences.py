@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
 
 from ktui.adapters.backups.group_offsets import TopicGroups
 from ktui.adapters.backups.verification import verify_backup
-from ktui.adapters.changes.restores._consequences import offset_warnings, skipped_group_warnings
+from ktui.adapters.changes.restores._consequences import (
+    offset_warnings,
+    restored_group_warnings,
+    skipped_group_warnings,
+)
 from ktui.adapters.changes.restores.request import RestoreTopic
 from tests.support.backups import stored, write_backup
 
@@ -39,3 +44,23 @@ async def test_restore_plan_warns_about_groups_whose_offsets_will_not_be_restore
     assert ("auto.offset.reset" in absent, absent.endswith(": absent.")) == (True, True)
     (unknown,) = skipped_group_warnings(change, TopicGroups(errors=["broker 1: down"]), [50])
     assert "broker 1: down" in unknown
+
+
+@pytest.mark.parametrize(
+    ("current", "expected"),
+    [
+        ({}, []),
+        ({0: 99}, [("replaced", "copy")]),
+        ({1: 10}, [("keeps", "copy-1")]),
+        ({0: 5, 1: 35}, [("replaced", "copy-0"), ("keeps", "copy-1"), ("skip", "copy-1")]),
+    ],
+)
+async def test_restore_plan_tells_replaced_offsets_from_those_that_the_backup_lacks(
+    tmp_path: Path, current: dict[int, int], expected: list[tuple[str, str]]
+) -> None:
+    path = write_backup(tmp_path / "file", [stored(0)], groups={"billing": {"0": 1}})
+    change = RestoreTopic(path, "copy", groups=("billing",)).with_backup(await verify_backup(path))
+    warnings = restored_group_warnings(change, "billing", current, [10, 10])
+    assert [
+        tuple(re.findall(r"replaced|keeps|skip", text) + re.findall(r"copy[-\d]*", text)) for text in warnings
+    ] == expected
