@@ -112,18 +112,26 @@ def _owns_uncommitted(detail: GroupDetail) -> bool:
 
 
 def time_lag_cell(seen: GroupDetail | GroupPartition | None) -> TextRun:
-    """Format the age of the first unread record as a cell, with `?` if that record may exist but its age is unknown."""
+    """Format the age of the first unread record as a cell, with `?` if that record may exist but its age is unknown.
+
+    A lower bound ends in `+`.
+    """
     if isinstance(seen, GroupDetail) and seen.is_partial:
         return TextRun(UNKNOWN, Tone.MUTED)
     if seen is None or (isinstance(seen, GroupDetail) and seen.parts == ()):
         return TextRun("", Tone.MUTED)
-    if seen.behind_s is None:
+    seconds = seen.behind_s
+    is_lower_bound = seen.is_behind_at_least or (isinstance(seen, GroupDetail) and bool(seen.uncommitted))
+    if seconds is None:
         parts = (seen.parts or ()) if isinstance(seen, GroupDetail) else (seen,)
+        seconds, is_lower_bound = max((part.behind_s or 0.0 for part in parts), default=0.0), True
         has_lag_data = seen.lag is not None or any(part.committed is not None for part in parts)
-        return TextRun(UNKNOWN if has_lag_data else "", Tone.MUTED)
-    text = "<1s" if 0 < seen.behind_s < 1 else age(seen.behind_s)
-    text += "+" if seen.is_behind_at_least or (isinstance(seen, GroupDetail) and seen.uncommitted) else ""
-    return TextRun(text, Tone.NORMAL if is_late(seen) else Tone.MUTED, value=seen.behind_s)
+        if (
+            seconds < NORMAL_TIME_LAG_S
+        ):  # A small bound would reassure, although the rest may be hours behind.
+            return TextRun(UNKNOWN if has_lag_data else "", Tone.MUTED)
+    text = ("<1s" if 0 < seconds < 1 else age(seconds)) + ("+" if is_lower_bound else "")
+    return TextRun(text, Tone.NORMAL if seconds >= NORMAL_TIME_LAG_S else Tone.MUTED, value=seconds)
 
 
 def trend_cell(trend: float | None, lag: int | None) -> TextRun:

@@ -6,6 +6,7 @@ import pytest
 
 from ktui.adapters.groups.model import LagStatus
 from ktui.tui.cells.lag_cells import NONE, catch_up_cell, is_keeping_up, status_cell, time_lag_cell
+from ktui.tui.views.groups.rows import group_sort_value
 from tests.tui.group_builders import detail, part
 
 
@@ -41,7 +42,12 @@ def test_group_is_not_keeping_up_while_an_assigned_partition_has_no_offset(is_as
     assert is_keeping_up(group) is not is_assigned
 
 
-def test_time_lag_is_unknown_if_the_end_offset_of_a_committed_partition_is_unknown() -> None:
+@pytest.mark.parametrize(("known_s", "text"), [(3_600.0, "1h+"), (3.0, "?"), (0.0, "?")])
+def test_time_lag_is_a_lower_bound_if_the_end_offset_of_a_committed_partition_is_unknown(
+    known_s: float, text: str
+) -> None:
     unreachable = part(1, 100, None)
-    group = detail("billing", part(0, 100, 500, behind_s=60.0), unreachable)
-    assert [time_lag_cell(one).text for one in (group, unreachable, part(2, None, 5))] == ["?", "?", ""]
+    group = detail("billing", part(0, 100, 500, behind_s=known_s), unreachable)
+    assert [time_lag_cell(one).text for one in (group, unreachable, part(2, None, 5))] == [text, "?", ""]
+    assert group.behind_s is None
+    assert group_sort_value(group, "behind") == (None if text == "?" else (known_s, 0))

@@ -170,7 +170,10 @@ def group_sort_value(detail: GroupDetail, column: str) -> tuple[float, float] | 
     if detail.behind_s is not None:
         return detail.behind_s, detail.lag or 0
     has_unread = detail.lag or detail.status is LagStatus.BEYOND_END
-    return (inf, detail.lag or 0) if has_unread else None
+    if has_unread:
+        return inf, detail.lag or 0
+    lower_bound = time_lag_cell(detail).value
+    return (lower_bound, 0) if isinstance(lower_bound, float) else None
 
 
 def _sort_by_numeric_column(
