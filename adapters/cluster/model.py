@@ -188,6 +188,8 @@ VERSIONS: Final = "broker versions"
 """The `what` of the failure reported when a broker does not respond to ktui, whatever other nodes report about it."""
 _CUT_OFF: Final = "current metadata"
 """The `what` of the failure reported when a broker responds with stale metadata. Its `where` is the broker."""
+HUNG: Final = "hung broker"
+"""The `what` of the warning that a broker accepts connections but does not respond. Its `where` is the broker."""
 _ZOOKEEPER_ROUTE: Final = "route to ZooKeeper"
 """The `what` of the failure that accompanies `NO_ZOOKEEPER` if nothing else suggests an outage."""
 _ROUTE_UNCHECKED: Final = "it is unknown whether the brokers reach ZooKeeper"
@@ -202,7 +204,14 @@ INTERNAL_TOPIC: Final = "internal topic"
 """The `what` of the failure reported when a missing internal topic cannot be created. Its `where` is the topic."""
 CERTIFICATE: Final = "certificate"
 """The `what` of the warning that a certificate expires soon."""
-_LISTED_AS_PROBLEMS: Final = (INTERNAL_TOPIC, THROTTLE, _ZOOKEEPER_ROUTE, _ZOOKEEPER_SERVER, _SHARED_ADDRESS)
+_LISTED_AS_PROBLEMS: Final = (
+    INTERNAL_TOPIC,
+    THROTTLE,
+    _ZOOKEEPER_ROUTE,
+    _ZOOKEEPER_SERVER,
+    _SHARED_ADDRESS,
+    HUNG,
+)
 """The `what` of the failures that the problem list shows, and that leave no data unread."""
 OWN_CERTIFICATE: Final = "of this client"
 """The `where` of a warning about the client certificate. Other certificate warnings use the broker's address."""

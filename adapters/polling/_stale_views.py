@@ -14,11 +14,12 @@ from typing import Final
 from ktui.adapters.client._confirmation.comparison import Comparison
 from ktui.adapters.client._confirmation.confirm import MetadataCheck
 from ktui.adapters.client._confirmation.model import BrokerView, Confirmation
-from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import _CUT_OFF, HUNG, BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.problems.node_states import _cut_off_since
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.polling._cut_off import CutOffPoller
+from ktui.adapters.polling._hung_brokers import report_hung_brokers
 from ktui.adapters.polling._missed_updates import MissedUpdates, read_view
 from ktui.adapters.polling.poller import BEAT_S, QUICK_TIMEOUT_S, Poller, PollState
 
@@ -82,6 +83,8 @@ class StaleViewPoller(Poller):
             if authority is not None and authority.brokers != confirmation.view.brokers:
                 # Stale brokers have outvoted the controller.
                 dropped = await self._find_dropped(confirmation, authority)
+            suspects = {*self._inactive_brokers(), *self.state.silent}
+            report_hung_brokers(self.state, suspects, confirmation.view.brokers.values())
             has_news, self.uninformed = not uninformed <= self._stale, uninformed
             # A broker that is shutting down can be behind for its last moments.
             self._stale = uninformed | (dropped & self._suspects if is_routine else dropped)
@@ -103,6 +106,8 @@ class StaleViewPoller(Poller):
 
     def _is_needed(self) -> bool:
         if self._suspects or self._stale or self.state.pool.choice._stale.behind or self._inactive_brokers():
+            return True
+        if self.state.fault_locations(HUNG):
             return True
         is_kafka = self.state.mode is not Mode.UNKNOWN
         return is_kafka and len(self.state.brokers) > 1 and not self._cut_off.are_all_fetching

@@ -346,7 +346,8 @@ def next_step(problem: Problem) -> NextStep:
         case SuggestedAction.REASSIGN:
             return NextStep("add replicas" if about.topic else "reassign", "move")
         case SuggestedAction.UNREGISTER:
-            return NextStep(f"start it, or unregister {about.broker}", "unregister")
+            verb = "check" if problem.may_be_running else "start"
+            return NextStep(f"{verb} it, or unregister {about.broker}", "unregister")
         case SuggestedAction.AUTHENTICATE:
             return NextStep(_AUTHENTICATION_STEPS.get(problem.failure, "check the credentials"))
         case _:

@@ -88,8 +88,10 @@ class ConnectAttempt:
             self._task.result()
 
     def _timeout_error(self, timeout_s: float) -> ConnectError:
-        """Return the error for a caller that has waited this long, which names the step that did not finish."""
-        return self._progress.timeout_error(self._address, max(round(timeout_s, 1), RECHECK_S))
+        """Record and return the error for a caller that has waited this long. It names the unfinished step."""
+        error = self._progress.timeout_error(self._address, max(round(timeout_s, 1), RECHECK_S))
+        self._network.node(self._address)._record_connect_error(error)
+        return error
 
     def cancel(self) -> None:
         self._task.cancel()

@@ -12,6 +12,7 @@ from typing import Final
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.dial import DialProgress
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, ConnectStep
 
 _SAMPLES: Final = 16
 _ROUND_TRIPS_ALLOWED: Final = 4
@@ -35,6 +36,8 @@ class NodeMeter:
         """The cause of the last logged connection failure, or None if the node has been reached since."""
         self._round_trips: deque[float] = deque(maxlen=_SAMPLES)
         self._timed_out_at = -inf
+        self._is_hung = False
+        """Whether the node has accepted a connection and ignored it, and has neither responded nor refused since."""
 
     @property
     def round_trip_s(self) -> float | None:
@@ -49,8 +52,14 @@ class NodeMeter:
     def record_response(self, round_trip_s: float | None = None) -> None:
         """Record that the node responded. Pass the round trip only for a request that it serves from memory."""
         self.heard_at, self.silence_s = asyncio.get_running_loop().time(), 0.0
+        self._is_hung = False
         if round_trip_s is not None:
             self._round_trips.append(min(round_trip_s, _MAX_ROUND_TRIP_S))
+
+    def _record_connect_error(self, error: ConnectError) -> None:
+        """Update `_is_hung`. A TCP timeout changes nothing, because a hung node's listen queue soon fills up."""
+        if error.step is not ConnectStep.CONNECT or not error.is_silent:
+            self._is_hung = error.is_silent and error.step in (ConnectStep.TLS, ConnectStep.PROTOCOL)
 
     def record_timeout(self, timeout_s: float) -> None:
         """Count a timeout as silence, unless another lane had a response meanwhile. Overlapping ones count once."""

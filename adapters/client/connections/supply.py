@@ -164,6 +164,7 @@ class ConnectionSupply:
             if budget_s >= MIN_ATTEMPT_S:
                 self._back_off.record_failure(error)
             node = self.policy.network.node(self._address)
+            node._record_connect_error(error)
             if error.is_silent and error.step is ConnectStep.SASL:
                 node.silence_s = 0.0  # It completed the handshake.
             elif error.is_silent:

@@ -13,6 +13,7 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import (
     _SHARED_ADDRESS,
     CLUSTER_MISMATCH,
+    HUNG,
     NO_BROKER,
     VERSIONS,
     Broker,
@@ -240,9 +241,20 @@ def mark_if_starting(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
     is_running = _has_fetched_while_missing(snapshot, broker)
     if is_running and broker.is_unregistered:
         return replace(problem, next=SuggestedAction.RESTART_BROKER, reason=problem.reason or _UNREGISTERED)
+    if (sign := _sign_of_life(snapshot, broker)) is not None:
+        reason = sign if problem.reason in (None, sign) else f"{sign}; {problem.reason}"
+        return replace(problem, may_be_running=True, reason=reason)
     if has_running_controller(snapshot, broker):
         return replace(problem, may_be_running=True, reason=problem.reason or _STARTING)
     return replace(problem, may_be_running=True, reason=problem.reason or _RUNNING) if is_running else problem
+
+
+def _sign_of_life(snapshot: ClusterSnapshot, broker: Broker) -> str | None:
+    """Return the reason if ktui's own connections show that a missing broker is running, or else None."""
+    if _cut_off_since(snapshot, broker.id) is not None:
+        return _advice_for_stale(snapshot, broker)[1]
+    hung = (fault for fault in snapshot.faults if fault.what == HUNG and fault.broker == broker.id)
+    return next((fault.reason for fault in hung), None)
 
 
 def _check_cut_off_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:

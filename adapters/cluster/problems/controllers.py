@@ -10,6 +10,7 @@ from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import (
     _ZOOKEEPER_ROUTE,
     _ZOOKEEPER_SERVER,
+    HUNG,
     ZOOKEEPER_NOT_RESPONDING,
     BrokerState,
     ClusterSnapshot,
@@ -164,7 +165,9 @@ def _has_elected_leader(probes: Sequence[ControllerProbe]) -> bool:
 
 
 def _may_be_hung(snapshot: ClusterSnapshot, probe: ControllerProbe) -> bool:
-    """Return whether the controller is part of a combined node whose broker is registered, but silent."""
+    """Return whether the controller is part of a combined node whose broker is hung, or registered but silent."""
+    if any(fault.what == HUNG and fault.broker == probe.id for fault in snapshot.faults):
+        return True
     broker = None if probe.id is None else snapshot.broker(probe.id)
     return broker is not None and broker.state is BrokerState.UP and broker.silent_since is not None
 

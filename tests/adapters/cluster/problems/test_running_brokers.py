@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.broker_registry import BrokerRegistry
-from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ReadFailure
+from ktui.adapters.cluster.model import _CUT_OFF, HUNG, BrokerState, ReadFailure
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import SuggestedAction
@@ -16,7 +16,7 @@ from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.problems.recovery import describe_recovery
 from tests.support.broker_faults import cluster, counted, replica, with_isr
-from tests.tui.builders import NOW, broker
+from tests.tui.builders import NOW, broker, partition, topic
 
 CUT_OFF = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW - 5),)
 
@@ -86,3 +86,19 @@ def test_combined_broker_and_controller_cut_off_from_the_quorum_is_reported_as_o
     assert counted(ProblemDetector().check(replace(snapshot, quorum=quorum), now=NOW)) == [
         "red broker-cut-off:3"
     ]
+
+
+@pytest.mark.parametrize(("what", "step"), [(_CUT_OFF, "check"), (HUNG, "check"), ("other", "start")])
+def test_advice_is_not_to_start_a_running_broker_even_if_the_start_order_is_unknown(
+    what: str, step: str
+) -> None:
+    offline = topic("orders", [partition(0, (2, 3), (), leader=-1)])
+    faults = (ReadFailure(what, "broker 3", "evidence", NOW - 5),)
+    snapshot = cluster(offline, states=dict.fromkeys((2, 3), BrokerState.MISSING), faults=faults)
+
+    problems = {
+        each.about.broker: each for each in ProblemDetector().check(snapshot, now=NOW).counted_problems
+    }
+
+    assert problems[3].start_first == ()
+    assert [shell_step(problems[each]) for each in (2, 3)] == ["start broker 2", f"{step} broker 3"]
