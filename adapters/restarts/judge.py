@@ -8,9 +8,25 @@ from itertools import chain
 
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
+from ktui.adapters.common.formats import ids, plural
 from ktui.adapters.restarts.majority import CONTROLLERS_UNKNOWN, ControllerQuorum, controller_quorum
-from ktui.adapters.restarts.model import NodeRole, Precondition, StopAssessment, StopVerdict, UnsafeReason
-from ktui.adapters.restarts.preconditions import ProbeResults, check_broker, check_cluster
+from ktui.adapters.restarts.model import (
+    MissingEvidence,
+    NodeRole,
+    Precondition,
+    StopAssessment,
+    StopVerdict,
+    UnsafeReason,
+)
+from ktui.adapters.restarts.preconditions import (
+    VERIFIED,
+    Blocks,
+    ProbeResults,
+    check_broker,
+    check_cluster,
+    unverified_blocks,
+)
 from ktui.adapters.restarts.survey import StopSurvey, merge_reasons, sort_by_severity
 
 
@@ -71,6 +87,7 @@ def _assess_running_nodes(
             checks |= check_broker(
                 snapshot, node, up - responding - stop, evidence, has_replica_lists=has_lists
             )
+            checks[Precondition.METADATA] += _stale_broker_blocks(snapshot, stop)
             checked.add(Precondition.PARTITIONS)
         is_voter = node in controllers.voters and controllers.leader is not None
         if is_voter:
@@ -90,6 +107,16 @@ def _assess_running_nodes(
             controllers_left=controllers.voter_counts_without(stop) if is_voter else None,
             checked=frozenset((*checks, *checked)),
         )
+
+
+def _stale_broker_blocks(snapshot: ClusterSnapshot, stop: frozenset[int]) -> Blocks:
+    """Return a block if a remaining broker misses the controller's updates, and so could not take over as leader."""
+    stale = sorted(brokers_in(snapshot, NodeCondition.CUT_OFF) - stop)
+    controller = snapshot.controller if snapshot.mode is Mode.ZOOKEEPER else None
+    if not stale or (controller is not None and stop == {controller.id}):
+        return VERIFIED  # The next controller may reach every broker.
+    detail = f"the controller's updates do not reach {plural(len(stale), 'broker')} {ids(stale)}"
+    return unverified_blocks(MissingEvidence.METADATA, detail)
 
 
 def _with_silent(

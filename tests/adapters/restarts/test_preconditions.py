@@ -9,6 +9,7 @@ from itertools import combinations, product
 import pytest
 
 from ktui.adapters.cluster.model import (
+    _CUT_OFF,
     NO_ZOOKEEPER,
     BrokerState,
     ClusterSnapshot,
@@ -162,3 +163,12 @@ def test_block_tells_a_silent_replica_from_one_that_is_out_of_sync(
 ) -> None:
     worst = assess_stop(kraft([orders((1, 2, 3), isr, 2)]), (1,), answering=answering).blocks[0]
     assert (worst.waits_for, worst.awaits_response) == ((3,), 3 in isr)
+
+
+@pytest.mark.parametrize(("node", "may_stop"), [(1, False), (2, True), (3, True)])
+def test_only_the_ends_of_the_broken_link_may_stop_while_a_broker_misses_the_controllers_updates(
+    node: int, may_stop: bool
+) -> None:
+    healthy = zookeeper([orders((1, 2, 3), (1, 2, 3), 2)], controller=Controller(2, 1, "metadata"))
+    stale = replace(healthy, faults=(ReadFailure(_CUT_OFF, "broker 3", "stale", NOW + 1),))
+    assert (verdict(healthy, node).may_stop, verdict(stale, node).may_stop) == (True, may_stop)
