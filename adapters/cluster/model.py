@@ -141,6 +141,8 @@ class ControllerProbe:
     """The voter's directory ID, as the last leader knew it."""
     is_replaced: bool = False
     """Whether the last leader saw this node with another disk, so that it does not vote even if it responds."""
+    _is_hung: bool = False
+    """Whether the controller accepts connections but does not respond."""
 
     @property
     def can_vote(self) -> bool:

@@ -177,7 +177,11 @@ class EachControllerPoller(Poller):
         except AdapterError as error:
             is_silent = _is_silence(error)
             result = ControllerProbe(
-                controller, address_text, is_node_responding(error), reason=short_failure_reason(error)
+                controller,
+                address_text,
+                is_node_responding(error),
+                reason=short_failure_reason(error),
+                _is_hung=self.state.controllers.network.node(address)._is_hung,
             )
         else:
             result = ControllerProbe(controller, address_text, True, leader_id=leader.id, epoch=leader.epoch)

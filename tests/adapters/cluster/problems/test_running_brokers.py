@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.broker_registry import BrokerRegistry
-from ktui.adapters.cluster.model import _CUT_OFF, HUNG, BrokerState, ReadFailure
+from ktui.adapters.cluster.model import _CUT_OFF, HUNG, BrokerState, ControllerProbe, ReadFailure
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import SuggestedAction
@@ -102,3 +102,17 @@ def test_advice_is_not_to_start_a_running_broker_even_if_the_start_order_is_unkn
 
     assert problems[3].start_first == ()
     assert [shell_step(problems[each]) for each in (2, 3)] == ["start broker 2", f"{step} broker 3"]
+
+
+@pytest.mark.parametrize(
+    ("is_hung", "step"), [(True, "check controller 101"), (False, "start controller 101")]
+)
+def test_advice_is_not_to_start_a_hung_controller(is_hung: bool, step: str) -> None:
+    probe = ControllerProbe(101, "host:9093", False, NOW - 60, _is_hung=is_hung)
+    snapshot = cluster(
+        with_isr("orders"), quorum=None, controller=None, has_no_controller=True, controllers=(probe,)
+    )
+
+    assert {shell_step(each) for each in ProblemDetector().check(snapshot, now=NOW).counted_problems} == {
+        step
+    }
