@@ -9,9 +9,9 @@ Kafka accepts either permission, so a Deny on one resource does not override an 
 
 from __future__ import annotations
 
-import re
 from typing import Final
 
+from ktui.adapters.acls._releases import are_at_least
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.frozen import frozen
 
@@ -33,15 +33,9 @@ def indirect_grants(snapshot: ClusterSnapshot) -> IndirectGrants:
         return UNKNOWN_GRANTS
     if snapshot.mode is Mode.KRAFT:
         return IndirectGrants(topic_deletion=True, idempotent_write=True)
-    running = (broker for broker in snapshot.brokers if broker.state is BrokerState.UP)
-    results = {_accepts_topic_write(broker.version) for broker in running}
+    releases = (broker.version for broker in snapshot.brokers if broker.state is BrokerState.UP)
     return IndirectGrants(
         # During a migration, it depends on whether the KRaft controller has taken over yet.
         topic_deletion=False if snapshot.mode is Mode.ZOOKEEPER else None,
-        idempotent_write=results.pop() if len(results) == 1 else None,
+        idempotent_write=are_at_least((2, 8), releases),
     )
-
-
-def _accepts_topic_write(release: str | None) -> bool | None:
-    found = re.search(r"(\d+)\.(\d+)", release or "")
-    return None if found is None else (int(found[1]), int(found[2])) >= (2, 8)

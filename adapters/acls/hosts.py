@@ -12,12 +12,12 @@ from collections.abc import Iterable
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network
 from typing import Final
 
+from ktui.adapters.acls._releases import are_at_least
 from ktui.adapters.acls.model import ANY_HOST
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 
 _FIRST_WITH_CIDR: Final = (4, 4)
-_RELEASE: Final = re.compile(r"(\d+)\.(\d+)")
 _CIDR: Final = re.compile(r"\[?([^/\]]+)\]?/([0-9]{1,3})")
 _LEADING_ZEROS: Final = re.compile(r"\b0+(?=[0-9])")
 
@@ -35,16 +35,9 @@ def supports_cidr(metadata_version: str | None, releases: Iterable[str | None]) 
     distinct = set(releases)
     if KAFKA_COMPATIBLE in distinct:  # its metadata version says nothing about its authorizer
         return None
-    if _release_supports_cidr(metadata_version):  # no broker can be older than the metadata version
+    if are_at_least(_FIRST_WITH_CIDR, [metadata_version]):  # no broker can be older than the metadata version
         return True
-    results = set(map(_release_supports_cidr, distinct))
-    return results.pop() if len(results) == 1 else None
-
-
-def _release_supports_cidr(release: str | None) -> bool | None:
-    """Return whether a release is Kafka 4.4 or later, or None if it is unknown."""
-    found = _RELEASE.search(release or "")
-    return None if found is None else (int(found[1]), int(found[2])) >= _FIRST_WITH_CIDR
+    return are_at_least(_FIRST_WITH_CIDR, distinct)
 
 
 def host_matches(acl_host: str, client: str, *, has_cidr: bool | None) -> bool | None:
