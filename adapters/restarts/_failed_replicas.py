@@ -7,9 +7,11 @@ from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
 from itertools import islice
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode, describe_error_code
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.cluster.partitions import NO_LEADER, partition_at
 from ktui.adapters.cluster.topics import TopicMap
@@ -17,6 +19,8 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.restarts.catching_up import MAX_MEASURED_PARTITIONS
 from ktui.adapters.restarts.model import StopAssessment, StopVerdict, UnsafeReason
 from ktui.adapters.restarts.survey import merge_partitions
+
+_FAILED: Final = describe_error_code(ErrorCode.KAFKA_STORAGE_ERROR)
 
 
 async def without_failed_replicas(
@@ -56,7 +60,8 @@ async def _find_failed(
         )
     except AdapterError:
         return set()
-    if not any(directory.error for directory in response.directories):
+    # After any other error, a directory lists no replicas either, but they may be working.
+    if {directory.error for directory in response.directories} - {None} != {_FAILED}:
         return set()
     return {(name, index) for name, index in replicas if index not in response.replica_bytes.get(name, {})}
 

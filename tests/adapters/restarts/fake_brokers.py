@@ -29,6 +29,8 @@ class FakeBrokers(KnownBrokers):
     """The replica sizes by broker, topic and partition."""
     failed_disks: set[int] = field(default_factory=set)
     """The brokers that also have a failed log directory."""
+    disk_errors: Sequence[int] = (56,)
+    """The error code of each such directory."""
     voters: Mapping[int, int] = field(default_factory=lambda: {101: 0, 102: 0, 103: 0})
     """The milliseconds since each controller was last caught up. The first controller is the leader."""
     quorum_error: AdapterError | None = None
@@ -83,7 +85,9 @@ class FakeBrokers(KnownBrokers):
         ]
         values: dict[str, Any] = {"results": [{"log_dir": "/data", "topics": topics}]}
         if node in self.failed_disks:
-            values["results"].append({"log_dir": "/failed", "error_code": 56, "topics": []})
+            values["results"] += [
+                {"log_dir": f"/{code}", "error_code": code, "topics": []} for code in self.disk_errors
+            ]
         return response(ApiKey.DESCRIBE_LOG_DIRS, 4, values)
 
 

@@ -227,3 +227,13 @@ async def test_replica_in_a_failed_log_directory_does_not_block_the_restart_that
 
     assert assessment.may_stop == (not blocking)
     assert tuple(index for reason in assessment.blocks for _, index in reason.partitions) == blocking
+
+
+@pytest.mark.parametrize("codes", [(-1,), (56, -1)])
+async def test_replica_in_a_directory_that_could_not_be_described_still_blocks(
+    codes: tuple[int, ...],
+) -> None:
+    topics = (T("orders", (P(0, 1, isr=(1,)),)),)
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), topics), failed_disks={3}, disk_errors=codes)
+
+    assert blocks(await check(brokers, 3).check(), 3) == [(ReasonKind.MAY_BE_THE_CURE, (3,))]
