@@ -9,24 +9,17 @@ from itertools import chain
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
-from ktui.adapters.common.formats import ids, plural
 from ktui.adapters.restarts.majority import CONTROLLERS_UNKNOWN, ControllerQuorum, controller_quorum
 from ktui.adapters.restarts.model import (
     MissingEvidence,
     NodeRole,
     Precondition,
+    ReasonKind,
     StopAssessment,
     StopVerdict,
     UnsafeReason,
 )
-from ktui.adapters.restarts.preconditions import (
-    VERIFIED,
-    Blocks,
-    ProbeResults,
-    check_broker,
-    check_cluster,
-    unverified_blocks,
-)
+from ktui.adapters.restarts.preconditions import VERIFIED, Blocks, ProbeResults, check_broker, check_cluster
 from ktui.adapters.restarts.survey import StopSurvey, merge_reasons, sort_by_severity
 
 
@@ -111,12 +104,13 @@ def _assess_running_nodes(
 
 def _stale_broker_blocks(snapshot: ClusterSnapshot, stop: frozenset[int]) -> Blocks:
     """Return a block if a remaining broker misses the controller's updates, and so could not take over as leader."""
-    stale = sorted(brokers_in(snapshot, NodeCondition.CUT_OFF) - stop)
+    stale = tuple(sorted(brokers_in(snapshot, NodeCondition.CUT_OFF) - stop))
     controller = snapshot.controller if snapshot.mode is Mode.ZOOKEEPER else None
     if not stale or (controller is not None and stop == {controller.id}):
         return VERIFIED  # The next controller may reach every broker.
-    detail = f"the controller's updates do not reach {plural(len(stale), 'broker')} {ids(stale)}"
-    return unverified_blocks(MissingEvidence.METADATA, detail)
+    return (
+        UnsafeReason(ReasonKind.UNKNOWN, waits_for=stale, unseen=MissingEvidence.METADATA, is_so_now=True),
+    )
 
 
 def _with_silent(

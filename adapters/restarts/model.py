@@ -59,7 +59,7 @@ class MissingEvidence(StrEnum):
     REASSIGNMENTS = "reassignments"
     """Whether the broker's out-of-sync replicas belong to a reassignment."""
     METADATA = "metadata"
-    """Part of the cluster state was not read in time."""
+    """Part of the cluster state was not read in time or, with `is_so_now`, does not reach some brokers."""
     CONFIRMATION = "confirmation"
     """The node has only just appeared, and has not been checked twice."""
 
@@ -167,13 +167,16 @@ class UnsafeReason:
     @property
     def status(self) -> PreconditionStatus:
         """Return the status that this reason gives its precondition when it blocks a stop."""
-        is_observed = self.kind is not ReasonKind.UNKNOWN or self.unseen is MissingEvidence.BROKERS
+        is_observed = (
+            self.kind is not ReasonKind.UNKNOWN or self.is_so_now or self.unseen is MissingEvidence.BROKERS
+        )
         return PreconditionStatus.VIOLATED if is_observed else PreconditionStatus.UNVERIFIED
 
     @property
     def is_inconclusive(self) -> bool:
         """Return whether evidence is missing without any sign of a fault in the cluster."""
-        return self.kind is ReasonKind.UNKNOWN and (self.is_permanent or self.unseen not in _SYMPTOMS)
+        has_symptom = self.is_so_now or self.unseen in _SYMPTOMS
+        return self.kind is ReasonKind.UNKNOWN and (self.is_permanent or not has_symptom)
 
     @property
     def partitions(self) -> Iterator[tuple[str, int]]:

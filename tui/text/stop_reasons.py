@@ -124,9 +124,10 @@ def _describe_missing_evidence(reason: UnsafeReason) -> str:
     if reason.unseen is MissingEvidence.MINIMUM:
         verb = "is" if reason.total == 1 else "are"
         return f"{format_affected_partitions(reason)} {verb} under-replicated, and min.insync.replicas is unknown"
-    if reason.unseen is MissingEvidence.BROKERS:
+    if reason.unseen is MissingEvidence.BROKERS or reason.is_so_now:
         verb = "is" if len(reason.waits_for) == 1 else "are"
-        return f"{format_nodes(reason.waits_for)} {verb} not responding"
+        state = "cut off from the controller" if reason.is_so_now else "not responding"
+        return f"{format_nodes(reason.waits_for)} {verb} {state}"
     if reason.unseen is MissingEvidence.CONTROLLERS:
         return "the state of the controllers is unknown"
     return _UNVERIFIED[reason.unseen or MissingEvidence.METADATA]

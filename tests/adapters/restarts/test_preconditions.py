@@ -172,3 +172,13 @@ def test_only_the_ends_of_the_broken_link_may_stop_while_a_broker_misses_the_con
     healthy = zookeeper([orders((1, 2, 3), (1, 2, 3), 2)], controller=Controller(2, 1, "metadata"))
     stale = replace(healthy, faults=(ReadFailure(_CUT_OFF, "broker 3", "stale", NOW + 1),))
     assert (verdict(healthy, node).may_stop, verdict(stale, node).may_stop) == (True, may_stop)
+
+
+def test_cut_off_brokers_are_an_observed_fault_that_leaves_the_controller_free_to_stop() -> None:
+    healthy = zookeeper([orders((1, 2, 3), (1, 2, 3), 2)], controller=Controller(2, 1, "metadata"))
+    faults = tuple(ReadFailure(_CUT_OFF, f"broker {each}", "stale", NOW + 1) for each in (1, 3))
+    verdicts = [verdict(replace(healthy, faults=faults), node) for node in (1, 2, 3)]
+
+    assert [each.answer for each in verdicts] == ["no", "yes", "no"]
+    assert [reason.waits_for for reason in verdicts[0].blocks] == [(3,)]
+    assert verdicts[0].blocks[0].status == "violated"
