@@ -366,7 +366,8 @@ def _describe_start(problem: Problem) -> str:
     if first := [*map(str, problem.start_first or ())]:
         if problem.kind is ProblemKind.NO_CONTROLLER:
             return f"{_start_verb(problem)} broker {', then broker '.join(first)}"
-        return f"start {plural(len(first), 'broker')} {join_with_conjunction(first, 'and')} first"
+        verb = "check" if problem._first_may_be_running else "start"
+        return f"{verb} {plural(len(first), 'broker')} {join_with_conjunction(first, 'and')} first"
     return f"{_start_verb(problem)} {_component_to_start(problem)}"
 
 

@@ -193,7 +193,9 @@ class ProblemListRows(NamedRows):
             return runs
         is_order = problem.kind is ProblemKind.NO_CONTROLLER
         if first := problem.start_first:
-            return (TextRun(f"start {','.join(map(str, first[:1] if is_order else first))} first"),)
+            may_be_running = problem.may_be_running if is_order else problem._first_may_be_running
+            verb = "check" if may_be_running else "start"
+            return (TextRun(f"{verb} {','.join(map(str, first[:1] if is_order else first))} first"),)
         if problem.kind is ProblemKind.NO_CONTROLLER:
             return (TextRun("restore quorum"),)
         if problem.may_be_network:
