@@ -14,6 +14,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
+from ktui.adapters.groups._coverage import read_coverage
 from ktui.adapters.groups._topology import Topology
 from ktui.adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupListing, GroupType
 from ktui.adapters.groups.reading import (
@@ -79,12 +80,15 @@ class GroupScan:
         """The coordinators that have failed or have not responded yet."""
         self.omission: str | None = None
         """The first reason why a coordinator that responded may have more consumers."""
+        self.uncovered: str | None = None
+        """The reason why some groups may have no coordinator that could list them."""
         self.is_done = asyncio.Event()
 
     async def run(self, brokers: Sequence[int]) -> None:
         """Scan the brokers concurrently. A broker that fails affects only its own groups."""
         self.errors = {broker: NoResponseError(TIMED_OUT) for broker in brokers}
-        await asyncio.gather(*map(self._try_broker, brokers))
+        self.uncovered = TIMED_OUT
+        await asyncio.gather(self._check_coverage(brokers), *map(self._try_broker, brokers))
         self.is_done.set()
 
     async def describe(self, names: Iterable[str]) -> None:
@@ -106,6 +110,17 @@ class GroupScan:
             yield Gap(Check.GROUPS, f"broker {broker}: {error}", error.kind is FailureKind.UNSUPPORTED)
         if self.omission is not None:
             yield Gap(Check.GROUPS, self.omission)
+        if self.uncovered is not None:
+            yield Gap(Check.GROUPS, self.uncovered)
+
+    async def _check_coverage(self, brokers: Sequence[int]) -> None:
+        if not brokers and self.omission is not None:  # The caller has skipped the scan, and has said why.
+            self.uncovered = None
+            return
+        try:
+            self.uncovered = (await read_coverage(self._client, brokers)).gap
+        except AdapterError as error:
+            self.uncovered = str(error)
 
     async def _try_broker(self, broker: int) -> None:
         try:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Final
@@ -12,8 +11,8 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.concurrency import gather_all
-from ktui.adapters.common.errors import AdapterError, AuthorizationError
-from ktui.adapters.groups.history.offsets_topic import OFFSETS
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups._coverage import read_coverage
 from ktui.adapters.groups.model import GroupType
 from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, batches, fetch_group_offsets
 from ktui.adapters.groups.requests.list_groups import list_groups
@@ -44,10 +43,8 @@ async def read_topic_groups(client: KafkaClient, topic: TopicDescription) -> Top
             found.errors.append(f"broker {broker}: {error}")
 
     await gather_all(read(broker.id) for broker in (await client.metadata()).brokers)
-    with suppress(AuthorizationError):
-        offsets_topic = await client.describe_topic(OFFSETS)
-        if offsets_topic is not None and offsets_topic.leaderless:  # No broker lists the groups stored there.
-            found.errors.append(f"partitions of {OFFSETS} have no leader")
+    if (gap := (await read_coverage(client)).gap) is not None:
+        found.errors.append(gap)
     return found
 
 

@@ -10,7 +10,8 @@ from typing import Final
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.common.errors import FailureKind
-from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
+from ktui.adapters.groups._coverage import Coverage
+from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import GroupListing
 
 OFFLINE_FAILURE_KEY: Final = ("some groups", OFFSETS)
@@ -23,28 +24,28 @@ class Availability:
     def __init__(self, snapshot: ClusterSnapshot) -> None:
         topic = snapshot.topics.get(OFFSETS)
         leaders = () if topic is None else column(topic.table, Column.LEADER)
-        self._count = len(leaders)
         self._missing = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING}
         # The broker list can be newer than the partition leaders.
         self.offline = frozenset(
             index for index, leader in enumerate(leaders) if leader < 0 or leader in self._missing
         )
+        self._coverage = Coverage(len(leaders), self.offline)
 
     def is_offline(self, group: str) -> bool:
         """Return whether the partition that stores the group is known to have no leader."""
-        return bool(self.offline) and partition_of(group, self._count) in self.offline
+        return self._coverage.is_offline(group)
 
     def may_be_offline(self, group: GroupListing) -> bool:
         """Return whether the group's partition of `__consumer_offsets` may have no leader.
 
         If that topic cannot be described, a group whose coordinator is missing counts as offline.
         """
-        return self.is_offline(group.name) if self._count else group.coordinator in self._missing
+        if self._coverage.partition_count:
+            return self.is_offline(group.name)
+        return group.coordinator in self._missing
 
     def fault(self, now: float) -> ReadFailure | None:
         """Return why the list of groups is incomplete, or None if every partition has a leader."""
-        count = len(self.offline)
-        if not count:
+        if (reason := self._coverage.reason) is None:
             return None
-        reason = f"no leader for {count} of {self._count} partitions, so the groups stored there are unknown"
         return ReadFailure(*OFFLINE_FAILURE_KEY, reason, now, kind=FailureKind.OTHER)

@@ -19,7 +19,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, WrongClusterError
-from ktui.adapters.groups.history.offsets_topic import OFFSETS
+from ktui.adapters.groups._coverage import read_coverage
 from ktui.adapters.groups.model import GroupType
 from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, batches, fetch_group_offsets
 from ktui.adapters.groups.requests.list_groups import list_groups
@@ -157,7 +157,6 @@ async def read_commits(admin: AdminClient, topic: str, indexes: Sequence[int]) -
         for broker in (await admin.identity()).brokers
     )
     results = await asyncio.gather(*(best_effort(one, within_s=_GROUP_SCAN_TIMEOUT_S) for one in scans))
-    # No broker lists the groups of an offline partition of the offsets topic.
-    offsets_topic = await best_effort(admin.topic(OFFSETS))
-    has_coordinators = offsets_topic is not UNKNOWN and not (offsets_topic and offsets_topic.leaderless)
+    coverage = await best_effort(read_coverage(admin.client))
+    has_coordinators = coverage is not UNKNOWN and not coverage.offline
     return TopicCommits(commits, has_coordinators and all(result is True for result in results))

@@ -21,6 +21,7 @@ from ktui.adapters.client.protocol.error_codes import (
 )
 from ktui.adapters.client.retries import MAY_FOLLOW_APPEND, error_codes_in
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -31,6 +32,7 @@ from ktui.adapters.common.errors import (
     WrongClusterError,
 )
 from ktui.adapters.common.formats import counted
+from ktui.adapters.groups._coverage import read_coverage
 from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import GroupDescription, GroupListing, GroupType
 from ktui.adapters.groups.reading import GroupReport, read_groups
@@ -75,8 +77,19 @@ async def find_group(admin: AdminClient, name: str) -> GroupListing:
     """Return the group's listing, which names its coordinator. Raises RequestError if no broker lists the group."""
     listed, silent = await _list_all_groups(admin)
     if name not in listed:
+        await _reject_offline(admin, [name])
         raise _not_found_error(name, silent, None if silent else await _similar_name(name, listed))
     return listed[name]
+
+
+async def _reject_offline(admin: AdminClient, unlisted: Collection[str]) -> None:
+    """Raise RequestError if a group that no broker lists may exist on a partition without a leader."""
+    if not unlisted or (coverage := await best_effort(read_coverage(admin.client))) is UNKNOWN:
+        return
+    for name in filter(coverage.is_offline, unlisted):
+        code = ErrorCode.COORDINATOR_NOT_AVAILABLE
+        text = f"Cannot read group {name}: its {OFFSETS_TOPIC} partition has no leader. Check `ktui status`."
+        raise RequestError(code, error_code_name(code), text)
 
 
 def _not_found_error(name: str, silent: Sequence[int], similar: str | None = None) -> RequestError:
@@ -98,9 +111,11 @@ async def search_groups(
 ) -> tuple[dict[str, GroupListing], list[int]]:
     """Send ListGroups to all brokers concurrently to find the named groups.
 
-    Returns the listings that were found, and the brokers that did not respond.
+    Returns the listings that were found, and the brokers that did not respond. Raises RequestError if one of the
+    groups has no coordinator.
     """
     listed, silent = await _list_all_groups(admin)
+    await _reject_offline(admin, [name for name in names if name not in listed])
     return {name: group for name, group in listed.items() if name in names}, silent
 
 
@@ -154,6 +169,7 @@ async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:
         return await _describe_group(admin, listed[name])
     if silent:
         return await require_group(admin, name)
+    await _reject_offline(admin, [name])
     placeholder = GroupListing(name, _NO_COORDINATOR, GroupType.CLASSIC, "", None)
     similar = await _similar_name(name, listed)
     return CurrentGroup(

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import field, replace
 from typing import Final
 
@@ -32,16 +31,18 @@ from ktui.adapters.changes.optional_reads import (
 )
 from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges
 from ktui.adapters.client.types import OffsetRange, TopicDescription
-from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted, first_few
 from ktui.adapters.groups._uncommitted import may_hold_records
-from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import Member
 from ktui.adapters.groups.reading import (
     GroupReport,
 )
 from ktui.frozen import frozen
 
+CONSUMED_BY: Final = "This topic is being consumed by"
+CONSUMERS_UNKNOWN: Final = "Cannot determine which groups are consuming this topic"
+"""The prefixes of the warnings that a topic has, or may have, active consumers."""
 _MAX_NAMED_GROUPS: Final = 3
 _MAX_COMMIT_LOGS: Final = 20
 """The maximum number of empty groups whose recent commits are read. Those with the least lag come first."""
@@ -75,6 +76,12 @@ class _Search:
     readers: tuple[ReadingGroup, ...]
     gap: str | None
     """The reason why there may be others, or None if every group was checked."""
+    may_miss_coordinators: bool
+
+    @property
+    def is_inconclusive(self) -> bool:
+        """Whether no group is active while some groups may be offline."""
+        return self.may_miss_coordinators and not any(reader.members for reader in self.readers)
 
     @property
     def warnings(self) -> tuple[str, ...]:
@@ -111,7 +118,7 @@ async def _search(admin: AdminClient, topic: TopicDescription) -> _Search:
 def _summarize_scan(scan: GroupScan, topic: TopicDescription, ranges: Mapping[int, OffsetRange]) -> _Search:
     readers = [_summarize_group(name, group, topic, ranges) for name, group in scan.reports.items()]
     readers.sort(key=lambda reader: (-reader.members, reader.group))
-    return _Search(tuple(readers), scan.omission)
+    return _Search(tuple(readers), scan.uncovered or scan.omission, scan.uncovered is not None)
 
 
 async def consuming_groups_before_deletion(
@@ -119,21 +126,9 @@ async def consuming_groups_before_deletion(
 ) -> tuple[ReadingGroup, ...]:
     """Return the groups that consume the topic. Raises AdapterError if none is active while some groups are offline."""
     found = await _search(admin, topic)
-    await _reject_offline_groups(admin, found)
+    if found.is_inconclusive:
+        raise AdapterError(str(found.gap))
     return found.readers
-
-
-async def _reject_offline_groups(admin: AdminClient, found: _Search) -> None:
-    """Raise AdapterError if no group is active while some groups are offline.
-
-    No broker lists a group whose offsets partition has no leader. Detecting that requires Describe on
-    `__consumer_offsets`.
-    """
-    if not any(reader.members for reader in found.readers):
-        with suppress(AuthorizationError):
-            offsets = await admin.topic(OFFSETS)
-            if offsets is not None and offsets.leaderless:
-                raise AdapterError(f"some groups are unknown because partitions of {OFFSETS} have no leader")
 
 
 async def with_recent_commits(
@@ -208,7 +203,7 @@ async def _find_users(
     # The offsets come last, so that no commit or offset sync looks beyond the end.
     ranges = unknown_to_none(await best_effort(fetch_offset_ranges(context.admin, topic)))
     found = _summarize_scan(search.groups, topic, ranges or {})
-    if search.groups.errors or await best_effort(_reject_offline_groups(context.admin, found)) is UNKNOWN:
+    if search.groups.errors or found.is_inconclusive:
         return search, ranges, found.readers, tuple(consumer_warnings(None))
     return search, ranges, found.readers, found.warnings
 
@@ -216,13 +211,10 @@ async def _find_users(
 def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
     """Yield warnings that name the groups that are active or have lag. `readers` is None if they are unknown."""
     if readers is None:
-        yield (
-            "Cannot determine which groups are consuming this topic: a broker did not respond, or a coordinator "
-            "is offline."
-        )
+        yield f"{CONSUMERS_UNKNOWN}: a broker did not respond, or a coordinator is offline."
         return
     if active := [_describe_group(reader) for reader in readers if reader.is_active]:
-        yield f"This topic is being consumed by {first_few(active, _MAX_NAMED_GROUPS)}."
+        yield f"{CONSUMED_BY} {first_few(active, _MAX_NAMED_GROUPS)}."
     stopped = sorted((one for one in readers if not one.is_active), key=lambda one: -(one.lag or 0))
     if behind := [f"{one.group} (lag {_format_lag(one)})" for one in stopped if one.lag]:
         subject = "Other groups" if active else "Groups"

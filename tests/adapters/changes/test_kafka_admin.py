@@ -223,8 +223,12 @@ async def test_group_permissions_are_read_from_the_coordinator(
         assert (link, of, name) == ((2, Lane.GROUPS), kind, "billing")
         return frozenset({AclOperation.READ})
 
+    async def no_topic(self: KafkaClient, name: str) -> None:
+        return None
+
     monkeypatch.setattr(groups, "list_groups", groups_of)
     monkeypatch.setattr(kafka_admin, "group_operations", operations)
+    monkeypatch.setattr(KafkaClient, "describe_topic", no_topic)
     admin = BrokerAdmin(context.pool)
     actual = await admin.authorized_operations(SubjectKind.GROUP, "billing")
     assert actual == (None if kind is None else {AclOperation.READ})

@@ -123,7 +123,7 @@ def test_topic_describe_takes_six_round_trips_including_the_consumer_group_looku
         "ListGroups": 3,
         "ListOffsets": 2 * leaders,
         "ListPartitionReassignments": 1,
-        "Metadata": 7,
+        "Metadata": 10,
         "OffsetFetch": 1,
     }
 

@@ -415,7 +415,8 @@ async def test_topic_deletion_plan_warns_that_consumers_are_unknown_if_a_coordin
     stage.admin.brokers = {1: "one:9092"}
     stage.groups.members["billing"] = [MEMBER]
     plan = await stage.plan(DeleteTopic("orders"))
-    assert plan.warnings[0] == "This topic is being consumed by billing (1 member, lag 13)."
+    assert "__consumer_offsets" in plan.warnings[0]
+    assert plan.warnings[1] == "This topic is being consumed by billing (1 member, lag 13)."
 
 
 async def test_consumer_lag_excludes_records_before_the_log_start_offset(stage: Stage) -> None:
