@@ -14,6 +14,7 @@ from ktui.adapters.backups.verification import Progress, VerifiedBackup
 from ktui.adapters.client.batches.builder import BatchBuilder
 from ktui.adapters.client.producer import Producer, ProducerBatch
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import AdapterError
 
 _BATCH_BYTES: Final = 512 << 10
 _FILL_RATIO: Final = 0.9
@@ -70,6 +71,19 @@ class Upload:
         """Return the new offset of the first record at or after a committed offset, or else the new end."""
         return self._translated.get((partition, committed), self._ends[partition])
 
+    def _rewind_error(self, ends: Mapping[int, int]) -> AdapterError | None:
+        """Return an error if one of these partitions now ends before the records that it has acknowledged.
+
+        Other producers, retention and compaction never lower an end offset.
+        """
+        for partition, expected in ((index, self._ends[index]) for index in ends if index < len(self._ends)):
+            if ends[partition] < expected:
+                return AdapterError(
+                    f"partition {partition} went back from offset {expected:,} to {ends[partition]:,}, so the "
+                    "topic was recreated or truncated and has lost records."
+                )
+        return None
+
     def _build_batches(self) -> list[list[_MarkedBatch]] | None:
         """Turn the file's next block into a list of batches for each partition. Return None at the end."""
         records = next(self._blocks, None)
@@ -93,6 +107,9 @@ class Upload:
     async def _send(self, producer: Producer, turn: Sequence[_MarkedBatch]) -> None:
         """Send one batch per partition. Each batch's own offset is used, because others may write in between."""
         await producer.send([marked.batch for marked in turn])
+        rewind = self._rewind_error(
+            {one.partition: one.base_offset for one, _ in turn if one.base_offset is not None}
+        )
         for batch, marks in turn:
             if batch.is_acknowledged:
                 self.is_exact &= batch.base_offset is not None
@@ -102,6 +119,8 @@ class Upload:
                 self.written += batch.records.count
             else:
                 self.has_unacknowledged |= batch.may_be_stored
+        if rewind is not None:
+            raise rewind
         for batch, _ in turn:
             if batch.error is not None:
                 raise batch.error

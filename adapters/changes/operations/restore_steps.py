@@ -36,7 +36,7 @@ from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.producer import Producer
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.client.types import OffsetRange, TopicDescription, TopicPartition
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, GuardError, RequestError
 from ktui.adapters.common.formats import counted
@@ -102,7 +102,7 @@ class RestoreRun:
         return state
 
     async def _fill(self, state: TopicState) -> ChangeEvidence:
-        """Write the records and, only if all were acknowledged, finish the topic and its groups."""
+        """Write the records and, only if all were acknowledged and none was lost, finish the topic and groups."""
         context, total = self._context, counted(self._backup.record_count, "record")
         upload = Upload(self._backup, state.topic, state.configs, [offsets.end for offsets in state.ranges])
         retry_s = FAILOVER_TIMEOUTS * context.timeout_s
@@ -112,6 +112,7 @@ class RestoreRun:
             await upload.run(
                 producer, lambda done, _: context.report_waiting(f"Restored {done:,} of {total}.")
             )
+            after = await self._verified_ranges(state.topic, upload)
         except AdapterError as error:
             is_changed = self._target.create is not None or upload.written > 0
             if not is_changed and not upload.has_unacknowledged:
@@ -121,7 +122,7 @@ class RestoreRun:
             if not is_changed:
                 return ChangeEvidence(f"{text.rstrip('.')}.", False, unknown=advice)
             return acknowledged_evidence(text, is_whole=False, notes=(advice,))
-        notes = await self._offset_notes(state, upload)
+        notes = self._offset_notes(state, after, upload)
         if self._target.create is None and loses_append_time(self._change, state.configs):
             notes.append(append_time_advice(self._change))
         failures = await self._restore_append_time() if self._target.uses_append_time else []
@@ -133,13 +134,36 @@ class RestoreRun:
             notes=(*failures, *group_failures, *notes, *self._late_warnings),
         )
 
-    async def _offset_notes(self, before: TopicState, upload: Upload) -> list[str]:
+    async def _verified_ranges(
+        self, written_to: TopicDescription, upload: Upload
+    ) -> list[OffsetRange] | None:
+        """Return the topic's offsets, or None if they are unknown. Raises AdapterError if it has lost records.
+
+        Produce requests name the topic, so a new topic of the same name acknowledges them too.
+        """
+        admin, timeout_s = self._context.admin, self._context.timeout_s
+        topic = await best_effort(admin.topic(self._name), within_s=timeout_s)
+        if topic is UNKNOWN:
+            return None
+        if topic is None:
+            raise AdapterError("the topic was deleted.")
+        if topic.id and written_to.id and topic.id != written_to.id:
+            raise AdapterError("the topic was deleted and recreated, so it may lack records.")
+        if topic._doubt is not None and topic._doubt.is_dispute:  # A stale leader reports old end offsets.
+            return None
+        ranges = await best_effort(read_ranges(admin, topic), within_s=timeout_s)
+        if ranges is UNKNOWN:
+            return None
+        if error := upload._rewind_error({index: offsets.end for index, offsets in enumerate(ranges)}):
+            raise error
+        return ranges
+
+    def _offset_notes(self, before: TopicState, after: list[OffsetRange] | None, upload: Upload) -> list[str]:
         """Compare the topic's offsets with what was written."""
-        after = await best_effort(
-            read_ranges(self._context.admin, before.topic), within_s=self._context.timeout_s
-        )
-        if after is UNKNOWN:
-            return [f"Could not check whether another producer wrote to {self._name} during the restore."]
+        if after is None:
+            return [
+                f"Could not check whether {self._name} lost records or had another producer during the restore."
+            ]
         notes, start = [], sum(offsets.end for offsets in before.ranges)
         if (foreign := sum(offsets.end for offsets in after) - start - upload.written) > 0:
             notes.append(

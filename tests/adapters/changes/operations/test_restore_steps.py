@@ -13,6 +13,9 @@ from ktui.adapters.backups.verification import verify_backup
 from ktui.adapters.changes.operations import restore_steps
 from ktui.adapters.changes.restores.request import RestoreTarget, RestoreTopic
 from ktui.adapters.changes.restores.target import TopicState, find_conflicts
+from ktui.adapters.client.producer import Producer, ProducerBatch
+from ktui.adapters.client.types import OffsetRange, TopicDescription
+from ktui.adapters.common.errors import NoResponseError
 from tests.support.backups import stored, write_backup
 
 
@@ -29,5 +32,54 @@ async def test_restore_outcome_does_not_repeat_a_retention_warning_from_the_plan
     monkeypatch.setattr(Upload, "run", AsyncMock())
     (finding,) = await find_conflicts(change, state.configs)
     plan = Mock(warnings=[finding.message(change, topic_exists=True)] if was_planned else [])
-    evidence = await restore_steps.RestoreRun(Mock(timeout_s=5), plan, change).run()
+    state.topic._doubt = None
+    context = Mock(timeout_s=5, admin=Mock(topic=AsyncMock(return_value=state.topic)))
+    evidence = await restore_steps.RestoreRun(context, plan, change).run()
     assert evidence.notes == (() if was_planned else (finding.text,))
+
+
+TARGET = TopicDescription("orders", b"old", False, ())
+
+
+@pytest.mark.parametrize(
+    ("bases", "topic", "after", "sent", "committed"),
+    [
+        pytest.param([0, 1, 2], TARGET, OffsetRange(0, 3), 3, 1, id="undisturbed"),
+        pytest.param([5, 9, 10], TARGET, OffsetRange(0, 20), 3, 9, id="another-producer"),
+        pytest.param([0, 1, 2], TARGET, OffsetRange(3, 3), 3, 1, id="retention"),
+        pytest.param([0, None, 2], TARGET, OffsetRange(0, 3), 3, 1, id="retry-without-offset"),
+        pytest.param([0, 1, 2], NoResponseError("timed out"), None, 3, 1, id="unknown"),
+        pytest.param([0, 1, 2], replace(TARGET, _doubt=Mock()), OffsetRange(0, 2), 3, 1, id="stale-leader"),
+        pytest.param([0, 0, 1], replace(TARGET, id=None), OffsetRange(0, 9), 2, None, id="offsets-go-back"),
+        pytest.param([0, 1, 2], replace(TARGET, id=b"new"), OffsetRange(0, 9), 3, None, id="refilled"),
+        pytest.param([0, 1, 2], TARGET, OffsetRange(0, 2), 3, None, id="truncated"),
+        pytest.param([0, 1, 2], None, None, 3, None, id="deleted"),
+    ],
+)
+async def test_restore_succeeds_and_commits_offsets_only_if_the_target_has_lost_no_records(
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    bases: list[int | None],
+    topic: object,
+    after: OffsetRange | None,
+    sent: int,
+    committed: int | None,
+) -> None:
+    records = [stored(offset, value="v" * 300_000) for offset in range(3)]  # Each fills a batch.
+    path = write_backup(tmp_path / "file", records, groups={"billing": {"0": 1}})
+    change = RestoreTopic(path, all_groups=True).with_backup(await verify_backup(path))
+    offsets = iter(bases)
+
+    def acknowledge(batches: list[ProducerBatch]) -> None:
+        batches[0].is_acknowledged, batches[0].base_offset = True, next(offsets)
+
+    send, commit = AsyncMock(side_effect=acknowledge), AsyncMock(return_value=None)
+    monkeypatch.setattr(Producer, "send", send)
+    monkeypatch.setattr(restore_steps.RestoreRun, "_commit", commit)
+    monkeypatch.setattr(restore_steps, "read_ranges", AsyncMock(return_value=[after]))
+    context = Mock(timeout_s=5, admin=Mock(topic=AsyncMock(side_effect=[topic])))
+    run = restore_steps.RestoreRun(context, Mock(), replace(change, target=RestoreTarget(None)))
+    evidence = await run._fill(TopicState(TARGET, {}, [OffsetRange(0, 0)]))
+    assert (evidence.is_complete, send.call_count) == (committed is not None, sent)
+    expected = [] if committed is None else [("billing", {("orders", 0): committed})]
+    assert [call.args for call in commit.call_args_list] == expected
