@@ -300,6 +300,12 @@ class Operation(ABC, Generic[C]):
     async def recheck(self, admin: AdminClient, change: C) -> None:
         """Check the cluster again just before sending. Raises RequestError if the change is no longer possible."""
 
+    async def _recheck_facts(self, admin: AdminClient, change: C) -> None:
+        """Raise `outdated_plan_error` if a fact that the user's decision or the undo relies on no longer holds.
+
+        This follows `recheck`, but only if the plan has waited, as it does at a prompt or in a dialog.
+        """
+
     async def validate(self, admin: AdminClient, change: C, timeout_s: float) -> ChangeResult:
         """Ask the controller to validate the change without applying it. Raises `NotSupportedError` by default."""
         raise NotSupportedError(f"{self.name} does not support validation without applying the change.")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import field
 from enum import StrEnum
 from pathlib import Path
 
@@ -97,6 +98,8 @@ class ChangePlan:
     """The fraction of a disk to mark in that forecast."""
     concentration: Concentration | None = None
     """The most concentrated topic before and after such a change."""
+    _planned_at: float = field(default=0.0, compare=False)
+    """The time at which planning ended, in seconds since the epoch."""
 
     @property
     def name(self) -> str:

@@ -9,6 +9,7 @@ from dataclasses import field, replace
 from decimal import Decimal
 from functools import partial
 
+from ktui.adapters.changes._outdated_plans import outdated_plan_error
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     PROMPTED_YES,
@@ -97,6 +98,8 @@ class AlterConfig(Change):
     """Whether the change may erase the eligible leader replicas of an offline partition."""
     erases_elr: bool = False
     """Whether a KRaft controller will write min.insync.replicas. Set during planning."""
+    _planned_from: Mapping[str, ConfigValue] = field(default_factory=dict, compare=False, repr=False)
+    """The configs from which the plan's warnings and undo were derived. Empty if they were unknown."""
 
 
 class AlterConfigOperation(Operation[AlterConfig]):
@@ -181,6 +184,25 @@ class AlterConfigOperation(Operation[AlterConfig]):
         for refusal in (await _check_elr(admin, change))[1]:
             raise refusal.as_error()
 
+    async def _recheck_facts(self, admin: AdminClient, change: AlterConfig) -> None:
+        """Raise GuardError if the plan's undo is now wrong, or a new plan would warn of another risk."""
+        if not (before := change._planned_from):
+            return
+        if not (now := unknown_to_none(await best_effort(read_configs(admin, change.owner)))):
+            return
+        for key in (*change.sets, *change.deletes):
+            override = _override(change, now.get(key))
+            target = normalize_config_value(change.sets[key]) if key in change.sets else None
+            if override not in (target, _override(change, before.get(key))):
+                old, new = (_format_old_value(change, configs.get(key)) for configs in (before, now))
+                raise outdated_plan_error(f"{key} of {change.owner.text} has changed from {old} to {new}")
+        # An inherited value or another config, such as cleanup.policy, can make the same change risky.
+        shown = _find_risks(change, before)
+        if risk := next((risk for risk in _find_risks(change, now) if risk not in shown), None):
+            raise outdated_plan_error(
+                f"the configs of {change.owner.text} have changed. {risk.text.rstrip('.')}"
+            )
+
     async def validate(self, admin: AdminClient, change: AlterConfig, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if it is rejected."""
         result = await _send_request(admin, change, timeout_s, validate_only=True)
@@ -226,7 +248,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
     secret = frozenset(key for key, value in known.items() if value.is_sensitive)
     new = frozenset(key for key in secret if known[key].source is not owner.own_source)
     erases_elr = context.identity.mode is not Mode.ZOOKEEPER and _writes_min_isr(change, known)
-    change = replace(change, secret_keys=secret, new_secrets=new, erases_elr=erases_elr)
+    change = replace(change, secret_keys=secret, new_secrets=new, erases_elr=erases_elr, _planned_from=known)
     _check_keys_are_writable(change, current)
     inherited = await read_inherited(context, owner, (known[key] for key in reverted if key in known))
     risks = _find_risks(change, known)
@@ -253,6 +275,13 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
         refusals=refusals,
     )
     return draft, _inverse_change(change, current)
+
+
+def _override(change: AlterConfig, value: ConfigValue | None) -> _NormalizedValue:
+    """Return the owner's own value, or None if it is inherited. All secrets look the same."""
+    if value is None or value.source is not change.owner.own_source:
+        return None
+    return normalize_config_value(value.value or "")
 
 
 def _writes_min_isr(change: AlterConfig, current: Mapping[str, ConfigValue]) -> bool:

@@ -149,6 +149,9 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         """Raise RequestError if any topic has been deleted or recreated, so that none is changed."""
         await asyncio.gather(*(_SINGLE_OPERATION.recheck(admin, topic) for topic in change.topics))
 
+    async def _recheck_facts(self, admin: AdminClient, change: AlterConfigs) -> None:
+        await asyncio.gather(*(_SINGLE_OPERATION._recheck_facts(admin, topic) for topic in change.topics))
+
     async def validate(self, admin: AdminClient, change: AlterConfigs, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if any topic is rejected."""
         results = await _send_request(admin, change, timeout_s, validate_only=True)

@@ -104,7 +104,12 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         if not chosen:
             text = f"{prefix}: it has no offsets for {', '.join(change.topics)}."
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "NOT_FOUND", text)
-        change = replace(change, offsets=chosen, is_share_group=_share_groups.is_share_group(state))
+        change = replace(
+            change,
+            offsets=chosen,
+            is_share_group=_share_groups.is_share_group(state),
+            _planned_from=state.offsets,
+        )
         return PlanDraft(
             change,
             request=f"{self._api_for(change).title}: {change.group}, {counted(len(chosen), 'partition')}",

@@ -6,10 +6,13 @@ The topic's definition is saved first. The topic is deleted by ID if the cluster
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import Final
 
+from ktui.adapters.changes._outdated_plans import outdated_plan_error
 from ktui.adapters.changes.admin import AdminClient, TopicDefaults
 from ktui.adapters.changes.change import (
     ChangeSubject,
@@ -20,6 +23,9 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.groups.readers import (
+    CONSUMED_BY,
+    CONSUMERS_UNKNOWN,
+    find_consuming_groups,
     read_consumer_warnings,
 )
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
@@ -50,12 +56,15 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import first_few, plural
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field
 
 LATE_WRITE_WARNING = (
     "ktui checks for new records just before deleting. A record written after that check would be lost."
 )
+_RECENT_WRITE_MS: Final = 60_000
+_MAX_NAMED_GROUPS: Final = 3
 
 
 class DeleteTopicOperation(Operation[DeleteTopic]):
@@ -146,7 +155,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             definitions=(definition,),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
         )
-        directory = change.backup_directory
+        draft, directory = _with_activity(draft), change.backup_directory
         return draft if directory is None else _with_backup(context, draft, topic, directory)
 
     def parameters(self, plan: ChangePlan, change: DeleteTopic) -> Mapping[str, object]:
@@ -160,11 +169,66 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             **backup_parameters([change]),
         }
 
+    async def _recheck_facts(self, admin: AdminClient, change: DeleteTopic) -> None:
+        """Raise GuardError if the plan showed no records, writes or consumers, and the topic now has them."""
+        if not (change._was_empty or change._had_no_consumers):
+            return
+        topic = unknown_to_none(await best_effort(admin.topic(change.name)))
+        if topic is None or topic.id != change.topic_id:
+            return  # The deletion itself reports a missing or recreated topic.
+        is_written, groups = await gather_pair(
+            _has_new_records(admin, change, topic), _new_consumers(admin, change, topic)
+        )
+        news = ["has received records"] if is_written else []
+        if groups:
+            named = f"{plural(len(groups), 'group')} {first_few(groups, _MAX_NAMED_GROUPS)}"
+            news.append(f"has gained consumers ({named})")
+        if news:
+            raise outdated_plan_error(f"{change.name} {' and '.join(news)}")
+
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopic) -> ChangeEvidence:
         notes = await take_planned_backups(context, [change])
         context.report_sent(plan)
         evidence = await send_deletion(context, change, plan.definitions[0])
         return replace(evidence, notes=(*evidence.notes, *notes))
+
+
+def _with_activity(draft: PlanDraft) -> PlanDraft:
+    """Record in the change which signs of use the plan has ruled out."""
+    assert isinstance(draft.change, DeleteTopic)
+    assert draft.impact is not None
+    now_ms, last_write_ms = int(time.time() * 1000), draft.impact.last_write_ms
+    is_unread = not any(text.startswith((CONSUMED_BY, CONSUMERS_UNKNOWN)) for text in draft.warnings)
+    is_quiet = is_unread and last_write_ms is not None and now_ms - last_write_ms >= _RECENT_WRITE_MS
+    change = replace(
+        draft.change,
+        _was_empty=draft.impact.is_empty,
+        _quiet_at_ms=now_ms if is_quiet else None,
+        _had_no_consumers=is_unread,
+    )
+    return replace(draft, change=change)
+
+
+async def _has_new_records(admin: AdminClient, change: DeleteTopic, topic: TopicDescription) -> bool:
+    """Return whether an empty or quiet topic is known to have received records that the deletion would lose."""
+    if change.backup is not None:
+        return False
+    if change._was_empty:
+        ranges = unknown_to_none(await best_effort(fetch_offset_ranges(admin, topic))) or {}
+        return any(offsets.end > offsets.first for offsets in ranges.values())
+    if change._quiet_at_ms is None:
+        return False
+    # With end offsets instead, a producer of old timestamps would outdate every new plan too.
+    last_write_ms = unknown_to_none(await best_effort(fetch_last_write(admin, topic)))
+    return last_write_ms is not None and last_write_ms >= change._quiet_at_ms
+
+
+async def _new_consumers(admin: AdminClient, change: DeleteTopic, topic: TopicDescription) -> list[str]:
+    """Return the groups that are known to have members on a topic for which the plan found none."""
+    if not change._had_no_consumers:
+        return []
+    readers = unknown_to_none(await best_effort(find_consuming_groups(admin, topic))) or ()
+    return [reader.group for reader in readers if reader.members]
 
 
 def _with_backup(

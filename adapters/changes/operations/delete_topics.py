@@ -6,6 +6,7 @@ none is.
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
@@ -139,6 +140,9 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         """Raise RequestError if any topic has been deleted or recreated, so that no request is sent."""
         for topic in change.topics:
             await require_topic(admin, topic.name, topic.topic_id)
+
+    async def _recheck_facts(self, admin: AdminClient, change: DeleteTopics) -> None:
+        await asyncio.gather(*(_SINGLE_OPERATION._recheck_facts(admin, topic) for topic in change.topics))
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopics) -> ChangeEvidence:
         notes = await take_planned_backups(context, change.topics)

@@ -150,7 +150,9 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         prefix = f"{change.group} was not changed"
         state = await _describe_group(context.admin, change)
         reject_active_group(state, prefix)
-        change = replace(change, is_share_group=_share_groups.is_share_group(state))
+        change = replace(
+            change, is_share_group=_share_groups.is_share_group(state), _planned_from=state.offsets
+        )
         known = () if change.only else await _share_groups.known_partitions(context.admin, state)
         topics = await _describe_topics(context.admin, change, known)
         keys, warnings = _select_partitions(change, known, topics)
@@ -219,6 +221,9 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     def keys(self, change: ResetOffsets) -> Collection[TopicPartition]:
         """Return the partitions whose offsets will change."""
         return _new_offsets(change).keys()
+
+    def _targets(self, change: ResetOffsets) -> Mapping[TopicPartition, int | None]:
+        return {**change.stays, **_new_offsets(change)}
 
     async def send(self, link: Link, change: ResetOffsets) -> Mapping[TopicPartition, ChangeResult]:
         send = alter_share_offsets if change.is_share_group else commit_offsets

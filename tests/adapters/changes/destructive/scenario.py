@@ -9,6 +9,7 @@ import gzip
 import json
 import zlib
 from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
@@ -70,6 +71,7 @@ class Scenario:
             plan = await executor.plan(change)
             self.is_planned = True
             self._inject_faults()
+            plan = replace(plan, _planned_at=0)  # The user has taken time to review it.
             outcome = await executor.apply(plan, typed=plan.confirmation.expected)
         except GuardError as error:
             return error.guard, str(error)

@@ -84,6 +84,13 @@ DELETE_TOPIC: Final = {
     "write after the plan": Row(
         DELETE, {after_plan: faults.produce()}, DONE, {"orders": None}, {"orders": GROWN}
     ),
+    "write to an empty topic after the plan": Row(
+        DeleteTopic("new"),
+        {at_start: faults.create("new", []), after_plan: faults.produce("new")},
+        GuardName.OUTDATED,
+        {"new": [[LATE]]},
+    ),
+    "topic stays empty": Row(DeleteTopic("new"), {at_start: faults.create("new", [])}, DONE),
     "write during the backup": Row(
         DELETE, {before(ApiKey.FETCH): faults.produce()}, KEPT, {"orders": GROWN}, {"orders": ORDERS}
     ),
@@ -268,6 +275,12 @@ DELETE_TOPICS: Final = {
     "no Read permission on the second": Row(
         DELETE_BOTH, {at_start: faults.deny_reads("audit")}, KEPT, backups={"orders": ORDERS}
     ),
+    "write to an empty one after the plan": Row(
+        DeleteTopics((DeleteTopic("orders"), DeleteTopic("new"))),
+        {at_start: faults.create("new", []), after_plan: faults.produce("new")},
+        GuardName.OUTDATED,
+        {"new": [[LATE]]},
+    ),
     "one is recreated": Row(
         DELETE_BOTH, {after_plan: RECREATE}, ErrorCode.UNKNOWN_TOPIC_ID, {"orders": OTHER}
     ),
@@ -395,6 +408,10 @@ RESET_OFFSETS: Final = {
     "recreated after the plan": Row(
         RESET, {after_plan: RECREATE}, ErrorCode.UNKNOWN_TOPIC_ID, {"orders": OTHER}
     ),
+    "another reset after the plan": Row(
+        RESET, {after_plan: faults.commit(7)}, GuardName.OUTDATED, offsets={("orders", 0): 7}
+    ),
+    "the same reset after the plan": Row(RESET, {after_plan: faults.commit(9)}, DONE, offsets=AT_END),
     "consumer joins": Row(RESET, {after_plan: faults.join_group}, ErrorCode.NON_EMPTY_GROUP),
     "coordinator change": Row(
         RESET, {before(ApiKey.OFFSET_COMMIT): faults.coordinate_on(1)}, DONE, offsets=AT_END
