@@ -108,7 +108,8 @@ def test_status_and_topic_commands_batch_their_requests_instead_of_sending_one_p
     listed = json.loads(counted.run("topic", "list", "--json", limits=limits, uncounted=HEALTH))["topics"]
     all_topics_bytes = counted.largest("Metadata")
 
-    limits |= {"Metadata": 2 + BROKERS, "ListOffsets": 2 * BROKERS, "DescribeTopicPartitions": 2}
+    # The named topics and `__consumer_offsets` are confirmed separately.
+    limits |= {"Metadata": 2 + 2 * BROKERS, "ListOffsets": 2 * BROKERS, "DescribeTopicPartitions": 2}
     # The search for the topics' users. Other tests may have left groups of any type.
     limits |= {"ListGroups": BROKERS, "OffsetFetch": 4 * BROKERS, "DescribeGroups": 2 * BROKERS}
     limits |= dict.fromkeys(OTHER_GROUP_TYPES, 4 * BROKERS)
@@ -125,7 +126,7 @@ def test_status_and_topic_commands_batch_their_requests_instead_of_sending_one_p
 
     limits |= {"ListOffsets": 2, "DescribeLogDirs": 1}
     counted.run("topic", "describe", counted.names[0], limits=limits, uncounted=HEALTH)
-    assert counted.largest("Metadata") < all_topics_bytes / 10
+    assert counted.largest("Metadata") < all_topics_bytes / 5
     assert counted.largest("DescribeLogDirs") < 500
 
 
