@@ -5,20 +5,16 @@ A fact that cannot be read again counts as unchanged, and a new plan always show
 
 from __future__ import annotations
 
-import time
-from typing import Final
+from dataclasses import replace
 
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.common.errors import GuardError
 
-_FRESH_S: Final = 1.0
-"""The age up to which nobody can have reviewed a plan, so that reading its facts again would only add round trips."""
 
-
-def is_fresh(plan: ChangePlan) -> bool:
-    """Return whether the plan was only just made. This uses the wall clock, which also runs while a laptop sleeps."""
-    return 0 <= time.time() - plan._planned_at < _FRESH_S
+def as_reviewed(plan: ChangePlan) -> ChangePlan:
+    """Mark a plan that has waited at a prompt or in a dialog. A script relies on none of its plan's facts."""
+    return replace(plan, _is_reviewed=True)
 
 
 def outdated_plan_error(what_changed: str) -> GuardError:

@@ -5,13 +5,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import copy
-import time
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import field, replace
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.changes._outdated_plans import is_fresh
 from ktui.adapters.changes._user_sources import shared_user_sources
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_folder
@@ -253,7 +251,6 @@ class ChangeExecutor:
             disks=draft.disks,
             disk_limit=draft.disk_limit,
             concentration=draft.concentration,
-            _planned_at=time.time(),
         )
 
     async def validate(self, change: Change) -> ChangeResult:
@@ -371,12 +368,11 @@ class ChangeExecutor:
 
         The cluster's identity is read again, because it may have changed since planning.
         """
-        has_waited = not is_fresh(plan)
         if not OPERATIONS_BY_NAME[plan.operation]._overlaps_checks:
             await self._check_guards(plan, typed)
-            await self._recheck(plan, has_waited=has_waited)
+            await self._recheck(plan)
             return
-        with _in_background(self._recheck(plan, has_waited=has_waited)) as recheck:
+        with _in_background(self._recheck(plan)) as recheck:
             await self._check_guards(plan, typed)  # Its refusal takes precedence.
             await recheck
 
@@ -395,12 +391,12 @@ class ChangeExecutor:
             operation.subject(plan.change), operation.done, operation.confirmation(plan.change), typed
         )
 
-    async def _recheck(self, plan: ChangePlan, *, has_waited: bool) -> None:
+    async def _recheck(self, plan: ChangePlan) -> None:
         operation = OPERATIONS_BY_NAME[plan.operation]
         try:
             with optional_reads_timeout(self._target.timeout_s):
                 await operation.recheck(self.admin, plan.change)
-                if has_waited:
+                if plan._is_reviewed:
                     await operation._recheck_facts(self.admin, plan.change)
         except WrongClusterError as error:
             raise wrong_cluster_refusal(error, operation.not_done_text(plan.change)) from error

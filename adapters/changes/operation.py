@@ -303,7 +303,7 @@ class Operation(ABC, Generic[C]):
     async def _recheck_facts(self, admin: AdminClient, change: C) -> None:
         """Raise `outdated_plan_error` if a fact that the user's decision or the undo relies on no longer holds.
 
-        This follows `recheck`, but only if the plan has waited, as it does at a prompt or in a dialog.
+        This follows `recheck`, but only if the user has reviewed the plan at a prompt or in a dialog.
         """
 
     async def validate(self, admin: AdminClient, change: C, timeout_s: float) -> ChangeResult:

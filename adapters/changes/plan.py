@@ -98,8 +98,8 @@ class ChangePlan:
     """The fraction of a disk to mark in that forecast."""
     concentration: Concentration | None = None
     """The most concentrated topic before and after such a change."""
-    _planned_at: float = field(default=0.0, compare=False)
-    """The time at which planning ended, in seconds since the epoch."""
+    _is_reviewed: bool = field(default=False, compare=False)
+    """Whether the user confirmed the plan at a prompt or in a dialog."""
 
     @property
     def name(self) -> str:

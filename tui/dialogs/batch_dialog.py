@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes.batch import BatchPlan, ChangeBatch
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
@@ -44,4 +45,5 @@ class BatchDialog(ChangeDialog):
         return self._batch.summarize(self._batch_plan)
 
     async def _send(self, cluster: LiveCluster, plan: ChangePlan) -> ChangeOutcome:
-        return await self._batch.apply(cluster.operator, self._batch_plan, report=self._post_progress)
+        batch = BatchPlan(tuple(map(as_reviewed, self._batch_plan.plans)), self._batch_plan.skipped)
+        return await self._batch.apply(cluster.operator, batch, report=self._post_progress)

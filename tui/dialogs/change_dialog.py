@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, ClassVar, Final
 from textual.binding import Binding, BindingType
 from textual.message import Message
 
+from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, ConfirmKind
 from ktui.adapters.changes.groups.reset_change import ResetOffsets
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
@@ -175,7 +176,9 @@ class ChangeDialog(ConfirmName):
 
     async def _send(self, cluster: LiveCluster, plan: ChangePlan) -> ChangeOutcome:
         """Apply the confirmed plan. This runs on the feed's thread."""
-        return await cluster.operator.apply(plan, typed=self._typed_text, report=self._post_progress)
+        return await cluster.operator.apply(
+            as_reviewed(plan), typed=self._typed_text, report=self._post_progress
+        )
 
     def format_plan(self, plan: ChangePlan) -> tuple[Line, ...]:
         """Format the plan as the lines of the dialog's body."""

@@ -7,6 +7,7 @@ import sys
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
+from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes.change import Change, ConfirmKind
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, OutcomeState
@@ -66,6 +67,7 @@ async def execute_change(
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
     confirmation = await obtain_confirmation(plan, confirmed)
+    plan = as_reviewed(plan) if _has_prompt(plan, confirmed) else plan
     printer = _ProgressPrinter(tells_moves)
     return report_outcome(await operator.apply(plan, typed=confirmation, report=printer.report), tells)
 
@@ -115,6 +117,12 @@ async def validate_change(operator: ChangeExecutor, change: Change) -> int:
         print_error(f"note: {safe(warning)}")
     print_message(operation_for(change).dry_run_message(change, result))
     return ExitCode.DONE
+
+
+def _has_prompt(plan: ChangePlan, confirmed: str | None) -> bool:
+    """Return whether `obtain_confirmation` asks the user about a plan that no guard refuses."""
+    is_typed = plan.confirmation.kind not in (ConfirmKind.NONE, ConfirmKind.YES) and confirmed is None
+    return (is_typed or plan.confirmation.is_prompted) and is_interactive()
 
 
 async def obtain_confirmation(plan: ChangePlan, confirmed: str | None) -> str | None:

@@ -10,6 +10,7 @@ from typing import Any
 
 import click
 
+from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes._user_sources import planned_together
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.operations.delete_topic import LATE_WRITE_WARNING
@@ -81,7 +82,9 @@ async def delete_topics(
         if backup_directory is not None and confirmed:  # A prompt has already shown the warning.
             print_note(LATE_WRITE_WARNING)
         codes = []
-        remaining = list(_plans_to_apply(plans, typed))
+        remaining = [
+            one if one.name in confirmed else as_reviewed(one) for one in _plans_to_apply(plans, typed)
+        ]
         try:
             while remaining:
                 plan = remaining.pop(0)

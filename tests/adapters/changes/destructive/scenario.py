@@ -9,10 +9,10 @@ import gzip
 import json
 import zlib
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
+from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
@@ -71,8 +71,7 @@ class Scenario:
             plan = await executor.plan(change)
             self.is_planned = True
             self._inject_faults()
-            plan = replace(plan, _planned_at=0)  # The user has taken time to review it.
-            outcome = await executor.apply(plan, typed=plan.confirmation.expected)
+            outcome = await executor.apply(as_reviewed(plan), typed=plan.confirmation.expected)
         except GuardError as error:
             return error.guard, str(error)
         except AdapterError as error:

@@ -1,12 +1,16 @@
 from __future__ import annotations
 
 import io
+import itertools
 import json
 import os
 import shlex
 import subprocess
 import sys
+import time
 from collections.abc import Mapping
+from contextlib import nullcontext
+from functools import partial
 from pathlib import Path
 from unittest.mock import AsyncMock
 
@@ -14,7 +18,9 @@ import click
 import pytest
 
 from ktui.adapters._topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
+from ktui.adapters.changes._outdated_plans import outdated_plan_error
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
+from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -301,6 +307,20 @@ async def test_multi_topic_delete_stops_at_the_first_failure_and_lists_the_remai
     captured = capsys.readouterr()
     assert captured.out == "Deleted a.\n"
     assert captured.err.splitlines()[-1] == "ktui: not deleted: c"
+
+
+@pytest.mark.parametrize(("confirmed", "kept"), [(["a", "b"], []), (["a"], ["b"])])
+async def test_slow_multi_topic_delete_refuses_an_outdated_plan_only_after_a_prompt(
+    two: Stage, confirmed: list[str], kept: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sys, "stdin", io.StringIO("b\n"))
+    monkeypatch.setattr(run_change, "is_interactive", lambda: True)
+    monkeypatch.setattr(time, "time", partial(next, itertools.count(time.time(), 2)))
+    outdated = AsyncMock(side_effect=outdated_plan_error("it has received records"))
+    monkeypatch.setattr(DeleteTopicOperation, "_recheck_facts", outdated)
+    with pytest.raises(GuardError) if kept else nullcontext():
+        await delete_topics(two.target, ["a", "b"], confirmed)
+    assert list(two.admin.topics) == kept
 
 
 @pytest.mark.parametrize("confirmed", [[], ["a"], ["a", "x"], ["a", "B"]])
