@@ -113,6 +113,20 @@ async def test_one_form_resets_the_offsets_of_all_marked_groups(ui: Console, sta
     assert offsets["dead-1"] == offsets["dead-2"] != offsets["billing"]
 
 
+@pytest.mark.parametrize("marks", [(), ("space", "space")], ids=["one group", "batch"])
+async def test_reset_is_refused_if_an_offset_moves_while_the_dialog_is_open(
+    ui: Console, stage: Stage, marks: tuple[str, ...]
+) -> None:
+    await ui.press("j", *marks, "R")
+    await ui.until(lambda: "Reset offsets" in ui.text)
+    await ui.press("right", "ctrl+s")
+    await ui.until(lambda: "Type yes" in ui.text)
+    stage.groups.offsets["dead-1"]["orders", 0] = 8
+    await confirm(ui, "yes")
+    await ui.until(lambda: "since the plan was made" in ui.text)
+    assert stage.groups.offsets["dead-1"]["orders", 0] == 8
+
+
 async def test_bulk_user_deletion_writes_one_audit_log_result_per_user(ui: Console, stage: Stage) -> None:
     await mark_all_users(ui)
     await ui.press("ctrl+d")
