@@ -190,7 +190,7 @@ VERSIONS: Final = "broker versions"
 """The `what` of the failure reported when a broker does not respond to ktui, whatever other nodes report about it."""
 _CUT_OFF: Final = "current metadata"
 """The `what` of the failure reported when a broker responds with stale metadata. Its `where` is the broker."""
-_HUNG: Final = "hung broker"
+HUNG: Final = "hung broker"
 """The `what` of the warning that a broker accepts connections but does not respond. Its `where` is the broker."""
 _ZOOKEEPER_ROUTE: Final = "route to ZooKeeper"
 """The `what` of the failure that accompanies `NO_ZOOKEEPER` if nothing else suggests an outage."""
@@ -212,7 +212,7 @@ _LISTED_AS_PROBLEMS: Final = (
     _ZOOKEEPER_ROUTE,
     _ZOOKEEPER_SERVER,
     _SHARED_ADDRESS,
-    _HUNG,
+    HUNG,
 )
 """The `what` of the failures that the problem list shows, and that leave no data unread."""
 OWN_CERTIFICATE: Final = "of this client"

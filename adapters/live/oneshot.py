@@ -16,7 +16,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.cluster.model import (
     _CUT_OFF,
-    _HUNG,
+    HUNG,
     INTERNAL_TOPIC,
     VERSIONS,
     BrokerState,
@@ -131,7 +131,7 @@ class OpenCluster:
         await self._cluster.poll._stale_views.follow(self._confirmation)
         if self._cluster.poll._stale_views.uninformed:
             return await self._poll_again()
-        return self._with_newest_faults(snapshot, {_CUT_OFF, _HUNG})
+        return self._with_newest_faults(snapshot, {_CUT_OFF, HUNG})
 
     async def _confirmed_snapshot(self) -> ClusterSnapshot:
         """Return `snapshot`, compared among brokers now. When following changes, a poller would do that only later."""
@@ -264,7 +264,7 @@ class OpenCluster:
         await poll.cut_off.poll()
         known = {fault.where for fault in snapshot.faults if fault.what == _CUT_OFF and self._confirmation}
         if known.issuperset(poll.state.fault_locations(_CUT_OFF)):
-            return self._with_newest_faults(snapshot, {_HUNG})
+            return self._with_newest_faults(snapshot, {HUNG})
         return await self._poll_again()
 
     async def load_topics(self, names: Iterable[str]) -> ClusterSnapshot:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from ktui.adapters.cluster.model import _HUNG, broker_location
+from ktui.adapters.cluster.model import HUNG, broker_location
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.polling.poller import PollState
 
@@ -12,10 +12,10 @@ from ktui.adapters.polling.poller import PollState
 def report_hung_brokers(state: PollState, suspects: Collection[int], listed: Collection[Address]) -> None:
     """Set a fault for each suspect that hung at ktui's last attempt to connect. `listed` are the active addresses."""
     hung = {broker_location(broker): addresses for broker, addresses in _find_hung(state, suspects, listed)}
-    state.clear_faults_except(_HUNG, hung)
+    state.clear_faults_except(HUNG, hung)
     for where, addresses in hung.items():
         named = " or ".join(sorted(map(str, addresses)))
-        state.set_fault(_HUNG, where, f"{named} accepts connections but does not respond, so it may be hung")
+        state.set_fault(HUNG, where, f"{named} accepts connections but does not respond, so it may be hung")
 
 
 def _find_hung(

@@ -14,7 +14,7 @@ from typing import Final
 from ktui.adapters.client._confirmation.comparison import Comparison
 from ktui.adapters.client._confirmation.confirm import MetadataCheck
 from ktui.adapters.client._confirmation.model import BrokerView, Confirmation
-from ktui.adapters.cluster.model import _CUT_OFF, _HUNG, BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import _CUT_OFF, HUNG, BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.problems.node_states import _cut_off_since
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
@@ -107,7 +107,7 @@ class StaleViewPoller(Poller):
     def _is_needed(self) -> bool:
         if self._suspects or self._stale or self.state.pool.choice._stale.behind or self._inactive_brokers():
             return True
-        if self.state.fault_locations(_HUNG):
+        if self.state.fault_locations(HUNG):
             return True
         is_kafka = self.state.mode is not Mode.UNKNOWN
         return is_kafka and len(self.state.brokers) > 1 and not self._cut_off.are_all_fetching

@@ -11,9 +11,9 @@ from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import (
-    _HUNG,
     _SHARED_ADDRESS,
     CLUSTER_MISMATCH,
+    HUNG,
     NO_BROKER,
     VERSIONS,
     Broker,
@@ -256,7 +256,7 @@ def _sign_of_life(snapshot: ClusterSnapshot, broker: Broker) -> str | None:
     """Return the reason if ktui's own connections show that a missing broker is running, or else None."""
     if _cut_off_since(snapshot, broker.id) is not None:
         return _advice_for_stale(snapshot, broker)[1]
-    hung = (fault for fault in snapshot.faults if fault.what == _HUNG and fault.broker == broker.id)
+    hung = (fault for fault in snapshot.faults if fault.what == HUNG and fault.broker == broker.id)
     return next((fault.reason for fault in hung), None)
 
 

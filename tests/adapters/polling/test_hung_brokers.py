@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.network_meter import NodeMeter
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.cluster.model import _HUNG, Mode
+from ktui.adapters.cluster.model import HUNG, Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from ktui.adapters.polling import _missed_updates
@@ -75,6 +75,6 @@ async def test_inactive_broker_is_hung_if_its_address_accepts_connections_and_ne
     state = PollState(target, pool, pool, EmittedEvents(), Mode.ZOOKEEPER)
 
     report_hung_brokers(state, suspects, ())
-    assert state.fault_locations(_HUNG) == expected
+    assert state.fault_locations(HUNG) == expected
     report_hung_brokers(state, (), (address,))
-    assert not state.fault_locations(_HUNG)
+    assert not state.fault_locations(HUNG)

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.broker_registry import BrokerRegistry
-from ktui.adapters.cluster.model import _CUT_OFF, _HUNG, BrokerState, ControllerProbe, ReadFailure
+from ktui.adapters.cluster.model import _CUT_OFF, HUNG, BrokerState, ControllerProbe, ReadFailure
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import SuggestedAction
@@ -88,7 +88,7 @@ def test_combined_broker_and_controller_cut_off_from_the_quorum_is_reported_as_o
     ]
 
 
-@pytest.mark.parametrize(("what", "step"), [(_CUT_OFF, "check"), (_HUNG, "check"), ("other", "start")])
+@pytest.mark.parametrize(("what", "step"), [(_CUT_OFF, "check"), (HUNG, "check"), ("other", "start")])
 def test_advice_is_not_to_start_a_running_broker_even_if_the_start_order_is_unknown(
     what: str, step: str
 ) -> None:
@@ -118,7 +118,7 @@ def test_advice_is_not_to_start_a_hung_controller(is_hung: bool, step: str) -> N
     }
 
 
-@pytest.mark.parametrize(("what", "step"), [(_CUT_OFF, "check"), (_HUNG, "check"), ("other", "start")])
+@pytest.mark.parametrize(("what", "step"), [(_CUT_OFF, "check"), (HUNG, "check"), ("other", "start")])
 def test_advice_for_a_stale_replica_is_not_to_start_a_running_broker_first(what: str, step: str) -> None:
     offline = topic("orders", [partition(0, (2, 3), (3,), leader=-1)])
     faults = (ReadFailure(what, "broker 3", "evidence", NOW - 5),)
