@@ -73,6 +73,16 @@ def test_no_field_or_enum_name_stored_in_recordings_has_been_renamed_or_removed(
     assert {path: names for path, names in missing.items() if names} == {}
 
 
+def test_every_field_and_enum_name_stored_in_recordings_is_pinned():
+    pinned = json.loads(PINNED.read_text(encoding="utf-8"))
+
+    unpinned = {
+        path: set(names) - set(pinned.get(path, "").split(", ")) for path, names in current_schema().items()
+    }
+
+    assert {path: names for path, names in unpinned.items() if names} == {}, f"add them to {PINNED.name}"
+
+
 def test_recording_format_has_no_field_for_connector_configs():
     assert "config" in {field.name for field in fields(Connector)}
     assert "config" not in current_schema()["connector"]
