@@ -126,9 +126,8 @@ def time_lag_cell(seen: GroupDetail | GroupPartition | None) -> TextRun:
         parts = (seen.parts or ()) if isinstance(seen, GroupDetail) else (seen,)
         seconds, is_lower_bound = max((part.behind_s or 0.0 for part in parts), default=0.0), True
         has_lag_data = seen.lag is not None or any(part.committed is not None for part in parts)
-        if (
-            seconds < NORMAL_TIME_LAG_S
-        ):  # A small bound would reassure, although the rest may be hours behind.
+        # A small bound would reassure, although the rest may be hours behind.
+        if seconds < NORMAL_TIME_LAG_S:
             return TextRun(UNKNOWN if has_lag_data else "", Tone.MUTED)
     text = ("<1s" if 0 < seconds < 1 else age(seconds)) + ("+" if is_lower_bound else "")
     return TextRun(text, Tone.NORMAL if seconds >= NORMAL_TIME_LAG_S else Tone.MUTED, value=seconds)
