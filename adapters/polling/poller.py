@@ -27,7 +27,7 @@ from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
 
-POLLED_LANES: Final = frozenset({Lane.READ, Lane.WHOLE, Lane.FORWARD, Lane.BULK, Lane.OFFSETS})
+POLLED_LANES: Final = frozenset({Lane.READ, Lane.WHOLE, Lane.FORWARD, Lane.BULK, Lane.LOG_DIRS, Lane.OFFSETS})
 """The lanes that polling uses."""
 
 BEAT_S: Final = 1.0

@@ -17,7 +17,9 @@ from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 
-READ_LANES: Final = frozenset({Lane.READ, Lane.OFFSETS, Lane.WHOLE, Lane.BULK, Lane.GROUPS, Lane.FORWARD})
+READ_LANES: Final = frozenset(
+    {Lane.READ, Lane.OFFSETS, Lane.WHOLE, Lane.BULK, Lane.LOG_DIRS, Lane.GROUPS, Lane.FORWARD}
+)
 """The lanes whose requests may be sent twice, do not wait for records, and are not timed."""
 MIN_ROUND_TRIP_S: Final = 0.05
 

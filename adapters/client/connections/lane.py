@@ -19,6 +19,8 @@ class Lane(StrEnum):
     """Reads that a broker forwards to the controller. They may hang for a minute."""
     BULK = "bulk"
     """Log directories and configurations."""
+    LOG_DIRS = "log-dirs"
+    """The log directories that a one-shot command polls. A hung disk blocks the request."""
     OFFSETS = "offsets"
     """End offsets of many partitions, every second."""
     TAIL = "tail"

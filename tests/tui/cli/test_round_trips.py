@@ -334,10 +334,11 @@ def test_console_polls_topics_and_brokers_on_separate_connections(
 @pytest.mark.parametrize(
     "api", [ApiKey.DESCRIBE_QUORUM, ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_GROUPS], ids=lambda api: api.title
 )
+@pytest.mark.parametrize("round_trip_s", [0.001, 0.3], ids=["near", "far"])
 def test_topic_describe_still_prints_offsets_and_configs_when_one_request_gets_no_response(
-    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], api: ApiKey
+    monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], api: ApiKey, round_trip_s: float
 ) -> None:
-    cluster.held = {(1, api), (2, api)}
+    cluster = SimulatedCluster(round_trip_s, held={(1, api), (2, api)})
     cluster.run(describe_topics(cluster.target, ["orders"], as_json=True), monkeypatch)
     (topic,) = json.loads(capfd.readouterr().out)["topics"]
     assert [partition["latest"] for partition in topic["partitions"]] == [RECORDS] * 3
