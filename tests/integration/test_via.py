@@ -234,6 +234,7 @@ def test_console_reconnects_after_an_ssh_outage(by_ssh: RemoteCluster) -> None:
         console.wait_for("● OK")
         by_ssh.gate.end()
         console.wait_for("cannot open an SSH connection to 127.0.0.1: Connection refused")
+        console.wait_for("Broker unreachable")  # Another poll can show the error before the verdict changes.
         by_ssh.gate.start()
         console.wait_for("● OK")
         children = psutil.Process(console.pid).children(recursive=True)
