@@ -65,17 +65,16 @@ class FlappingBrokers:
         if snapshot.cluster_id != self._cluster_id:
             self._cluster_id, self._up_since, self._drops, self._flapping = snapshot.cluster_id, {}, {}, {}
         # While nothing responds, every broker looks missing, even if only this machine's network failed.
-        brokers = () if snapshot.is_unanswered else snapshot.brokers
-        # Without a controller, a drop is only ktui's own observation, perhaps from the minority side of a partition.
-        for broker in () if snapshot.is_metadata_frozen else brokers:
+        # Without a controller, a drop is only ktui's own observation, perhaps from the minority side of a partition,
+        # and a return may be only the stale view of a broker that has resumed.
+        brokers = () if snapshot.is_unanswered or snapshot.is_metadata_frozen else snapshot.brokers
+        for broker in brokers:
             if broker.state in DOWN_BROKER_KINDS and now - self._up_since.get(broker.id, now) >= _MIN_UP_S:
                 self._note_drop(broker.id, now)
         self._up_since = {
             broker.id: self._up_since.get(broker.id, now)
             for broker in brokers
-            # No broker can rejoin while the metadata is frozen, whatever its own stale copy says.
             if broker.state is BrokerState.UP
-            and (broker.id in self._up_since or not snapshot.is_metadata_frozen)
         }
 
     def _note_drop(self, broker: int, now: float) -> None:

@@ -97,6 +97,15 @@ def test_broker_outage_counts_once_if_stale_metadata_briefly_shows_the_broker_as
     assert counted(detector.check(HEALTHY, now=NOW + 40)) == []
 
 
+def test_stale_return_just_before_the_lost_quorum_is_noticed_does_not_add_a_drop() -> None:
+    detector = after_cycles(3, DOWN)
+    detector.check(HEALTHY, now=NOW + 10)
+    detector.check(replace(HEALTHY, has_no_controller=True), now=NOW + 12)
+    detector.check(FENCED, now=NOW + 27)
+
+    assert counted(detector.check(HEALTHY, now=NOW + 40)) == []
+
+
 def test_flapping_warning_does_not_suppress_a_missing_voter_warning_for_the_same_node() -> None:
     voters = [replica(3, OLD_DISK, age_s=90), replica(101), replica(102)]
     led = replace(quorum(), voters=tuple(voters), observers=(replica(1), replica(2), replica(3, NEW_DISK)))
