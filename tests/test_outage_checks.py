@@ -66,8 +66,16 @@ def test_outage_checks_fail_if_the_screen_reports_a_running_node_as_down(
         (health_checks.overview, "│ under-replicated 1\n│ at min ISR 1", "│ at min ISR 1"),
         (health_checks.topics, " usual  1  3  2  1 at min ISR", " usual  1  3  2  ok"),
         (health_checks.partitions, " usual 0 1 2/3 at min ISR", " usual 0 1 2/3 under-replicated"),
-        (health_checks.problems_by_topic, " usual  at min ISR  1 of 1", "No partitions have problems."),
-        (health_checks.problems_by_partition, " at min ISR  usual  0  1", "No partitions have problems."),
+        (
+            health_checks.problems_by_topic,
+            " usual  1  3  2  1 at min ISR  1  2 of 3",
+            "No partitions have problems.",
+        ),
+        (
+            health_checks.problems_by_partition,
+            " usual  0  1  2/3  2  at min ISR  40s",
+            "No partitions have problems.",
+        ),
         (health_checks.topic_list, "usual  1  3  2  4Ki  1 at min ISR", "usual  1  3  2  4Ki  ok"),
         (health_checks.under_replicated_list, "usual  0  1  1,2,3  1,3  2  at min ISR", ""),
         (checks.events, "controller moved", "quorum  lost"),

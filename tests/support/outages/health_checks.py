@@ -186,7 +186,7 @@ def problems(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iterat
 
 @_continuous
 def problems_by_topic(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iterator[str]:
-    rows = re.findall(rf"(?m)^\W*([a-z][\w-]*) +({_WORD}) +(\d+) of", screen)
+    rows = re.findall(rf"(?m)^\W*([a-z][\w-]*) +\d+ .*? \d+ ({_WORD}) +(\d+) ", screen.partition("\n─")[0])
     real = {
         topic: found
         for topic, found in topic_states(partitions).items()
@@ -197,9 +197,9 @@ def problems_by_topic(truth: ClusterTruth, partitions: Partitions, screen: str) 
 
 @_continuous
 def problems_by_partition(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iterator[str]:
-    rows = re.findall(rf"(?m)^\W*({_WORD}) +([a-z][\w-]*) +(\d+) ", screen)
+    rows = re.findall(rf"(?m)^\W*([a-z][\w-]*) +(\d+) .*? ({_WORD}) ", screen.partition("\n─")[0])
     real = {name: state for name, state in _states(partitions).items() if state not in ("ok", "deleting")}
-    return _expect("state", {f"{topic}-{index}": _STATES[word] for word, topic, index in rows}, real)
+    return _expect("state", {f"{topic}-{index}": _STATES[word] for topic, index, word in rows}, real)
 
 
 @_continuous
