@@ -28,6 +28,7 @@ MAX_DROP_S: Final = 60.0
 """The time after which a broker that has not returned counts as down, rather than as flapping."""
 _MIN_UP_S: Final = 3.0
 """No session expires this soon. A broker that resumes lists itself as active until it learns that it is fenced."""
+_FREEZE_NOTICED_WITHIN_S: Final = 10.0
 _VOTER_CHANGES: Final = (SuggestedAction.REPLACE_VOTER, SuggestedAction.ADD_VOTER)
 _SYMPTOMS: Final = (
     ProblemKind.BROKER_MISSING,
@@ -65,16 +66,19 @@ class FlappingBrokers:
         if snapshot.cluster_id != self._cluster_id:
             self._cluster_id, self._up_since, self._drops, self._flapping = snapshot.cluster_id, {}, {}, {}
         # While nothing responds, every broker looks missing, even if only this machine's network failed.
-        # Without a controller, a drop is only ktui's own observation, perhaps from the minority side of a partition,
-        # and a return may be only the stale view of a broker that has resumed.
-        brokers = () if snapshot.is_unanswered or snapshot.is_metadata_frozen else snapshot.brokers
-        for broker in brokers:
+        brokers = () if snapshot.is_unanswered else snapshot.brokers
+        # Without a controller, a drop is only ktui's own observation, perhaps from the minority side of a partition.
+        for broker in () if snapshot.is_metadata_frozen else brokers:
             if broker.state in DOWN_BROKER_KINDS and now - self._up_since.get(broker.id, now) >= _MIN_UP_S:
                 self._note_drop(broker.id, now)
+        # No broker can rejoin while the metadata is frozen, whatever its own stale copy says. A return shortly
+        # before ktui noticed the freeze is just as doubtful.
+        min_up_s = _FREEZE_NOTICED_WITHIN_S if snapshot.is_metadata_frozen else -inf
         self._up_since = {
-            broker.id: self._up_since.get(broker.id, now)
+            broker.id: since
             for broker in brokers
             if broker.state is BrokerState.UP
+            and now - (since := self._up_since.get(broker.id, now)) >= min_up_s
         }
 
     def _note_drop(self, broker: int, now: float) -> None:

@@ -106,6 +106,12 @@ def test_stale_return_just_before_the_lost_quorum_is_noticed_does_not_add_a_drop
     assert counted(detector.check(HEALTHY, now=NOW + 40)) == []
 
 
+def test_drop_counts_if_it_freezes_the_metadata_until_another_controller_is_elected() -> None:
+    detector = after_cycles(4, replace(HEALTHY, has_no_controller=True), FENCED)
+
+    assert counted(detector.check(HEALTHY, now=NOW + 10)) == ["amber broker-flapping:2"]
+
+
 def test_flapping_warning_does_not_suppress_a_missing_voter_warning_for_the_same_node() -> None:
     voters = [replica(3, OLD_DISK, age_s=90), replica(101), replica(102)]
     led = replace(quorum(), voters=tuple(voters), observers=(replica(1), replica(2), replica(3, NEW_DISK)))
