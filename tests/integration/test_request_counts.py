@@ -101,15 +101,18 @@ def counted(healed: Sandbox, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
 
 
 def test_status_and_topic_commands_batch_their_requests_instead_of_sending_one_per_topic(
-    counted: Counted,
+    counted: Counted, healed: Sandbox
 ) -> None:
-    limits = {"Metadata": 2, "DescribeConfigs": BROKERS + 4, "DescribeLogDirs": BROKERS}
+    # In ZooKeeper mode, the brokers' ISRs are compared with the controller's.
+    comparisons = BROKERS if healed.zookeeper else 0
+    limits = {"Metadata": 2 + comparisons, "DescribeConfigs": BROKERS + 4, "DescribeLogDirs": BROKERS}
     counted.run("status", limits={**limits, "DescribeLogDirs": 2 * BROKERS}, uncounted=HEALTH)
     listed = json.loads(counted.run("topic", "list", "--json", limits=limits, uncounted=HEALTH))["topics"]
     all_topics_bytes = counted.largest("Metadata")
 
     # The named topics and `__consumer_offsets` are confirmed separately.
-    limits |= {"Metadata": 2 + 2 * BROKERS, "ListOffsets": 2 * BROKERS, "DescribeTopicPartitions": 2}
+    limits["Metadata"] += 2 * BROKERS
+    limits |= {"ListOffsets": 2 * BROKERS, "DescribeTopicPartitions": 2}
     # The search for the topics' users. Other tests may have left groups of any type.
     limits |= {"ListGroups": BROKERS, "OffsetFetch": 4 * BROKERS, "DescribeGroups": 2 * BROKERS}
     limits |= dict.fromkeys(OTHER_GROUP_TYPES, 4 * BROKERS)
