@@ -329,14 +329,10 @@ class LogDirsPoller(EachBrokerPoller):
     async def poll_broker(self, broker: int) -> None:
         """Describe one broker's log directories, and report them with the replica sizes."""
         replicas = None if self.state.replicas is None else self.state.replicas.get(broker, {})
-        # A command would time out before it could repeat the reads that queued behind a hung disk. The console
-        # can repeat them, and so saves a connection per broker.
-        lane = Lane.BULK if self.state.scope.follows_changes else Lane.LOG_DIRS
+        link = self.state._log_dirs_link(broker, timeout_s=LOG_DIRS_TIMEOUT_S)
         try:
             with timed() as timing:
-                response = await describe_log_dirs(
-                    self.state.pool.link(broker, lane, timeout_s=LOG_DIRS_TIMEOUT_S), replicas
-                )
+                response = await describe_log_dirs(link, replicas)
         except AuthorizationError:
             self.state.may_see_disks = False
             raise

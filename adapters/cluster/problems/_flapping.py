@@ -29,6 +29,7 @@ MAX_DROP_S: Final = 60.0
 _MIN_UP_S: Final = 3.0
 """No session expires this soon. A broker that resumes lists itself as active until it learns that it is fenced."""
 _FREEZE_NOTICED_WITHIN_S: Final = 10.0
+"""A broker that was up for less than this before the metadata froze may never have returned, so no drop counts."""
 _VOTER_CHANGES: Final = (SuggestedAction.REPLACE_VOTER, SuggestedAction.ADD_VOTER)
 _SYMPTOMS: Final = (
     ProblemKind.BROKER_MISSING,

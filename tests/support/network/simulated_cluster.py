@@ -52,6 +52,8 @@ _RANGES: Final = Path(__file__).parents[2] / "adapters" / "polling" / "api_range
 _ALL_OPERATIONS: Final = 0x1FF8
 _CONFIGS: Final = {"min.insync.replicas": "2", "max.message.bytes": "1048588", "cleanup.policy": "delete"}
 _TOPIC_RESOURCE: Final = 2
+_BROKER_RESOURCE: Final = 4
+_INVALID_REQUEST: Final = 42
 
 
 class Request(NamedTuple):
@@ -190,8 +192,12 @@ def _quorum(request: Any, broker: int) -> Values:
 
 def _configs(request: Any, broker: int) -> Values:
     configs = [{"name": name, "value": value, "config_source": 5} for name, value in _CONFIGS.items()]
+    other_brokers = {(_BROKER_RESOURCE, str(each)) for each in BROKERS if each != broker}
     results = [
         {
+            "error_code": _INVALID_REQUEST
+            if (each.resource_type, each.resource_name) in other_brokers
+            else 0,
             "resource_type": each.resource_type,
             "resource_name": each.resource_name,
             "configs": configs if each.resource_type == _TOPIC_RESOURCE else [],

@@ -31,7 +31,7 @@ from ktui.tui.cli.groups.reading import describe_groups
 from ktui.tui.cli.records.produce_runner import produce_lines
 from ktui.tui.cli.records.tail_runner import tail_topic
 from ktui.tui.cli.topics.reading import TopicListOptions, describe_topics, list_topics
-from tests.support.network.simulated_cluster import GROUP, RECORDS, TOPICS, SimulatedCluster
+from tests.support.network.simulated_cluster import GROUP, HOST, RECORDS, TOPICS, SimulatedCluster
 
 SASL_PLAIN = """
 security.protocol=SASL_PLAINTEXT
@@ -343,6 +343,22 @@ def test_topic_describe_still_prints_offsets_and_configs_when_one_request_gets_n
     (topic,) = json.loads(capfd.readouterr().out)["topics"]
     assert [partition["latest"] for partition in topic["partitions"]] == [RECORDS] * 3
     assert (topic["min_isr"], topic["health"], bool(topic["configs"])) == (2, "ok", True)
+
+
+def test_status_finds_a_duplicate_address_while_that_brokers_disk_hangs(
+    monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    cluster = SimulatedCluster(0.02, held={(1, ApiKey.DESCRIBE_LOG_DIRS)})
+    ports = {1: 1, 2: 1, 3: 3}
+    brokers = [{"node_id": each, "broker_id": each, "host": HOST, "port": ports[each]} for each in ports]
+    for api in (ApiKey.METADATA, ApiKey.DESCRIBE_CLUSTER):
+        cluster.overrides |= {(broker, api): {"brokers": brokers} for broker in ports}
+    code, _ = cluster.run(_run_status(cluster.target, as_json=True, limit=None, watch_s=None), monkeypatch)
+    problems = json.loads(capfd.readouterr().out)["wrong"]
+    assert (code, [(each["kind"], each["severity"]) for each in problems]) == (
+        1,
+        [("duplicate-address", "red")],
+    )
 
 
 @pytest.mark.usefixtures("one_input_line")
