@@ -55,7 +55,11 @@ class TrackingProducer:
     ) -> None:
         def acknowledged(error: object, message: Any) -> None:
             if error is None:
-                self.sent.append(Sent(message.partition(), message.offset(), key, value, tuple(headers)))
+                partition, offset = message.partition(), message.offset()
+                if offset is None:  # The response was lost, and a later batch proved the delivery.
+                    earlier = (one.offset for one in reversed(self.sent) if one.partition == partition)
+                    offset = next(earlier, -1) + 1
+                self.sent.append(Sent(partition, offset, key, value, tuple(headers)))
             else:
                 self.failed.append(str(error))
 
