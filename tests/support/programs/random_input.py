@@ -111,6 +111,7 @@ class RandomUser:
         screens = self.dice.sample(SCREENS, len(SCREENS))
         per_visit = min(MAX_VISIT_ACTIONS, self.run.actions // len(screens))
         await self.until(lambda: self.app.state.snapshot.topics.get(self.run.topic))
+        await self.until(lambda: self.app.state.newest.brokers_loaded)  # Until then, changes are refused.
         self.press("n")  # Even a short run reaches a dialog.
         await self.until(lambda: isinstance(self.app.screen, Dialog))
         for number in range(self.run.actions):
