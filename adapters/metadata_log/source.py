@@ -10,10 +10,12 @@ from collections.abc import Collection, Sequence
 from contextlib import suppress
 from typing import Final
 
+from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp, TopicsReplaced
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common.concurrency import _in_background
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError, RequestError
 from ktui.adapters.common.gc_tuning import freeze_loaded_objects
 from ktui.adapters.metadata_log.controllers import ControllerDirectory
@@ -70,6 +72,22 @@ class MetadataLogSource:
     async def run(self, sink: EventSink) -> None:
         """Load and follow the log, passing its events to `sink` and retrying after failures, until cancelled."""
         self._sink = sink
+        with _in_background(self._fall_back_if_silent()):
+            await self._read_forever()
+
+    async def _fall_back_if_silent(self) -> None:
+        """Poll the brokers if they respond but no controller does, as behind a firewall that drops packets.
+
+        Trying each controller in turn can take longer than a command waits. The attempts continue meanwhile.
+        """
+        await self._poll_state.is_oriented.wait()
+        with suppress(TimeoutError):
+            async with network_timeout(FALLBACK_AFTER_S, self._poll_state.pool.network):
+                await asyncio.Event().wait()
+        if self._poll_state.log.state is LogState.STARTING and self._poll_state.target.bootstrap_servers:
+            self._fall_back_to_polling("no controller has responded yet")
+
+    async def _read_forever(self) -> None:
         while True:
             try:
                 await self._read_once()

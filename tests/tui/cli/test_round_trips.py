@@ -17,6 +17,7 @@ from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.common.errors import GuardError, WrongClusterError
 from ktui.adapters.live.oneshot import open_cluster
@@ -379,3 +380,15 @@ def test_broker_with_the_wrong_cluster_id_is_asked_only_for_api_versions_and_met
         cluster.run(work, monkeypatch)
     assert {request.api for request in cluster.requests if request.broker == 2} == {"ApiVersions", "Metadata"}
     assert (capfd.readouterr().out, cluster.counts().keys() & {"InitProducerId", "Produce"}) == ("", set())
+
+
+def test_status_with_live_log_polls_the_brokers_if_the_controllers_never_respond(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    controllers = tuple(Address(HOST, port) for port in (101, 102, 103))
+    cluster.held = {(each.port, ApiKey.API_VERSIONS) for each in controllers}
+    target = replace(cluster.target, live_log=True, bootstrap_controllers=controllers)
+    code, round_trips = cluster.run(_run_status(target, as_json=True, limit=None, watch_s=None), monkeypatch)
+    document = json.loads(capfd.readouterr().out)
+    assert (code, document["not_known"], document["counts"]["topics"]) == (0, ["metadata log"], len(TOPICS))
+    assert round_trips * cluster.round_trip_s < target.timeout_s
