@@ -18,6 +18,8 @@ PROCESS_PATIENCE_S: Final = 30.0 * _FACTOR
 """For a child process, which has to start Python and may have to run into ktui's own timeouts."""
 SERVER_PATIENCE_S: Final = 120.0 * _FACTOR
 """For real servers, which may have to elect a leader or recover their logs first."""
+SHORT_TIMEOUT_S: Final = 4.0 * _FACTOR
+"""For ktui's `--timeout` where some requests are meant to run into it. Proving a lost quorum takes most of it."""
 
 uses_servers = False
 """Whether the running test uses real servers. `tests/conftest.py` sets this before each test."""

@@ -17,7 +17,7 @@ from tests.support.partitions.lab import POLL_S, Lab
 from tests.support.partitions.observer import values_in
 from tests.support.partitions.probes import Partition
 from tests.support.partitions.truth import BROKERS, Truth
-from tests.support.patience import PROCESS_PATIENCE_S, SERVER_PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S, SERVER_PATIENCE_S, SHORT_TIMEOUT_S
 from tests.support.programs.fork_server import Command
 from tests.support.programs.watch_process import HOST, fetch, free_port
 
@@ -55,7 +55,7 @@ class Trial(ExitStack):
         super().__init__()
         self._lab, self._uses_direct_source = lab, uses_direct_source
         source = ("-z", zookeeper) if (zookeeper := lab.sandbox.zookeeper) else ("--live-log",)
-        self._options = ("--timeout", "4s", *(source if uses_direct_source else ()))
+        self._options = ("--timeout", f"{SHORT_TIMEOUT_S:g}s", *(source if uses_direct_source else ()))
         self._names = {
             f"{HOST}:{node.port}" if node.role == "zookeeper" else str(node.id): name
             for name, node in lab.nodes.items()
