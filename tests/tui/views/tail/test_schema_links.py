@@ -49,7 +49,7 @@ async def test_schema_opened_from_a_record_shows_which_topic_the_record_came_fro
         await ui.press("v")
         await ui.until(lambda: "shop.Order  version 1, schema 3" in ui.text)
         assert ui.line_with(" shop.Order ").split()[-1] == "orders"
-        assert "t records" in ui.keys
+        assert "t tail topic" in ui.keys
 
 
 @pytest.mark.thorough
@@ -74,13 +74,13 @@ async def test_record_without_a_schema_id_offers_no_schema_shortcut(
 
 
 @pytest.mark.thorough
-async def test_key_bar_offers_the_schema_shortcut_for_a_topic_even_at_80_columns(
+async def test_schema_shortcut_is_offered_in_the_topic_list_and_works_on_the_topic_page(
     server: StatefulRegistry,
 ) -> None:
     async with console(small(), schema_registry=server.url) as ui:
         await ui.press("3", "/", *"orders", "enter")
         await ui.until(lambda: "n new  ^d delete  v schema" in ui.keys)
         await ui.press("enter")
-        await ui.until(lambda: "t tail  v schema" in ui.keys)
+        await ui.until(lambda: "t tail topic" in ui.keys)
         await ui.press("v")
         await ui.until(lambda: "orders-value" in ui.text)
