@@ -74,13 +74,14 @@ async def test_record_without_a_schema_id_offers_no_schema_shortcut(
 
 
 @pytest.mark.thorough
-async def test_schema_shortcut_is_offered_in_the_topic_list_and_works_on_the_topic_page(
-    server: StatefulRegistry,
+@pytest.mark.parametrize(("width", "page_keys"), [(80, "t tail topic"), (100, "t tail topic  v schema")])
+async def test_schema_shortcut_is_offered_where_it_fits_and_works_on_the_topic_page(
+    server: StatefulRegistry, width: int, page_keys: str
 ) -> None:
-    async with console(small(), schema_registry=server.url) as ui:
+    async with console(small(), size=(width, 24), schema_registry=server.url) as ui:
         await ui.press("3", "/", *"orders", "enter")
         await ui.until(lambda: "n new  ^d delete  v schema" in ui.keys)
         await ui.press("enter")
-        await ui.until(lambda: "t tail topic" in ui.keys)
+        await ui.until(lambda: page_keys in ui.keys)
         await ui.press("v")
         await ui.until(lambda: "orders-value" in ui.text)
