@@ -3,18 +3,26 @@
 from __future__ import annotations
 
 import asyncio
+import time
+from dataclasses import replace
 from typing import Any, cast
+
+import pytest
 
 from ktui.adapters.cluster.events import SettingsChanged, TopicsReplaced
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.metadata_log import source as source_module
+from ktui.adapters.metadata_log.controllers import ControllerDirectory
 from ktui.adapters.metadata_log.image import MetadataImage
+from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
 from ktui.adapters.polling.log_coverage import LogState
 from tests.adapters.metadata_log.followers import Running, running, until
+from tests.adapters.metadata_log.quorum import ADDRESSES
 from tests.adapters.metadata_log.record_builders import topic
 from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch_of
 from tests.adapters.metadata_log.sample_log import sample_log_batches
+from tests.support.virtual_time import run_virtual
 
 
 async def test_brokers_need_not_be_polled_while_the_metadata_log_is_being_followed() -> None:
@@ -48,6 +56,34 @@ async def test_metadata_log_is_followed_once_the_controllers_become_reachable() 
         await until(lambda: "connection refused" in (made.fault() or ""))
         quorum.down = set()
         await until(lambda: made.standing.is_live and made.fault() is None)
+
+
+@pytest.mark.parametrize(("delay_s", "falls_back"), [(0, False), (2, False), (6, True)])
+def test_brokers_are_polled_only_until_a_late_controller_responds(
+    monkeypatch: Any, delay_s: float, falls_back: bool
+) -> None:
+    async def find_late(directory: ControllerDirectory) -> Any:
+        await asyncio.sleep(max(0, delay_s - time.monotonic()))
+        return list(ADDRESSES)
+
+    async def send_slowly(*args: Any, **kwargs: Any) -> Any:
+        await asyncio.sleep(0.1)  # The simulated clock stands still in a loop that never waits.
+        return await send(*args, **kwargs)
+
+    async def observe() -> None:
+        async with running(sample_log_batches()) as made:
+            made.poll_state.target = replace(made.poll_state.target, bootstrap_servers=ADDRESSES[:1])
+            await asyncio.sleep(5)
+            assert made.standing.state is (LogState.STALE if falls_back else LogState.LIVE)
+            await asyncio.sleep(5)
+            assert (made.standing.state, made.fault()) == (LogState.LIVE, None)
+            faults = [each for each in made.events.reasons("metadata log") if each]
+            assert ["no controller has responded" in each for each in faults] == [True] * falls_back
+
+    send = QuorumLeaderClient.send
+    monkeypatch.setattr(ControllerDirectory, "find", find_late)
+    monkeypatch.setattr(QuorumLeaderClient, "send", send_slowly)
+    run_virtual(observe(), monkeypatch)
 
 
 async def test_missing_quorum_leader_is_reported_only_after_a_grace_period(monkeypatch: Any) -> None:
