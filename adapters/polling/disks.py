@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.cluster.events import LogDirsObserved
 from ktui.adapters.common.errors import AdapterError
@@ -31,7 +32,7 @@ class DisksPoller(Poller):
 
     async def _poll_broker(self, broker: int) -> None:
         """Describe and report one broker's log directories, ignoring errors."""
-        link = self.state._log_dirs_link(broker, timeout_s=QUICK_TIMEOUT_S)
+        link = self.state.pool.link(broker, Lane.LOG_DIRS, timeout_s=QUICK_TIMEOUT_S)
         try:
             response = await describe_log_dirs(link, {})
         except AdapterError:

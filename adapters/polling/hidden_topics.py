@@ -178,7 +178,7 @@ class HiddenTopics:
 
         Raises AuthorizationError.
         """
-        link = self._state._log_dirs_link(broker, timeout_s=timeout_s)
+        link = self._state.pool.link(broker, Lane.LOG_DIRS, timeout_s=timeout_s)
         try:
             return (await describe_log_dirs(link)).replica_bytes.keys()
         except AuthorizationError:

@@ -329,7 +329,7 @@ class LogDirsPoller(EachBrokerPoller):
     async def poll_broker(self, broker: int) -> None:
         """Describe one broker's log directories, and report them with the replica sizes."""
         replicas = None if self.state.replicas is None else self.state.replicas.get(broker, {})
-        link = self.state._log_dirs_link(broker, timeout_s=LOG_DIRS_TIMEOUT_S)
+        link = self.state.pool.link(broker, Lane.LOG_DIRS, timeout_s=LOG_DIRS_TIMEOUT_S)
         try:
             with timed() as timing:
                 response = await describe_log_dirs(link, replicas)

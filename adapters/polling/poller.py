@@ -202,15 +202,6 @@ class PollState:
             lane, timeout_s=max(timeout_s, self.target.timeout_s if is_first else 0)
         )
 
-    def _log_dirs_link(self, broker: int, *, timeout_s: float) -> Link:
-        """Return a link for DescribeLogDirs, which a hung disk blocks.
-
-        A command would time out before it could repeat the reads that queued behind that request. The console can
-        repeat them, and so saves a connection per broker.
-        """
-        lane = Lane.BULK if self.scope.follows_changes else Lane.LOG_DIRS
-        return self.pool.link(broker, lane, timeout_s=timeout_s)
-
 
 @method_aliases(ask="poll", keep_asking="run")
 class Poller(ABC):

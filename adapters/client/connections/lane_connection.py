@@ -40,6 +40,7 @@ log = logging.getLogger(__name__)
 _QUICK_LANES: Final = frozenset({Lane.READ, Lane.OFFSETS})
 """The lanes that a node serves from memory, so that they measure its round-trip time and its silence."""
 _PIPELINED_LANES: Final = _QUICK_LANES | {Lane.GROUPS}
+_BULK_LANES: Final = frozenset({Lane.BULK, Lane.LOG_DIRS})
 _STREAMING_LANES: Final = frozenset({Lane.TAIL, Lane.LOG, Lane.PRODUCE})
 """The lanes that never hand over their connection. Their callers track whether a quota has muted it."""
 _MAX_IN_FLIGHT: Final = 16
@@ -366,7 +367,7 @@ class LaneConnection:
                 self._detach()
                 sent.add_done_callback(partial(_discard_connection, connection))
                 raise
-        if self._lane is not Lane.BULK:
+        if self._lane not in _BULK_LANES:
             return await connection.exchange(request)
         self._bulk_request = asyncio.ensure_future(connection.exchange(request))
         grace_s = _BULK_GRACE_S + self._network.allowance_s(self._address)

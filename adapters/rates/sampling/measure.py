@@ -168,7 +168,7 @@ async def _sample_sizes(pool: OffsetsLinks, broker: int, sample: _ClusterSample)
     """Add one broker's replica sizes from DescribeLogDirs to the sample, or record the failure."""
     try:
         with timed() as timing:
-            response = await describe_log_dirs(pool.link(broker, Lane.BULK, timeout_s=LOG_DIRS_S))
+            response = await describe_log_dirs(pool.link(broker, Lane.LOG_DIRS, timeout_s=LOG_DIRS_S))
     except AdapterError as error:
         sample.fail("log dirs", broker_location(broker), error)
         return

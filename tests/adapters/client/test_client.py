@@ -364,7 +364,8 @@ async def test_offset_commit_is_retried_until_the_new_coordinator_has_finished_l
     ("api", "lane"),
     [
         (ApiKey.DESCRIBE_CLUSTER, Lane.READ),
-        (ApiKey.DESCRIBE_LOG_DIRS, Lane.BULK),
+        (ApiKey.DESCRIBE_CONFIGS, Lane.BULK),
+        (ApiKey.DESCRIBE_LOG_DIRS, Lane.LOG_DIRS),
         (ApiKey.LIST_GROUPS, Lane.GROUPS),
         (ApiKey.DESCRIBE_QUORUM, Lane.FORWARD),
         (ApiKey.INIT_PRODUCER_ID, Lane.ADMIN),

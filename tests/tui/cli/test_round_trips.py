@@ -32,7 +32,7 @@ from ktui.tui.cli.groups.reading import describe_groups
 from ktui.tui.cli.records.produce_runner import produce_lines
 from ktui.tui.cli.records.tail_runner import tail_topic
 from ktui.tui.cli.topics.reading import TopicListOptions, describe_topics, list_topics
-from tests.support.network.simulated_cluster import GROUP, HOST, RECORDS, TOPICS, SimulatedCluster
+from tests.support.network.simulated_cluster import BROKERS, GROUP, HOST, RECORDS, TOPICS, SimulatedCluster
 
 SASL_PLAIN = """
 security.protocol=SASL_PLAINTEXT
@@ -56,6 +56,13 @@ def one_input_line() -> Iterator[None]:
     yield
     os.dup2(saved, 0)
     os.close(saved)
+
+
+def with_silent_controllers(cluster: SimulatedCluster) -> Any:
+    """Return a `--live-log` target whose controllers accept connections but never respond."""
+    controllers = tuple(Address(HOST, port) for port in (101, 102, 103))
+    cluster.held |= {(each.port, ApiKey.API_VERSIONS) for each in controllers}
+    return replace(cluster.target, live_log=True, bootstrap_controllers=controllers)
 
 
 def produce(cluster: SimulatedCluster) -> Any:
@@ -346,20 +353,39 @@ def test_topic_describe_still_prints_offsets_and_configs_when_one_request_gets_n
     assert (topic["min_isr"], topic["health"], bool(topic["configs"])) == (2, "ok", True)
 
 
+@pytest.mark.parametrize("live_log", [False, True])
 def test_status_finds_a_duplicate_address_while_that_brokers_disk_hangs(
-    monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+    monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], live_log: bool
 ) -> None:
     cluster = SimulatedCluster(0.02, held={(1, ApiKey.DESCRIBE_LOG_DIRS)})
     ports = {1: 1, 2: 1, 3: 3}
     brokers = [{"node_id": each, "broker_id": each, "host": HOST, "port": ports[each]} for each in ports]
     for api in (ApiKey.METADATA, ApiKey.DESCRIBE_CLUSTER):
         cluster.overrides |= {(broker, api): {"brokers": brokers} for broker in ports}
-    code, _ = cluster.run(_run_status(cluster.target, as_json=True, limit=None, watch_s=None), monkeypatch)
+    target = with_silent_controllers(cluster) if live_log else cluster.target
+    code, _ = cluster.run(_run_status(target, as_json=True, limit=None, watch_s=None), monkeypatch)
     problems = json.loads(capfd.readouterr().out)["wrong"]
     assert (code, [(each["kind"], each["severity"]) for each in problems]) == (
         1,
         [("duplicate-address", "red")],
     )
+
+
+def test_hung_disks_get_one_request_each_and_do_not_hide_a_new_topics_configs_from_the_console(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    cluster = SimulatedCluster(0.02, held={(broker, ApiKey.DESCRIBE_LOG_DIRS) for broker in BROKERS})
+
+    async def watch() -> ClusterSnapshot:
+        async with open_cluster(cluster.target, with_log_dirs=True, with_settings=True) as opened:
+            await asyncio.sleep(45)
+            cluster.topics["new"] = (1,)
+            await asyncio.sleep(90)
+            return opened.newest()
+
+    snapshot, _ = cluster.run(watch(), monkeypatch)
+    assert snapshot.topics.get("new").settings.min_isr == 2
+    assert cluster.counts()["DescribeLogDirs"] == len(BROKERS)
 
 
 @pytest.mark.usefixtures("one_input_line")
@@ -385,9 +411,7 @@ def test_broker_with_the_wrong_cluster_id_is_asked_only_for_api_versions_and_met
 def test_status_with_live_log_polls_the_brokers_if_the_controllers_never_respond(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    controllers = tuple(Address(HOST, port) for port in (101, 102, 103))
-    cluster.held = {(each.port, ApiKey.API_VERSIONS) for each in controllers}
-    target = replace(cluster.target, live_log=True, bootstrap_controllers=controllers)
+    target = with_silent_controllers(cluster)
     code, round_trips = cluster.run(_run_status(target, as_json=True, limit=None, watch_s=None), monkeypatch)
     document = json.loads(capfd.readouterr().out)
     assert (code, document["not_known"], document["counts"]["topics"]) == (0, ["metadata log"], len(TOPICS))
