@@ -26,6 +26,7 @@ from ktui.adapters.common.gc_tuning import (
     freeze_allocations,
 )
 from ktui.adapters.common.steps import run_steps
+from ktui.adapters.metadata_log._lag import is_recent
 from ktui.adapters.metadata_log.decoding._reader import SnapshotReader, iter_log_batches
 from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError, LogBatch
 from ktui.adapters.metadata_log.image import MetadataImage
@@ -37,6 +38,8 @@ from ktui.aliases import method_aliases
 _REPLACED: Final = "the controllers' metadata log has been replaced"
 FETCH_WAIT_S: Final = 1.0
 """The maximum wait of a fetch. An idle log grows twice per second, so a longer silence calls for a liveness check."""
+_MAX_CATCH_UP_RETRIES: Final = 3
+"""How often a load continues because its high watermark is outdated. On a very slow link, it always is."""
 _UNKNOWN: Final = -1
 FetchSlice = Callable[[int], Awaitable[SnapshotSlice]]
 """A function that fetches the bytes of a snapshot from a given position."""
@@ -58,6 +61,8 @@ class LogFollower:
         self._poll_state = poll_state
         self._tail = LogTail(0, 0)
         self._high_watermark = _UNKNOWN
+        self._requested_at = 0.0
+        """The time of the request that returned `_high_watermark`."""
         self._reported_leader: tuple[int | None, int] = (None, _UNKNOWN)
         self._cluster_id = poll_state.cluster_id
 
@@ -65,6 +70,11 @@ class LogFollower:
     def offset(self) -> int:
         """Return the offset below which all records have been reported."""
         return self._tail.applied
+
+    @property
+    def _is_caught_up(self) -> bool:
+        """Return whether all records up to a current high watermark have been reported."""
+        return self._high_watermark <= self.offset and is_recent(self._requested_at)
 
     async def load(self, sink: EventSink, *, gap: str | None = None) -> None:
         """Load the whole log, and emit the complete state or its differences from the previous image.
@@ -116,11 +126,12 @@ class LogFollower:
         self.image, self.must_load = None, True
 
     async def _load_image(self) -> MetadataImage:
-        """Build a new image up to the high watermark at the start of the load.
+        """Build a new image up to a current high watermark.
 
         The next fetch is in flight while the previous response is decoded.
         """
-        tail, until, image = LogTail(0, 0), _UNKNOWN, self._create_image()
+        tail, image = LogTail(0, 0), self._create_image()
+        until, until_at, retries = _UNKNOWN, 0.0, 0
         pending_fetch = self._start_fetch(tail)
         try:
             while True:
@@ -140,9 +151,12 @@ class LogFollower:
                     tail, image = LogTail(0, 0), self._create_image()
                     pending_fetch = self._start_fetch(tail)
                     continue
-                until = max(until, fetched.high_watermark) if until < 0 else until
+                if until < 0 or not is_recent(until_at):
+                    until, until_at = fetched.high_watermark, self._requested_at
                 committed = self._take_committed(tail, fetched)
                 is_caught_up = 0 <= until <= tail.applied
+                if is_caught_up and not is_recent(until_at) and retries < _MAX_CATCH_UP_RETRIES:
+                    is_caught_up, retries = False, retries + 1
                 if not is_caught_up:
                     pending_fetch = self._start_fetch(tail)
                     await asyncio.sleep(0)
@@ -193,9 +207,12 @@ class LogFollower:
 
     async def _fetch(self, tail: LogTail, wait_s: float) -> FetchedLog:
         """Fetch the records after the tail from the quorum leader, and update the known leader and high watermark."""
+        requested_at = 0.0
 
         async def ask(link: Link, epoch: int) -> FetchedLog:
             """Send the Fetch request over a link to the leader."""
+            nonlocal requested_at
+            requested_at = time.monotonic()
             return await fetch_log(
                 link,
                 tail.next_offset,
@@ -213,7 +230,7 @@ class LogFollower:
             self._cluster_id = self._poll_state.cluster_id
         fetched = await self.leading.send(ask, wait_s=wait_s)
         self.leading.update_leader(fetched.leader)
-        self._high_watermark = fetched.high_watermark
+        self._high_watermark, self._requested_at = fetched.high_watermark, requested_at
         return fetched
 
     def _take_committed(self, tail: LogTail, fetched: FetchedLog) -> list[LogBatch]:

@@ -10,7 +10,7 @@ from collections.abc import Collection, Sequence
 from contextlib import suppress
 from typing import Final
 
-from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.connections.timeouts import network_timeout, sliding_timeout
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp, TopicsReplaced
 from ktui.adapters.cluster.model import Mode
@@ -18,6 +18,7 @@ from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.concurrency import _in_background
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError, RequestError
 from ktui.adapters.common.gc_tuning import freeze_loaded_objects
+from ktui.adapters.metadata_log._lag import MAX_LAG_S
 from ktui.adapters.metadata_log.controllers import ControllerDirectory
 from ktui.adapters.metadata_log.follower import LogFollower
 from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
@@ -33,6 +34,8 @@ WHERE: Final = "controllers"
 RECORDS: Final = "records"
 FALLBACK_AFTER_S: Final = 3.0
 """The time without a response before falling back to polling. A leader change takes less."""
+_FIRST_RESPONSE_FRACTION: Final = 0.3
+"""The part of a long timeout that is spent waiting for the first controller."""
 MIN_BACKOFF_S: Final = 0.25
 MAX_BACKOFF_S: Final = 10.0
 REFUSED_BACKOFF_S: Final = 30.0
@@ -68,11 +71,13 @@ class MetadataLogSource:
         self._backoff_s = MIN_BACKOFF_S
         self._wakeup = asyncio.Event()
         self._must_report_all = False
+        self._has_caught_up = asyncio.Event()
+        self._caught_up_at = 0.0
 
     async def run(self, sink: EventSink) -> None:
         """Load and follow the log, passing its events to `sink` and retrying after failures, until cancelled."""
         self._sink = sink
-        with _in_background(self._fall_back_if_silent()):
+        with _in_background(self._fall_back_if_silent()), _in_background(self._fall_back_if_behind()):
             await self._read_forever()
 
     async def _fall_back_if_silent(self) -> None:
@@ -81,11 +86,23 @@ class MetadataLogSource:
         Trying each controller in turn can take longer than a command waits. The attempts continue meanwhile.
         """
         await self._poll_state.is_oriented.wait()
+        wait_s = max(FALLBACK_AFTER_S, self._poll_state.target.timeout_s * _FIRST_RESPONSE_FRACTION)
         with suppress(TimeoutError):
-            async with network_timeout(FALLBACK_AFTER_S, self._poll_state.pool.network):
+            async with network_timeout(wait_s, self._poll_state.pool.network):
                 await asyncio.Event().wait()
         if self._poll_state.log.state is LogState.STARTING and self._poll_state.target.bootstrap_servers:
             self._fall_back_to_polling("no controller has responded yet")
+
+    async def _fall_back_if_behind(self) -> None:
+        """Poll the brokers whenever the log grows faster than it arrives. The download continues meanwhile."""
+        while True:
+            await self._has_caught_up.wait()
+            with suppress(TimeoutError):
+                async with sliding_timeout(lambda: self._caught_up_at + MAX_LAG_S):
+                    await asyncio.Event().wait()
+            self._has_caught_up.clear()
+            if self._poll_state.log.is_live:
+                self._fall_back_to_polling(f"ktui could not catch up within {MAX_LAG_S:g} s")
 
     async def _read_forever(self) -> None:
         while True:
@@ -135,7 +152,8 @@ class MetadataLogSource:
         self._apply_defaults()
         assert self._follower.image is not None
         self._check_unreadable(self._follower.image.state)
-        self._mark_live()
+        if self._follower._is_caught_up or self._poll_state.log.is_pending:
+            self._mark_live()
 
     def _emit(self, events: Sequence[ClusterEvent]) -> None:
         """Record the time of the response, and pass any events to the sink."""
@@ -157,6 +175,8 @@ class MetadataLogSource:
 
     def _mark_live(self) -> None:
         """Reset the backoff, clear any reported failure, and mark the log as live."""
+        self._caught_up_at = time.monotonic()
+        self._has_caught_up.set()
         self._backoff_s = MIN_BACKOFF_S
         self._logged_failures.clear()
         if self._fault is not None:

@@ -24,7 +24,7 @@ class LogState(StrEnum):
     LOADING = "loading"
     LIVE = "live"
     STALE = "stale"
-    """Access was denied or no controller responds. A fault gives the reason."""
+    """Access was denied, no controller responds, or ktui is behind. A fault gives the reason."""
 
 
 @method_aliases(put="set_state")
@@ -37,6 +37,7 @@ class LogCoverage:
         self.defaults = UNKNOWN_SETTINGS
         """The topic defaults in the brokers' config files, which the log does not contain."""
         self._started_at = time.monotonic()
+        self._has_polled_topics = False
 
     @property
     def is_wanted(self) -> bool:
@@ -63,4 +64,5 @@ class LogCoverage:
         """Return whether the log provides topics, configs and reassignments, so that they need not be polled."""
         if self.state is LogState.STARTING:
             return time.monotonic() - self._started_at < HEAD_START_S
-        return self.state in (LogState.LOADING, LogState.LIVE)
+        # Topics that were already polled are on display until the log replaces them, so they must stay current.
+        return self.is_live or (self.state is LogState.LOADING and not self._has_polled_topics)

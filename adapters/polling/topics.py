@@ -171,6 +171,7 @@ class TopicsPoller(Poller):
             await asyncio.sleep(0)
             if decoder is not self.decoder:
                 return
+        self.state.log._has_polled_topics = True
         self.state.emit(
             TopicsReplaced(
                 self.state.stamp(), metadata.changed, removed, is_complete=True,
