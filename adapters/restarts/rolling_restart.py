@@ -58,6 +58,8 @@ class RestartNodeState:
     """The number of partitions that prefer this node but have another leader, or None if not counted."""
     is_only_silent: bool = False
     """Whether the node does not respond to ktui although the cluster still considers it up."""
+    _epoch: int | None = None
+    """The broker epoch, if the source reports it. A restart always changes it."""
 
 
 @method_aliases(after="advance", left_s="remaining_s")
@@ -74,6 +76,8 @@ class NodeRestart:
     """The highest number of out-of-sync replicas since the node came back."""
     before_silence: NodeRestart | None = None
     """The node's progress before it stopped responding. Silence alone does not count as a restart."""
+    _old_epoch: int | None = None
+    """The broker epoch from when the node was last pending."""
 
     def remaining_s(self, now: float) -> float | None:
         """Estimate the seconds until all replicas are in sync at the current rate, or return None if unknown."""
@@ -86,11 +90,12 @@ class NodeRestart:
         """Return the node's progress after a new observation, in a rolling restart that began at `began_at`."""
         if self.stage is RestartStage.LEFT_OUT:
             return replace(self, node=node)
+        old_epoch = self.node._epoch if self.stage is RestartStage.TO_GO else self._old_epoch
         if not node.is_up:
             away = (
                 self
                 if self.stage is RestartStage.AWAY
-                else NodeRestart(node, RestartStage.AWAY, now, before_silence=self)
+                else NodeRestart(node, RestartStage.AWAY, now, before_silence=self, _old_epoch=old_epoch)
             )
             return replace(
                 away, node=node, before_silence=away.before_silence if node.is_only_silent else None
@@ -103,7 +108,14 @@ class NodeRestart:
         # election.
         is_back = is_back or (is_next and node.is_controller and self.node.is_active and not node.is_active)
         if self.stage is RestartStage.AWAY or is_back:
-            return NodeRestart(node, RestartStage.CATCHING_UP, now, back_at=now, behind_then=node.behind)
+            return NodeRestart(
+                node,
+                RestartStage.CATCHING_UP,
+                now,
+                back_at=now,
+                behind_then=node.behind,
+                _old_epoch=old_epoch,
+            )
         if self.stage not in _IN_PROGRESS_STAGES:
             return replace(self, node=node)
         stage = self._recovery_stage(node, now)
@@ -112,11 +124,17 @@ class NodeRestart:
         return replace(self, node=node, stage=stage, since=since, behind_then=peak_behind)
 
     def _recovery_stage(self, node: RestartNodeState, now: float) -> RestartStage:
-        """Return the stage of a node that is back up: catching up, waiting for its leaderships, or done."""
+        """Return the stage of a node that is back up: catching up, waiting for its leaderships, or done.
+
+        A broker that kept its epoch was only paused or cut off, so it is pending again.
+        """
         is_settled = self.back_at is not None and now - self.back_at >= SETTLE_TIME_S
         if node.behind or not is_settled:
             return RestartStage.CATCHING_UP
-        return RestartStage.DONE if node.leaders_away == 0 else RestartStage.LEADERS_AWAY
+        if node.leaders_away != 0:
+            return RestartStage.LEADERS_AWAY
+        is_same_process = node._epoch is not None and node._epoch == self._old_epoch
+        return RestartStage.TO_GO if is_same_process else RestartStage.DONE
 
 
 class RestartAdvice(StrEnum):
@@ -168,6 +186,11 @@ class RollingRestart:
             requeued = {
                 turn.node.id: NodeRestart(turn.node, RestartStage.TO_GO, now)
                 for turn in updated.in_stages(RestartStage.DONE)
+            }
+            requeued |= {
+                turn.node.id: replace(turn, _old_epoch=before.node._epoch)
+                for turn in updated.waits_for
+                if (before := self.turns.get(turn.node.id))
             }
             return replace(updated, turns=turns | requeued)
         return replace(

@@ -130,6 +130,29 @@ def test_broker_that_was_only_unresponsive_does_not_count_as_restarted() -> None
     assert polls.poll(ONE).turns[1].stage is RestartStage.CATCHING_UP, "the cluster missed it in between"
 
 
+@pytest.mark.parametrize("is_seen_down", [True, False])
+@pytest.mark.parametrize(
+    ("epoch", "stage"), [(7, RestartStage.TO_GO), (8, RestartStage.DONE), (None, RestartStage.DONE)]
+)
+def test_broker_that_returns_with_the_same_epoch_is_waited_for_but_still_needs_a_restart(
+    epoch: int | None, stage: RestartStage, is_seen_down: bool
+) -> None:
+    polls = PolledRestart(replace(ONE, _epoch=7), TWO)
+    if is_seen_down:
+        polls.poll(replace(ONE, is_up=False, _epoch=epoch))
+    back = replace(ONE, since=polls.now + 1, _epoch=epoch)
+    assert polls.poll(back).advice is RestartAdvice.WAIT
+    assert polls.poll(back, later_s=SETTLE_TIME_S).turns[1].stage is stage
+
+
+def test_pause_after_a_finished_rolling_restart_does_not_count_towards_the_next_one() -> None:
+    polls = PolledRestart(replace(ONE, _epoch=7), TWO)
+    polls.restart(replace(ONE, _epoch=8))
+    assert polls.restart(TWO).advice is RestartAdvice.DONE
+    pending = polls.restart(replace(ONE, _epoch=8)).in_stages(RestartStage.TO_GO)
+    assert [turn.node.id for turn in pending] == [1, 2]
+
+
 def test_new_rolling_restart_begins_if_a_broker_restarts_after_all_nodes_are_done() -> None:
     polls = PolledRestart(ONE, TWO)
     polls.restart(ONE)
