@@ -169,9 +169,10 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         )
         if referrer is UNKNOWN:
             warnings.append("The registry did not report whether other schemas reference this schema.")
+        path = change.subject if change.version is None else f"{change.subject}/versions/{change.version}"
         return PlanDraft(
             replace(change, numbers=versions),
-            request=f"DELETE /subjects/{change.subject}{'?permanent=true' if change.for_good else ''}",
+            request=f"DELETE /subjects/{path}{'?permanent=true' if change.for_good else ''}",
             receiver=change.registry.url,
             undo="not possible."
             if change.for_good

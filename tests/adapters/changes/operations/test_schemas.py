@@ -113,8 +113,9 @@ async def test_soft_deleted_schema_version_can_later_be_deleted_permanently(
         await operator.plan(change)
     server.changes.clear()
     for_good = DeleteSchema(registry, "orders-value", 2, for_good=True)
+    plan = await operator.plan(for_good)
     assert await delete(operator, for_good) == "Deleted version 2 of orders-value permanently."
-    assert server.changes == ["DELETE /subjects/orders-value/versions/2?permanent=true"]
+    assert server.changes == [plan.request] == ["DELETE /subjects/orders-value/versions/2?permanent=true"]
 
 
 @pytest.mark.parametrize("release", [CONFLUENT_7, APICURIO], ids=lambda release: release.name)
