@@ -43,6 +43,9 @@ from ktui.frozen import frozen
 CONSUMED_BY: Final = "This topic is being consumed by"
 CONSUMERS_UNKNOWN: Final = "Cannot determine which groups are consuming this topic"
 """The prefixes of the warnings that a topic has, or may have, active consumers."""
+_HIDDEN_GROUPS: Final = (
+    "ACLs may hide groups that use this topic. Listing all groups needs Describe on Cluster."
+)
 _MAX_NAMED_GROUPS: Final = 3
 _MAX_COMMIT_LOGS: Final = 20
 """The maximum number of empty groups whose recent commits are read. Those with the least lag come first."""
@@ -205,6 +208,8 @@ async def _find_users(
     found = _summarize_scan(search.groups, topic, ranges or {})
     if search.groups.errors or found.is_inconclusive:
         return search, ranges, found.readers, tuple(consumer_warnings(None))
+    if any(gap.check is Check.GROUPS and gap.is_permanent for gap in search.gaps()):
+        return search, ranges, found.readers, (*found.warnings, _HIDDEN_GROUPS)
     return search, ranges, found.readers, found.warnings
 
 

@@ -13,6 +13,7 @@ from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, OutcomeState
+from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client._doubt import Doubt, Verdict
 from ktui.adapters.client._time_lookup.lookup import TimeLookup
@@ -54,6 +55,16 @@ async def test_delete_records_plan_warns_that_affected_groups_are_unknown_if_lis
     del admin.link.responses[ApiKey.LIST_GROUPS]
     plan = await operator_of().plan(DeleteRecords("orders", 6))
     assert "Cannot determine which groups" in plan.warnings[-1]
+
+
+@pytest.mark.parametrize("change", [DeleteRecords("orders", 6), DeleteTopic("orders")])
+@pytest.mark.parametrize("may_describe_cluster", [True, False])
+async def test_deletion_plan_warns_if_acls_may_hide_groups(admin, operator_of, change, may_describe_cluster):
+    operations = may_describe_cluster << 8  # the code of Describe
+    with_groups(admin)
+    admin.link.responses[ApiKey.DESCRIBE_CLUSTER] = lambda _: {"cluster_authorized_operations": operations}
+    plan = await operator_of().plan(change)
+    assert any("ACLs may hide" in text for text in plan.warnings) is not may_describe_cluster
 
 
 async def test_record_deletion_plan_warns_that_groups_were_not_checked_if_the_coordinator_moves(
