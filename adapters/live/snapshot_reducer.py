@@ -312,6 +312,9 @@ class SnapshotReducer:
         owner = self._sources.topics_owner(loaded if is_loaded else self._sources.views)
         reported_topics = self._sources.views[owner].topics if owner else before.topics
         brokers_owner = self._sources.brokers_owner(mode)
+        if owner is SourceName.METADATA_LOG and not self._sources.is_stale(SourceName.POLL, "topics"):
+            # Until a fallback has polled the topics, newer brokers would make their old leaders look offline.
+            brokers_owner = owner if owner in self._sources.registered else brokers_owner
         registered = self._sources.brokers_of(brokers_owner) if brokers_owner else None
         if brokers_owner is SourceName.METADATA_LOG and registered is not None:
             registered = merge_polled_brokers(registered, self._sources.registered.get(SourceName.POLL))

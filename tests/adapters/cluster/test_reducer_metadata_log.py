@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from ktui.adapters.cluster.events import (
     BrokersChanged,
     ControllerChanged,
@@ -47,6 +49,20 @@ def test_topic_list_does_not_revert_to_an_outdated_poll_if_the_metadata_log_beco
     assert names(reducer.apply([fresh])) == ["fresh"]
     back = TopicsReplaced(stamp(source=LOG), [], is_complete=True)
     assert names(reducer.apply([lost(None), back])) == ["logged"]
+
+
+@pytest.mark.parametrize("can_poll_topics", [True, False])
+def test_fallback_keeps_the_brokers_of_the_log_until_topics_are_polled_or_that_fails(
+    can_poll_topics: bool,
+) -> None:
+    """The log's topics would look offline beside the polled brokers."""
+    reducer = polled_then_logged("logged")
+    reducer.apply([BrokersChanged(stamp(source=LOG), [broker(1), broker(2), broker(3)])])
+    snapshot = reducer.apply([BrokersChanged(stamp(), [broker(2), broker(3)]), lost()])
+    assert (snapshot.brokers[0].state, snapshot.topics.health.offline) == (BrokerState.UP, 0)
+    polled = TopicsReplaced(stamp(), [state("fresh")], is_complete=True)
+    failed = SourceState(stamp(), "topics", "cluster", "timed out")
+    assert reducer.apply([polled if can_poll_topics else failed]).brokers[0].state is BrokerState.MISSING
 
 
 def test_polled_topic_list_is_used_again_after_a_failed_reload_of_the_metadata_log() -> None:
