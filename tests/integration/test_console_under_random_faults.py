@@ -45,8 +45,8 @@ MIN_ATTEMPTS: Final = 2
 """One read can use up the time, and still catch a half-drawn screen or a broker that has just resumed."""
 PAUSE_S: Final = 6.0
 """How long the console's process is suspended, which is longer than it takes to report a silent broker."""
-POLLED_WITHIN_S: Final = 2.0
-"""How long a state must last for the exporter to see it too."""
+MIN_UP_S: Final = 4.0
+"""How long a broker stays in each state while it flaps. ktui counts no drop within three seconds of a return."""
 FAULTS: Final = (FaultAction.KILL, FaultAction.HANG)
 TOPICS: Final = {"single": (1, 1), "lenient": (2, 1), "strict": (2, 2), "usual": (3, 2)}
 """The replication factor and min ISR of each topic."""
@@ -193,9 +193,18 @@ def disturb_replication(drill: Drill, real: Real) -> None:
         ):  # It has been killed twice.
             truth.inject(action, victim.name)
             truth.settle()
-            drill.terminal.wait_for(f"{len(truth.running(truth.brokers))}/3 brokers", CATCH_UP_S)
-            time.sleep(POLLED_WITHIN_S)
+            wait_for_broker_count(drill, len(truth.running(truth.brokers)))
+            time.sleep(MIN_UP_S)
         truth.flapping = victim.id
+
+
+def wait_for_broker_count(drill: Drill, running: int) -> None:
+    """Wait for both the console and the exporter, which count a broker's drops separately."""
+    drill.terminal.wait_for(f"{running}/3 brokers", CATCH_UP_S)
+    sample = f"kafka_brokers {running}"
+    wait_until(
+        lambda: sample in drill.read("exporter").splitlines(), CATCH_UP_S, f"the exporter has {sample}"
+    )
 
 
 def catch_up(drill: Drill, real: Real, broker: NodeStatus) -> None:
