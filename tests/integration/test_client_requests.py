@@ -169,19 +169,23 @@ async def test_metadata_matches_what_librdkafka_reports_for_every_metadata_api_v
 
 
 async def test_metadata_decoder_reports_only_the_topics_that_changed_since_the_previous_response(
-    cluster: Sandbox, pool: BrokerPool, topic: str
+    cluster: Sandbox, pool: BrokerPool
 ) -> None:
+    topic, client = f"steady-{uuid4().hex[:8]}", Librdkafka(cluster.bootstrap_servers)
+    client.create(topic, 6, 1)  # On a busy machine, a follower could leave the ISR and change the topic.
+    for broker_id in pool.known():
+        await wait_for_topic(broker(pool, broker_id), topic)
     decoder, other = MetadataDecoder(), f"{topic}-2"
     assert topic in {state.name for state in (await whole(pool, decoder)).changed}
     async with asyncio.timeout(SERVER_PATIENCE_S):
         while (await whole(pool, decoder)).changed:
             pass
-    client = Librdkafka(cluster.bootstrap_servers)
     client.create(other, 1, 1)
     assert topic not in await changes_until(pool, decoder, other)
     client.delete(other)
     assert topic not in await changes_until(pool, decoder, other)
     assert other not in {state.name for state in (await whole(pool, decoder)).changed}
+    client.delete(topic)
 
 
 async def test_metadata_has_authorized_operations_for_a_known_topic_and_an_error_for_an_unknown_one(
