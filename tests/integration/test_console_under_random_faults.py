@@ -45,7 +45,7 @@ MIN_ATTEMPTS: Final = 2
 """One read can use up the time, and still catch a half-drawn screen or a broker that has just resumed."""
 PAUSE_S: Final = 6.0
 """How long the console's process is suspended, which is longer than it takes to report a silent broker."""
-MIN_UP_S: Final = 4.0
+FLAP_HOLD_S: Final = 4.0
 """How long a broker stays in each state while it flaps. ktui counts no drop within three seconds of a return."""
 FAULTS: Final = (FaultAction.KILL, FaultAction.HANG)
 TOPICS: Final = {"single": (1, 1), "lenient": (2, 1), "strict": (2, 2), "usual": (3, 2)}
@@ -176,6 +176,8 @@ def disturb_replication(drill: Drill, real: Real) -> None:
         )
         real.wait_for_replicas("moving", {0: {leader, target, victim.id}})
         truth.adding, truth.held_back = {"moving": {target}}, {"moving": {target}}
+    # It is killed twice. ktui may miss a controller's own drop, because there is briefly no controller.
+    counted_kills = 1 if truth.controller() == victim.id else 2
     with drill.custom_step(f"kill {victim.name}, and delete a topic that has a replica there"):
         truth.inject(FaultAction.KILL, victim.name)
         truth.settle()
@@ -188,13 +190,11 @@ def disturb_replication(drill: Drill, real: Real) -> None:
         truth.settle()
         truth.inject(FaultAction.RESTART, victim.name)
     with drill.custom_step(f"let {victim.name} flap"):
-        for action in (FaultAction.HANG, FaultAction.RESUME) * (
-            FLAPPING_DROPS - 2
-        ):  # It has been killed twice.
+        for action in (FaultAction.HANG, FaultAction.RESUME) * (FLAPPING_DROPS - counted_kills):
             truth.inject(action, victim.name)
             truth.settle()
             wait_for_broker_count(drill, len(truth.running(truth.brokers)))
-            time.sleep(MIN_UP_S)
+            time.sleep(FLAP_HOLD_S)
         truth.flapping = victim.id
 
 
