@@ -20,6 +20,7 @@ import pytest
 
 from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections import socket_opener
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
@@ -133,12 +134,14 @@ async def test_proxy_credentials_are_sent_and_never_displayed(proxy: type[Socks 
 
 @pytest.mark.parametrize("scheme", ["socks5", "http"])
 async def test_error_explains_why_the_connection_to_the_proxy_failed(
-    scheme: str,
+    scheme: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     broker = Address("b.invalid", 9092)
     assert ": connection refused" in (await refusal(f"{scheme}://{closed_port()}", broker)).reason
-    with black_hole() as silent:
-        assert "did not respond" in (await refusal(f"{scheme}://{silent.address}", broker, 0.5)).reason
+    with black_hole() as silent, monkeypatch.context() as patch:
+        # The proxy's share of the timeout must expire well before the whole, even on a busy machine.
+        patch.setattr(socket_opener, "_TUNNEL_TIMEOUT_SHARE", 0.025)
+        assert "did not respond" in (await refusal(f"{scheme}://{silent.address}", broker)).reason
     with web_server() as web:
         reason = (await refusal(f"{scheme}://{web.address}", broker)).reason
         assert "is not a SOCKS5 proxy" in reason or "HTTP 400 Bad Request" in reason

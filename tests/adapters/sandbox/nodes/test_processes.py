@@ -50,7 +50,11 @@ def test_sandbox_detects_when_a_process_is_suspended_or_resumed_or_terminated(
     )
     processes.send_signal(sleeper, signal.SIGTERM)
     assert processes.wait_until_gone(sleeper, PROCESS_PATIENCE_S)
-    assert processes.identify(sleeper.pid) is None
+    # A zombie counts as gone, and keeps its PID until the next check reaps it.
+    assert processes.wait_for_condition(
+        lambda: processes.process_state(sleeper) is ProcessState.GONE and not processes.identify(sleeper.pid),
+        PROCESS_PATIENCE_S,
+    )
 
 
 def test_sandbox_does_not_kill_an_unrelated_process_that_reuses_a_server_pid(
