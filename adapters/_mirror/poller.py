@@ -15,6 +15,7 @@ from ktui.adapters._mirror.heartbeats import follow_heartbeats, newest_heartbeat
 from ktui.adapters._mirror.incoming import NO_FLOWS, FlowHeartbeat, IncomingFlows
 from ktui.adapters._mirror.standby import CheckpointedGroups, GroupActivity, as_standby, lacks_consumers
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections._gate.activity import Activity, Priority, automatic
 from ktui.adapters.cluster._mirror_topics import MirrorLog, MirrorTopic, flow_topics
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
@@ -26,7 +27,7 @@ from ktui.adapters.records.decoding._mirror_records import FailedTask
 PERIOD_S: Final = 10.0
 _START_DELAY_S: Final = 2.0
 _SLOW_PERIOD_S: Final = 300.0
-"""The interval for a denied read, which brokers log, and for checkpoints that nothing new calls for."""
+"""The interval for checkpoints that nothing new calls for."""
 _RECHECK_PERIOD_S: Final = 60.0
 """The interval for checkpoints that a standby group has passed, normally because MirrorMaker wrote newer ones."""
 _MAX_FAILING_S: Final = 30.0
@@ -49,20 +50,20 @@ class FlowPoller:
         self._heartbeats: dict[MirrorTopic, FlowHeartbeat | None] = {}
         self._task_states = defaultdict[str, LogFollower[LatestRecords]](lambda: LogFollower(LatestRecords))
         self._tasks_read_at: dict[str, float] = {}
-        self._denied_at: dict[MirrorTopic, float] = {}
         self._examined_groups: set[str] = set()
         self._examined_at = -inf
 
-    async def run(self, publish: Callable[[IncomingFlows], None], pause_s: Callable[[], float]) -> None:
-        """Poll until cancelled. `pause_s` returns the time that the user's traffic limit adds to the period."""
+    async def run(self, publish: Callable[[IncomingFlows], None]) -> None:
+        """Poll until cancelled."""
         await asyncio.sleep(_START_DELAY_S)
         while True:
             snapshot = self._snapshot()
             if snapshot.is_loaded:
-                before, self._view = self._view, await self._poll(snapshot.topics)
+                with automatic(Activity(Priority.POLLED_RECORDS)):
+                    before, self._view = self._view, await self._poll(snapshot.topics)
                 if self._view is not before:
                     publish(self._view)
-            await asyncio.sleep(PERIOD_S + pause_s() if snapshot.is_loaded else _START_DELAY_S)
+            await asyncio.sleep(PERIOD_S if snapshot.is_loaded else _START_DELAY_S)
 
     async def _poll(self, topics: TopicMap) -> IncomingFlows:
         if topics is not self._topics:
@@ -81,36 +82,28 @@ class FlowPoller:
     def _topics_of(self, log: MirrorLog) -> list[MirrorTopic]:
         return [topic for topic in self._internal if topic.log is log]
 
-    def _is_denied(self, internal: MirrorTopic) -> bool:
-        return time.monotonic() - self._denied_at.get(internal, -inf) < _SLOW_PERIOD_S
-
-    def _note_error(self, internal: MirrorTopic, error: AdapterError) -> None:
-        if error.kind is FailureKind.DENIED:
-            self._denied_at[internal] = time.monotonic()
-
     async def _read(self, internal: MirrorTopic) -> FlowHeartbeat | None:
         """Return the flow's next state, or None if its topic has no heartbeats."""
         unread = FlowHeartbeat(internal.alias, separator=internal.separator)
-        if self._is_denied(internal):
-            return unread
         before = self._heartbeats.get(internal) or unread
         try:
             return await follow_heartbeats(self._client, before)
         except AdapterError as error:
-            self._note_error(internal, error)
-            return before if time.time() - before.read_at < _MAX_FAILING_S else unread
+            is_recent = time.time() - before.read_at < _MAX_FAILING_S
+            return before if is_recent and error.kind is not FailureKind.DENIED else unread
 
     async def _read_failures(self, internal: MirrorTopic, topics: TopicMap) -> tuple[FailedTask, ...] | None:
         """Return the flow's failed tasks, or None if they are unknown."""
         alias, topic = internal.alias, topics.get(internal.name)
-        if topic is None or self._is_denied(internal):
+        if topic is None:
             return None
         try:
             failures = await read_failures(self._task_states[alias], self._client, topic)
         except AdapterError as error:
-            self._note_error(internal, error)
             is_recent = time.monotonic() - self._tasks_read_at.get(alias, -inf) < _MAX_FAILING_S
-            return self._view.failures.get(alias) if is_recent else None
+            return (
+                self._view.failures.get(alias) if is_recent and error.kind is not FailureKind.DENIED else None
+            )
         self._tasks_read_at[alias] = time.monotonic()
         return failures
 

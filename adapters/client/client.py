@@ -27,6 +27,7 @@ from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
 from ktui.adapters.client.requests.last_write import max_timestamps
 from ktui.adapters.client.requests.list_offsets import list_offsets, replica_end_offsets
+from ktui.adapters.client.requests.metadata._named import read_named_metadata
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
@@ -452,7 +453,7 @@ class KafkaClient:
 
     async def _request_metadata(self, link: Link, topics: Sequence[str]) -> NamedMetadata:
         """Request metadata for these topics, and update the pool's broker addresses from the response."""
-        response = await run_steps(MetadataDecoder().decode_named(await fetch_metadata(link, topics)))
+        response = await read_named_metadata(link, topics)
         self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.header.brokers})
         return response
 

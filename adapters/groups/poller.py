@@ -13,6 +13,7 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections._gate.gate import gate_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
@@ -404,6 +405,7 @@ class GroupPoller:
 
     async def _poll_group_list(self, broker: int) -> None:
         """List the broker's groups, store them, and give newly appeared groups polling priority."""
+        await gate_of(self._pool).take_turn()
         requested_at = time.monotonic()
         groups = await list_groups(self._link(broker), broker)
         if self.view.is_listed and self.cycle_s is None:
@@ -438,6 +440,7 @@ class GroupPoller:
         self, broker: int, groups: list[GroupListing], *, with_members: bool
     ) -> Mapping[str, GroupReport]:
         """Fetch the groups' reports from their coordinator, and trigger a new listing if any group has moved."""
+        await gate_of(self._pool).take_turn()
         reports = await read_groups(
             self._link(broker), groups, self.snapshot().topics, with_members=with_members
         )
@@ -548,6 +551,7 @@ class GroupPoller:
         indexes = range(0 if known is None else known.partition_count)
         search.begin(broker)
         for batch in batches(self._store.coordinated_by(broker), GROUPS_PER_REQUEST):
+            await gate_of(self._pool).take_turn()
             found, reason = await find_topic_consumers(self._link(broker), batch, search.topic, indexes)
             if search is not self._consumer_search:
                 return

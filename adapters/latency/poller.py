@@ -9,6 +9,7 @@ from collections import defaultdict
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.client.connections._gate.gate import gate_of
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError
 from ktui.adapters.latency.activity import ActivityLog
@@ -63,7 +64,8 @@ class LatencyPoller:
         async with asyncio.TaskGroup() as tasks:
             while True:
                 # With a fixed period, the probes could keep missing periodic stalls.
-                await asyncio.sleep(self._period_s() * random.uniform(0.5, 1.5) + self._state.must_wait_s())
+                await asyncio.sleep(self._period_s() * random.uniform(0.5, 1.5))
+                await gate_of(self._state.pool).take_turn()
                 if publish is not None:
                     publish(self.assess())
                 for broker in self._snapshot().brokers:

@@ -164,7 +164,6 @@ class LiveCluster(Generic[Maker]):
             self.pictures.snapshot,
             self.pictures.take_transactions,
             timeout_s=self.target.timeout_s,
-            must_wait_s=self.poll.state.must_wait_s,
         )
 
     @cached_property
@@ -195,7 +194,7 @@ class LiveCluster(Generic[Maker]):
 
         client = KafkaClient(self.pool, timeout_s=self.target.timeout_s)
         poller = FlowPoller(client, self.pictures.snapshot, lambda: self.groups.view)
-        await poller.run(self.pictures._take_flows, self.poll.state.must_wait_s)
+        await poller.run(self.pictures._take_flows)
 
     async def _state_times(self, connectors: Sequence[Connector]) -> Mapping[InstanceId, float] | None:
         """Read when each connector and task entered its current state, or return None until the topics are loaded."""
@@ -389,13 +388,15 @@ def _controller_pool(target: ConnectionConfig, brokers: BrokerPool) -> BrokerPoo
     security = target.security_for_controllers()
     if security is None:
         return brokers
-    return BrokerPool(
+    controllers = BrokerPool(
         (),
         connector=brokers.opener_for(security),
         identity=brokers.identity,
         connect_timeout_s=target.timeout_s,
         network=brokers.network,
     )
+    controllers._gate = brokers._gate
+    return controllers
 
 
 def _create_state_publisher() -> StatePublisher:

@@ -127,7 +127,8 @@ class Feed:
         self._call_on_loop(self.cluster.poll.rates.pin, topics)
 
     def refresh(self) -> None:
-        """Poll everything immediately."""
+        """Poll everything immediately, including what was denied."""
+        self._call_on_loop(self.cluster.pool._gate.forget_refusals)
         for source in self.cluster.sources:
             self._call_on_loop(source.refresh)
         self._call_on_loop(self.cluster.groups.refresh)

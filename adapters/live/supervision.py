@@ -9,6 +9,7 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import Final
 
+from ktui.adapters.client.connections._gate.activity import automatic
 from ktui.adapters.cluster.events import SourceName, SourceState, Stamp
 from ktui.adapters.cluster.source import ClusterSource, EventSink
 from ktui.adapters.common.errors import AdapterError
@@ -48,13 +49,14 @@ async def _keep_running(
 ) -> None:
     """Run a coroutine function forever, restarting it with jittered exponential backoff.
 
-    `report` receives the reason after each failure, and None before each restart.
+    `report` receives the reason after each failure, and None before each restart. All requests count as automatic.
     """
     delay_s = pause_s
     while True:
         started = time.monotonic()
         try:
-            await run()
+            with automatic():
+                await run()
             reason = "stopped unexpectedly"
         except AdapterError as error:
             reason = str(error)

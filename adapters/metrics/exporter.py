@@ -65,9 +65,8 @@ class MetricsExporter:
         """Whether the cluster has ever exceeded the limit. It is never reset, or the series of a borderline
         cluster would flap.
         """
-        poll_state = cluster.poll.state
         self._offsets = OffsetRangePoller(
-            cluster.pool, lambda: cluster.pictures.snapshot().topics, poll_state.must_wait_s, interval_s
+            cluster.pool, lambda: cluster.pictures.snapshot().topics, interval_s=interval_s
         )
         self.page: CompressedPage = {}
         self._topics = TopicMap.of(())

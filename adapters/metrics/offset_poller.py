@@ -10,6 +10,7 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.connections._gate.gate import gate_of
 from ktui.adapters.cluster.partitions import partitions_by_leader
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
@@ -36,14 +37,14 @@ class _LeaderResponse(NamedTuple):
 class OffsetRangePoller:
     """A poller of the start and end offsets of all partitions.
 
-    `must_wait_s` returns the seconds until the user's traffic limit allows more requests.
+    `must_wait_s` returns a pause in seconds, in addition to any that the traffic limit requires.
     """
 
     def __init__(
         self,
         pool: OffsetsLinks,
         topics: Callable[[], TopicMap],
-        must_wait_s: Callable[[], float],
+        must_wait_s: Callable[[], float] = lambda: 0.0,
         interval_s: float = PERIOD_S,
     ) -> None:
         self._pool = pool
@@ -87,6 +88,7 @@ class OffsetRangePoller:
                     else _CHECK_INTERVAL_S
                 )
                 await asyncio.sleep(self._must_wait_s())
+                await gate_of(self._pool).take_turn()
 
     async def _poll_leader(self, leader: int, parts: Parts) -> None:
         """Fetch and store the offset ranges from one leader, or mark the leader as unresponsive."""

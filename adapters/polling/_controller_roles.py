@@ -12,7 +12,7 @@ from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.cluster.events import QuorumObserved
 from ktui.adapters.cluster.model import Quorum
 from ktui.adapters.cluster.problems._quorum_replicas import has_vacancy, with_combined_observers
-from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 ROLES: Final = "process.roles"
@@ -64,12 +64,10 @@ class ControllerRolesPoller(Poller):
             self.state.sink([QuorumObserved(self.state.stamp(), self.with_roles(self._quorum))])
 
     async def _read(self, broker: int, directory_id: str | None) -> bool:
-        """Store and return whether a broker is a controller. A broker that does not respond is tried again later."""
+        """Store and return whether a broker is a controller. A broker that fails is tried again later."""
         link = self.state.pool.link(broker, Lane.BULK, timeout_s=QUICK_TIMEOUT_S)
         try:
             configs = await describe_broker_configs(link, broker, keys=(ROLES,))
-        except AuthorizationError:
-            configs = {}
         except AdapterError:
             return False
         is_controller = self._is_controller[broker, directory_id] = bool(has_controller_role(configs))

@@ -18,8 +18,7 @@ from ktui.adapters.client._confirmation.comparison import Comparison
 from ktui.adapters.client._confirmation.model import BrokerView
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
-from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.requests.metadata._named import read_named_metadata
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.cluster.topics import Topic, TopicMap
@@ -46,8 +45,7 @@ _SAMPLED_BROKERS: Final = 3
 async def read_view(pool: BrokerPool, address: Address, names: Sequence[str] = ()) -> BrokerView | None:
     """Return the metadata at an address, or None without a response. Its broker is None unless it lists itself."""
     try:
-        raw = await fetch_metadata(pool.link(address, Lane.READ, timeout_s=PROBE_TIMEOUT_S), names)
-        metadata = await run_steps(MetadataDecoder().decode_named(raw))
+        metadata = await read_named_metadata(pool.link(address, Lane.READ, timeout_s=PROBE_TIMEOUT_S), names)
     except AdapterError:
         return None
     own = [each.id for each in metadata.header.brokers if Address(each.host, each.port) == address]

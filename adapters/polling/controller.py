@@ -123,7 +123,7 @@ class ControllerPoller(Poller):
 
     def period_s(self) -> float:
         is_searching = self.state.mode is Mode.KRAFT and self._preferred_node is None
-        return SEARCH_PERIOD_S if is_searching else PERIOD_S
+        return SEARCH_PERIOD_S if is_searching and not self._is_denied() else PERIOD_S
 
     async def run(self) -> None:
         """Poll until cancelled, then cancel the pending requests."""

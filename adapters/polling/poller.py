@@ -12,6 +12,9 @@ from math import ceil
 from time import monotonic
 from typing import Final
 
+from ktui.adapters.client.connections._gate.activity import Activity, Priority, automatic
+from ktui.adapters.client.connections._gate.budget import TrafficBudget
+from ktui.adapters.client.connections._gate.gate import gate_of
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.lane_connection import LaneTraffic
@@ -27,8 +30,6 @@ from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
 
-POLLED_LANES: Final = frozenset({Lane.READ, Lane.WHOLE, Lane.FORWARD, Lane.BULK, Lane.LOG_DIRS, Lane.OFFSETS})
-"""The lanes that polling uses."""
 
 BEAT_S: Final = 1.0
 """The tick to which polls are aligned, so that those due in the same second share a wake-up and a state update."""
@@ -36,8 +37,6 @@ LATE_S: Final = 0.1
 """The tolerance for a poll that starts late on a busy event loop."""
 QUICK_TIMEOUT_S: Final = 2.0
 """The timeout for a request that a node serves from memory."""
-BURST_WINDOW_S: Final = 5.0
-"""The number of seconds of unspent traffic budget that can accumulate."""
 
 
 @method_aliases(
@@ -104,8 +103,12 @@ class PollState:
     """Whether ktui's own failure to reach ZooKeeper is no evidence: a broker reaches it, or is yet to be asked."""
 
     def __post_init__(self) -> None:
+        gate = gate_of(self.pool)
+        gate.named_controllers = frozenset(self.target.bootstrap_controllers)
         if self.target.traffic_bytes_per_s is not None:
             self.allowance = TrafficLimiter(self.target.traffic_bytes_per_s)
+        if self.allowance is not None:
+            gate.budget = self.allowance._budget
 
     @property
     def may_rest(self) -> bool:
@@ -119,15 +122,7 @@ class PollState:
 
     def must_wait_s(self) -> float:
         """Return the seconds to pause in order to stay within the user's traffic limit."""
-        if self.allowance is None:
-            return 0.0
-        return self.allowance.wait_s(
-            sum(
-                traffic.bytes_sent + traffic.bytes_received
-                for lane, traffic in self.traffic()
-                if lane in POLLED_LANES
-            )
-        )
+        return gate_of(self.pool).wait_s()
 
     @property
     def expected_cluster_id(self) -> str | None:
@@ -211,7 +206,7 @@ class Poller(ABC):
     """The name of the polled data in faults."""
     where: str = "cluster"
     is_vital: bool = False
-    """Whether the poll ignores the user's traffic limit, because it is small and everything else depends on it."""
+    """Whether this is a liveness poll, which never waits for the traffic limit. The package's docstring lists them."""
     repeats: bool = True
     """Whether to poll again after a success without being hurried."""
 
@@ -256,6 +251,14 @@ class Poller(ABC):
 
     async def run(self) -> None:
         """Poll repeatedly until cancelled. The first poll that gets no response is retried at once, on another node."""
+        # A command waits only between polls, so that the limit cannot cost it a result.
+        is_exempt = self.is_vital or not self.state.scope.follows_changes
+        activity = Activity(Priority.EXEMPT if is_exempt else Priority.NORMAL)
+        activity.grant_turn()
+        with automatic(activity):
+            await self._poll_forever()
+
+    async def _poll_forever(self) -> None:
         has_failed = False
         waiting: list[asyncio.Event] = []
         while True:
@@ -287,7 +290,7 @@ class Poller(ABC):
             _release(waiting)
             self.first_round.set()
             if not self.is_vital:
-                await asyncio.sleep(self.state.must_wait_s())
+                await gate_of(self.state.pool).take_turn()
             await self._sleep_unless_hurried(
                 next_poll_time(started, self.period_s() * self.state.pace) - time.monotonic()
             )
@@ -324,16 +327,11 @@ class TrafficLimiter:
     """A token bucket that limits polling traffic to an average number of bytes per second, sent plus received."""
 
     def __init__(self, bytes_per_s: float, *, clock: Callable[[], float] = monotonic) -> None:
-        self._bytes_per_s = bytes_per_s
-        self._clock = clock
-        self._updated_at = clock()
-        self._balance = bytes_per_s * BURST_WINDOW_S
+        self._budget = TrafficBudget(bytes_per_s, clock=clock)
         self._total_bytes = 0
 
     def wait_s(self, moved: int) -> float:
         """Return the seconds to pause before the next request, given the total bytes `moved` so far."""
-        now = self._clock()
-        earned = self._balance + (now - self._updated_at) * self._bytes_per_s
-        self._balance = min(earned, self._bytes_per_s * BURST_WINDOW_S) - (moved - self._total_bytes)
-        self._updated_at, self._total_bytes = now, moved
-        return max(0.0, -self._balance / self._bytes_per_s)
+        self._budget.spend(moved - self._total_bytes)
+        self._total_bytes = moved
+        return self._budget.debt_s()

@@ -10,8 +10,10 @@ from functools import lru_cache
 from math import inf
 from typing import Final
 
+from ktui.adapters.client.connections._gate.denials import Denials
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.protocol.error_codes import describe_error_code
+from ktui.adapters.client.protocol.error_codes import describe_error_code, error_for_code
 from ktui.adapters.client.requests.metadata.decoder import (
     MetadataDecoder,
     WholeMetadata,
@@ -317,12 +319,14 @@ class VisibleTopicsPoller(Poller):
         if not names or not self._all_topics.first_round.is_set():
             self._last_poll = None
             return
-        raw = await fetch_metadata(self.state.any_broker(Lane.READ), names)
+        denials = Denials(self.state.pool, ApiKey.METADATA, "topic", names)
+        raw = await fetch_metadata(self.state.any_broker(Lane.READ), denials.to_request)
         current = (names, strip_metadata_header(raw), self._all_topics.news)
         if current == self._last_poll:
             self.state.emit()
             return
         metadata = await run_steps(self._decoder.decode_named(raw))
+        denials.record({name: error_for_code(code) for name, code in metadata.topic_errors.items()})
         if self.is_covered:
             return
         if self._last_poll is not None and self._last_poll[0] == names and self._all_topics._is_resting:

@@ -15,8 +15,7 @@ from ktui.adapters.acls.requests.acls import describe_acls
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.requests.describe_producers import ActiveProducer, describe_producers
-from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
-from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.requests.metadata._named import read_named_metadata
 from ktui.adapters.client.requests.transactions import (
     Transaction,
     describe_transactions,
@@ -28,7 +27,6 @@ from ktui.adapters.cluster.coordinator_partition import coordinator_partition
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
-from ktui.adapters.common.steps import run_steps
 from ktui.adapters.transactions.verdict import (
     NOT_QUERIED,
     CoordinatorReport,
@@ -189,8 +187,7 @@ async def _fetch_coordinators(link: Link, topics: Collection[str]) -> tuple[_Lea
     DescribeTransactions silently omits topics that the principal may not describe, so `topics` are checked too.
     """
     try:
-        raw = await fetch_metadata(link, sorted({TRANSACTION_TOPIC, *topics}))
-        metadata = await run_steps(MetadataDecoder().decode_named(raw))
+        metadata = await read_named_metadata(link, sorted({TRANSACTION_TOPIC, *topics}))
     except RequestError as error:
         return error
     for name, code in metadata.topic_errors.items():

@@ -15,6 +15,7 @@ from math import inf
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections._gate.gate import gate_of
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
@@ -72,7 +73,7 @@ class TransactionPoller:
         timeout_s: float,
         must_wait_s: Callable[[], float] = lambda: 0.0,
     ) -> None:
-        """`must_wait_s` returns the seconds until the user's traffic limit allows more requests."""
+        """`must_wait_s` returns a pause in seconds, in addition to any that the traffic limit requires."""
         self.pace = 1.0
         """The factor for the polling period. Values below 1 have no effect."""
         self._pool = pool
@@ -100,6 +101,7 @@ class TransactionPoller:
             is_readable = snapshot.is_loaded and snapshot.brokers_loaded and not snapshot.is_unanswered
             if is_readable and self._due_in_s() <= 0 and not self._lock.locked():
                 await asyncio.sleep(self._must_wait_s())
+                await gate_of(self._pool).take_turn()
                 await self.scan(only_suspects=True)
 
     def _due_in_s(self) -> float:

@@ -11,6 +11,7 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from itertools import compress, count, pairwise
 from operator import itemgetter, lt
 from typing import Final, NamedTuple
@@ -20,6 +21,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, describe_error_code
 from ktui.adapters.client.requests.offsets import wire
+from ktui.adapters.client.requests.offsets._denied_topics import request_offsets
 from ktui.adapters.client.requests.offsets.table import EndOffsets, OffsetRows, decode
 from ktui.adapters.client.types import OffsetSpec, TopicPartition
 from ktui.adapters.cluster.partitions import Column, column, partitions_by_leader
@@ -174,9 +176,8 @@ def _mark_unread(scan: OffsetScan, led: _LedPartitions, reason: str) -> Steps[No
 async def _list_offsets(link: Link, led: _LedPartitions, *, read_committed: bool) -> _RawResponse:
     """Send one ListOffsets request for the latest offsets."""
     version = wire.version_for((await link.versions()).get(wire.API_KEY))
-    body = wire.encode(version, led, read_committed=read_committed)
-    is_flexible = wire.offsets_format(version).is_flexible
-    return _RawResponse(version, await link.request(wire.API_KEY, version, body, is_flexible=is_flexible))
+    encode = partial(wire.encode, version, read_committed=read_committed)
+    return _RawResponse(version, await request_offsets(link, version, list(led), encode))
 
 
 async def _decode(response: _RawResponse) -> EndOffsets:

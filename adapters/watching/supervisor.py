@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.alerts.causes import NO_RESPONSE_YET
+from ktui.adapters.client.connections._gate.activity import automatic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectStep, WrongClusterError
@@ -219,7 +220,8 @@ class ClusterSupervisor:
                     if not is_connected and cluster.poll.state.brokers:
                         is_connected = True
                         edit.cancel()
-                        tasks.create_task(self._companion(cluster))
+                        with automatic():
+                            tasks.create_task(self._companion(cluster))
                     wait_s = self._track_authentication(cluster, wait_s)
                     for worker in workers:
                         worker.sync(time.time())

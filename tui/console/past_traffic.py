@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from concurrent.futures import Future
+from contextlib import nullcontext
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.client.connections._gate.activity import automatic
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.latency.model import NOT_MEASURED
@@ -48,7 +50,8 @@ class PastTrafficSource:
             self._history = self._history or TrafficHistory(cluster.pool, is_diagnosed_slow=self._is_slow)
             wanted = query()
             active = {topic.name for topic in wanted.topics if live.per_s(topic.name)}
-            report(result := await self._history.read(replace(wanted, active_topics=active), report))
+            with automatic() if wanted.is_automatic else nullcontext():
+                report(result := await self._history.read(replace(wanted, active_topics=active), report))
             return result
 
         return self._feed.submit(run)

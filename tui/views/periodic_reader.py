@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
+from functools import partial
 from typing import TYPE_CHECKING, Final, Generic, TypeVar
 
 from textual.widget import Widget
 
+from ktui.adapters.client.connections._gate.activity import Activity, automatic
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError
@@ -28,7 +30,7 @@ class PeriodicReader(Generic[T]):
     """A cache for the result of one request, which is repeated when the owning view finds it out of date.
 
     `value` holds the last successful result. `error` holds the error of the last request, or None if it
-    succeeded.
+    succeeded. The first request, and one after `invalidate` or a refresh, is the user's. Repeats are automatic.
     """
 
     def __init__(
@@ -41,11 +43,13 @@ class PeriodicReader(Generic[T]):
         period_s: float,
         rests: float = 0.0,
         retries: bool = True,
+        is_preview: bool = False,
     ) -> None:
         """Create a reader that runs `ask` on the feed's thread and calls `changed` after each attempt.
 
         `rests` throttles requests that are expensive for brokers: the period is at least `rests` times the
         duration of the last request. Without `retries`, a failed request also waits for the whole period.
+        `is_preview` makes all requests automatic, for data that the user has not asked for.
         """
         self._state = state
         self._owner = owner
@@ -54,6 +58,8 @@ class PeriodicReader(Generic[T]):
         self._period_s = period_s
         self._duration_factor = rests
         self._retries = retries
+        self._is_preview = is_preview
+        self._activity = Activity()
         self._last_duration_s = 0.0
         self._requested_at: float | None = None
         self._refreshes = state.refreshes
@@ -75,6 +81,9 @@ class PeriodicReader(Generic[T]):
             period_s = min(period_s, MAX_RETRY_INTERVAL_S)
         period_s *= max(1.0, state.pace)
         is_refresh_requested = self._refreshes != state.refreshes
+        is_explicit = not self._is_preview and (self._requested_at is None or is_refresh_requested)
+        if is_explicit and self._activity.is_held:
+            self.cancel()  # The user must not wait behind a repeat that the traffic limit holds.
         is_fresh = (
             self._requested_at is not None
             and now - self._requested_at < period_s
@@ -83,10 +92,17 @@ class PeriodicReader(Generic[T]):
         if self._request is not None or is_fresh or state.is_paused or not state.newest.brokers_loaded:
             return
         self._requested_at, self._refreshes = now, state.refreshes
-        self._request = state.feed.submit(self._fetch)
+        self._activity = Activity()
+        self._request = state.feed.submit(
+            self._fetch if is_explicit else partial(self._fetch_automatically, self._activity)
+        )
         self._owner.run_worker(
             self._store_result(self._request), group=f"fresh-{id(self)}", exit_on_error=False
         )
+
+    async def _fetch_automatically(self, activity: Activity, cluster: LiveCluster) -> T:
+        with automatic(activity):
+            return await self._fetch(cluster)
 
     def cancel(self) -> None:
         """Stop the request that is in flight, if any, and make it due again. The value is kept."""
@@ -122,5 +138,6 @@ class PeriodicReader(Generic[T]):
             self.error = error
         finally:
             if self._request is request:  # A cancelled request may already have a successor.
-                self._request, self._last_duration_s = None, self._state.monotonic() - started_at
+                self._request = None
+                self._last_duration_s = self._state.monotonic() - started_at - self._activity.held_s
         self._on_change()

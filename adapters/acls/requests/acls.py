@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.acls.model import ALL_OPERATIONS, AclEntry, AclPatternType, Permission, ResourceKind
+from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -39,12 +40,16 @@ async def describe_acls(link: Link, kind: ResourceKind | None = None) -> tuple[A
         "operation": _ANY,
         "permission_type": _ANY,
     }
-    response = await exchange(link, ApiKey.DESCRIBE_ACLS, request)
-    if response.error_code == ErrorCode.SECURITY_DISABLED:
-        raise _request_error(response.error_code, response.error_message, _READ_PERMISSION)
-    raise_for_code(
-        response.error_code, response.error_message, needs=_READ_PERMISSION, asked=ApiKey.DESCRIBE_ACLS.title
-    )
+    with unless_denied(link, ApiKey.DESCRIBE_ACLS):
+        response = await exchange(link, ApiKey.DESCRIBE_ACLS, request)
+        if response.error_code == ErrorCode.SECURITY_DISABLED:
+            raise _request_error(response.error_code, response.error_message, _READ_PERMISSION)
+        raise_for_code(
+            response.error_code,
+            response.error_message,
+            needs=_READ_PERMISSION,
+            asked=ApiKey.DESCRIBE_ACLS.title,
+        )
     return tuple(
         sorted(
             AclEntry(

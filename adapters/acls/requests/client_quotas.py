@@ -7,6 +7,7 @@ from typing import Any
 
 from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.quota_precedence import Entity
+from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, Fields, exchange, supports
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import raise_for_code
@@ -19,13 +20,14 @@ async def describe_quotas(link: Link) -> tuple[Quota, ...]:
 
     Raises AuthorizationError without DescribeConfigs on Cluster, and NotSupportedError before Kafka 2.6.
     """
-    response = await _exchange(link, ApiKey.DESCRIBE_CLIENT_QUOTAS, {"components": [], "strict": False})
-    raise_for_code(
-        response.error_code,
-        response.error_message,
-        needs="DescribeConfigs on Cluster",
-        asked=ApiKey.DESCRIBE_CLIENT_QUOTAS.title,
-    )
+    with unless_denied(link, ApiKey.DESCRIBE_CLIENT_QUOTAS):
+        response = await _exchange(link, ApiKey.DESCRIBE_CLIENT_QUOTAS, {"components": [], "strict": False})
+        raise_for_code(
+            response.error_code,
+            response.error_message,
+            needs="DescribeConfigs on Cluster",
+            asked=ApiKey.DESCRIBE_CLIENT_QUOTAS.title,
+        )
     quotas = [
         Quota(
             {

@@ -12,6 +12,7 @@ from dataclasses import field
 from typing import Any, Final
 
 from ktui.adapters.acls.model import ScramUser
+from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, raise_for_code
@@ -35,11 +36,14 @@ async def describe_scram_users(link: Link, names: Sequence[str] = ()) -> tuple[S
     Raises AuthorizationError without Describe on Cluster.
     """
     # An empty array and null both mean all users, but with null a 4.4 broker that denies access never responds.
-    response = await _exchange(
-        link, ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, {"users": [{"name": name} for name in names]}
-    )
-    api_name = ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS.title
-    raise_for_code(response.error_code, response.error_message, needs="Describe on Cluster", asked=api_name)
+    with unless_denied(link, ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS):
+        response = await _exchange(
+            link, ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, {"users": [{"name": name} for name in names]}
+        )
+        api_name = ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS.title
+        raise_for_code(
+            response.error_code, response.error_message, needs="Describe on Cluster", asked=api_name
+        )
     for result in response.results if names else ():
         # Ignoring any other error would make the user appear not to exist.
         if result.error_code != ErrorCode.RESOURCE_NOT_FOUND:

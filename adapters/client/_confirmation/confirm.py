@@ -18,13 +18,12 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.network_meter import NetworkMeter
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.cluster_id import _brokers_named_at_verification
-from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata
-from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.requests.metadata._named import read_named_metadata
+from ktui.adapters.client.requests.metadata.decoder import NamedMetadata
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.concurrency import _in_background
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.steps import run_steps
 
 T = TypeVar("T")
 
@@ -184,7 +183,7 @@ class MetadataCheck:
         return self._view(await self._read(link), address)
 
     async def _read(self, link: Link) -> NamedMetadata:
-        return await run_steps(MetadataDecoder().decode_named(await fetch_metadata(link, self._names)))
+        return await read_named_metadata(link, self._names)
 
     def _view(self, metadata: NamedMetadata, address: Address | None) -> BrokerView:
         self._ids |= {Address(broker.host, broker.port): broker.id for broker in metadata.header.brokers}

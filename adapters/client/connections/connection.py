@@ -194,6 +194,18 @@ class ConnectionOpener:
         except _TokenExpiredError:
             return await attempt(may_renew_token=False)
 
+    async def _check_port(self, address: Address, timeout_s: float) -> None:
+        """Open a socket, and close it without sending anything. Raises ConnectError."""
+        progress = CURRENT_DIAL.get(DialProgress())
+        try:
+            async with asyncio.timeout(timeout_s):
+                opening, *_ = await self.openings.attempts_for(address, timeout_s)
+                (await opening(progress)).close()
+        except TimeoutError:
+            raise self.openings.timeout_error(address, progress.step, timeout_s) from None
+        except TRANSPORT_ERRORS as error:
+            raise self._connect_error(address, error, progress.step, None) from None
+
     async def _reload_credentials(self, address: Address, timeout_s: float) -> None:
         """Reload the credentials from their file after a rejection. Raises ConnectError on timeout."""
         before = self.security

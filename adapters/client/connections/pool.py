@@ -13,6 +13,8 @@ from weakref import WeakSet
 
 from ktui.adapters.authentication.certificate_validity import CertificateValidity
 from ktui.adapters.authentication.security import PLAINTEXT, Security
+from ktui.adapters.client.connections._gate.gate import RequestGate
+from ktui.adapters.client.connections._gate.handshakes import unless_mismatched
 from ktui.adapters.client.connections._pipeline import MIN_ROUND_TRIP_S
 from ktui.adapters.client.connections._stale_brokers import StaleBrokers
 from ktui.adapters.client.connections.any_broker import PreferredEndpoints
@@ -83,6 +85,7 @@ class BrokerPool:
         self._opened: WeakSet[Connection] = WeakSet()
         """Includes connections that no lane holds yet, because their callers have not resumed."""
         self._is_closed = False
+        self._gate = RequestGate()
         self.guard = BlockingGuard()
         self.choice = PreferredEndpoints(
             known=lambda: self._endpoints_for(self._known.values()),
@@ -157,6 +160,7 @@ class BrokerPool:
         )
         other.shares_connections = self.shares_connections
         other._policy.borrow = partial(self._hand_over, other)
+        other._gate = self._gate
         other.learn(self._known)
         other.choice._stale = self.choice._stale
         other.guard.read_registrations = self.guard.read_registrations
@@ -251,6 +255,7 @@ class BrokerPool:
         self._known = MappingProxyType({})
         self._last_addresses.clear()
         self._tried.clear()
+        self._gate.forget_refusals()
         self.choice._stale = StaleBrokers()
 
     def opener_for(self, security: Security) -> ConnectionOpener:
@@ -305,9 +310,10 @@ class BrokerPool:
         return self._known
 
     def retry_now(self, node: int | Address | None = None) -> None:
-        """End the reconnect backoff of one node. Without a node, end it for all, even after a rejected login."""
+        """End the reconnect backoff of one node. Without a node, end it for all, even after a refusal."""
         if node is None:
             self._connector.retry_now()
+            self._gate.forget_refusals()
             for endpoint in self._endpoints.values():
                 endpoint.back_off.reset()
         elif (address := self.address_of(node)) is not None and address in self._endpoints:
@@ -407,7 +413,7 @@ class BrokerPool:
         """Open a verified connection in a task that `close` can cancel. Raises NoResponseError if the pool closes."""
         if self._is_closed:
             raise NoResponseError(f"{address}: the connections were closed")
-        dial = asyncio.create_task(self._connect_and_verify(address, timeout_s))
+        dial = asyncio.create_task(self._dial(address, timeout_s))
         self._dials.add(dial)
         dial.add_done_callback(self._dials.discard)
         try:
@@ -420,9 +426,22 @@ class BrokerPool:
                 raise NoResponseError(f"{address}: the connections were closed") from None
             raise
 
+    def _is_broker(self, address: Address) -> bool:
+        return address in self._bootstrap or address in self._last_addresses.values()
+
+    async def _dial(self, address: Address, timeout_s: float) -> Connection:
+        """Open a verified connection, unless it leads to a discovered controller that speaks another protocol."""
+        connect = partial(self._connect_and_verify, address, timeout_s)
+        was_reached = address in self._endpoints and self._endpoints[address].was_reached
+        if was_reached or self._is_broker(address) or address in self._gate.named_controllers:
+            return await connect()
+        return await unless_mismatched(
+            self._gate.mismatches, address, connect, lambda: self._connector._check_port(address, timeout_s)
+        )
+
     async def _connect_and_verify(self, address: Address, timeout_s: float) -> Connection:
         """Open a connection and verify its cluster ID."""
-        is_broker = address in self._bootstrap or address in self._last_addresses.values()
+        is_broker = self._is_broker(address)
         connection: Connection | None = None
         EARLY_REQUEST.set(self.identity._early_request if self.identity and is_broker else None)
         try:
@@ -450,6 +469,7 @@ class NodeLink:
         self, pool: BrokerPool, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool
     ) -> None:
         self._pool = pool
+        self._gate = pool._gate
         self._node = node
         self._lane = lane
         self._timeout_s = timeout_s
@@ -459,6 +479,12 @@ class NodeLink:
     def address(self) -> Address | None:
         """The node's address, or None if the broker is unknown."""
         return self._pool.address_of(self._node)
+
+    @property
+    def _controller_address(self) -> Address | None:
+        """The node's address, or None if it is a broker."""
+        node = self._node
+        return node if isinstance(node, Address) and not self._pool._is_broker(node) else None
 
     @property
     def round_trip_s(self) -> float:
@@ -482,6 +508,10 @@ class NodeLink:
             raise self._pool.explain(failure, self._node) from None
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
+        send = partial(self._send, api_key, version, body, is_flexible=is_flexible)
+        return await self._gate.send(self._lane, len(body), send)
+
+    async def _send(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         call = LaneRequest(
             api_key,
             version,
@@ -514,6 +544,7 @@ class AnyLink:
 
     def __init__(self, pool: BrokerPool, lane: Lane, *, timeout_s: float, is_urgent: bool) -> None:
         self._pool = pool
+        self._gate = pool._gate
         self._choice = pool.choice
         self._lane = lane
         self._timeout_s = timeout_s
@@ -532,6 +563,10 @@ class AnyLink:
         )
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
+        send = partial(self._send, api_key, version, body, is_flexible=is_flexible)
+        return await self._gate.send(self._lane, len(body), send)
+
+    async def _send(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         deadline = _deadline(self._timeout_s)
         call = LaneRequest(
             api_key,

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
+from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final
+
+from ktui.adapters.client.connections._gate.activity import working_time
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.connection import Connection
@@ -51,6 +53,16 @@ async def sliding_timeout(deadline: Callable[[], float]) -> AsyncIterator[None]:
             del check
 
 
+def working_timeout_at(deadline: float) -> AbstractAsyncContextManager[None]:
+    """Like `asyncio.timeout_at` for a deadline in `working_time`, so that waiting at the gate does not count."""
+
+    def due_at() -> float:
+        left_s = deadline - working_time()
+        return asyncio.get_running_loop().time() + max(left_s, RECHECK_S) if left_s > 0 else 0.0
+
+    return sliding_timeout(due_at)
+
+
 class ResponseDeadline:
     """The deadline of a request that is sent now. It moves while bytes arrive, up to an overall bound."""
 
@@ -87,18 +99,20 @@ class _Budget:
     def __init__(self, seconds: float, network: NetworkMeter | None) -> None:
         self.network = network
         self._seconds = seconds
-        self._started_at = self._checked_at = asyncio.get_running_loop().time()
+        self._started_at = self._checked_at = working_time()
         self._spent_s = 0.0
 
     def next_check(self) -> float:
         """Charge the time since the last call, and return when to call again, or a past time if none is left."""
-        now, network = asyncio.get_running_loop().time(), self.network
+        now, network = working_time(), self.network
         if network is None or not network.is_busy:
             self._spent_s += min(now - self._checked_at, _PAUSE_S)
         self._checked_at = now
         allowed_s = self._seconds + (0.0 if network is None else network.connect_allowance_s())
         left_s = min(allowed_s - self._spent_s, self._started_at + _MAX_STRETCH * allowed_s - now)
-        return now + min(left_s, RECHECK_S) if left_s > 0.001 else self._started_at
+        return (
+            asyncio.get_running_loop().time() + min(left_s, RECHECK_S) if left_s > 0.001 else self._started_at
+        )
 
 
 _BUDGETS: ContextVar[tuple[_Budget, ...]] = ContextVar("_BUDGETS", default=())
@@ -106,7 +120,7 @@ _BUDGETS: ContextVar[tuple[_Budget, ...]] = ContextVar("_BUDGETS", default=())
 
 @asynccontextmanager
 async def network_timeout(seconds: float, network: NetworkMeter | None = None) -> AsyncIterator[None]:
-    """Like `asyncio.timeout`, but allow for distance, and stop the clock during logins and downloads.
+    """Like `asyncio.timeout`, but allow for distance, and stop the clock for logins, downloads and the gate.
 
     Pass `network` if the block waits for requests that other tasks send. Otherwise its first request supplies it.
     """

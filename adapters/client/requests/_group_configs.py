@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
@@ -21,14 +22,15 @@ async def describe_group_configs(
         "include_synonyms": include_documentation,
         "include_documentation": include_documentation,
     }
-    response = await exchange(link, ApiKey.DESCRIBE_CONFIGS, request)
-    if not response.results:
-        raise ProtocolError(f"DescribeConfigs: the response does not include group {name}")
-    result = response.results[0]
-    # No version of the request announces the resource type, so older brokers reject it as invalid.
-    if result.error_code == ErrorCode.INVALID_REQUEST or not (result.error_code or result.configs):
-        raise NotSupportedError("Group configs require Kafka 4.0 or later.")
-    if result.error_code:
-        needs = f"DescribeConfigs on group {name}"
-        raise error_for_code(result.error_code, result.error_message, needs=needs)
+    with unless_denied(link, ApiKey.DESCRIBE_CONFIGS, "group", name):
+        response = await exchange(link, ApiKey.DESCRIBE_CONFIGS, request)
+        if not response.results:
+            raise ProtocolError(f"DescribeConfigs: the response does not include group {name}")
+        result = response.results[0]
+        # No version of the request announces the resource type, so older brokers reject it as invalid.
+        if result.error_code == ErrorCode.INVALID_REQUEST or not (result.error_code or result.configs):
+            raise NotSupportedError("Group configs require Kafka 4.0 or later.")
+        if result.error_code:
+            needs = f"DescribeConfigs on group {name}"
+            raise error_for_code(result.error_code, result.error_message, needs=needs)
     return config_values(result.configs)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import raise_for_code
@@ -51,9 +52,10 @@ async def describe_broker_config_entries(
         "include_synonyms": synonyms,
         "include_documentation": documented,
     }
-    response = await exchange(link, ApiKey.DESCRIBE_CONFIGS, request)
-    if not response.results:
-        raise ProtocolError(f"DescribeConfigs: the response does not include broker {broker_id}")
-    result = response.results[0]
-    raise_for_code(result.error_code, result.error_message, needs="DescribeConfigs on Cluster")
+    with unless_denied(link, ApiKey.DESCRIBE_CONFIGS):
+        response = await exchange(link, ApiKey.DESCRIBE_CONFIGS, request)
+        if not response.results:
+            raise ProtocolError(f"DescribeConfigs: the response does not include broker {broker_id}")
+        result = response.results[0]
+        raise_for_code(result.error_code, result.error_message, needs="DescribeConfigs on Cluster")
     return tuple(result.configs)

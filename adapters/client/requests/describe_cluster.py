@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, exchange, supports
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
@@ -12,7 +13,7 @@ from ktui.adapters.client.protocol.error_codes import raise_for_code
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.common.errors import NotSupportedError, RequestError
 from ktui.adapters.common.steps import run_steps
 from ktui.frozen import frozen
 
@@ -100,10 +101,12 @@ async def _describe_controllers(link: Link) -> Any:
         "include_fenced_brokers": False,
     }
     try:
-        response = await exchange(link, ApiKey.DESCRIBE_CLUSTER, request)
-    except NotSupportedError:
+        with unless_denied(link, ApiKey.DESCRIBE_CLUSTER):
+            response = await exchange(link, ApiKey.DESCRIBE_CLUSTER, request)
+            raise_for_code(response.error_code)
+    except (NotSupportedError, RequestError):
         return None
-    return None if response.error_code else response
+    return response
 
 
 async def _describe_with_metadata(link: Link, *, include_operations: bool) -> ClusterDescription:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.connections._gate.denials import Denials
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import error_for_code
@@ -34,6 +35,19 @@ async def describe_producers(
 
     The link must lead to the partitions' leader. Requires Read on the topics.
     """
+    denials = Denials(link, ApiKey.DESCRIBE_PRODUCERS, "topic", partitions)
+    wanted = {name: partitions[name] for name in denials.to_request}
+    found = {} if denials.covers_all else await _describe(link, wanted)
+    denials.record({name: result for (name, _), result in found.items()})
+    found.update(
+        ((name, index), error) for name, error in denials.remembered.items() for index in partitions[name]
+    )
+    return found
+
+
+async def _describe(
+    link: Link, partitions: Mapping[str, Sequence[int]]
+) -> dict[tuple[str, int], tuple[ActiveProducer, ...] | RequestError]:
     request = {
         "topics": [{"name": name, "partition_indexes": list(indexes)} for name, indexes in partitions.items()]
     }

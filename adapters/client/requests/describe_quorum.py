@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
+from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import (
@@ -46,12 +47,13 @@ async def describe_quorum(link: Link) -> QuorumResponse:
 
     Brokers forward this request to the controller, and hold it for up to a minute while there is none.
     """
-    response = await exchange(link, ApiKey.DESCRIBE_QUORUM, {"topics": [_METADATA_PARTITION]})
-    _raise_for_error(response.error_code, getattr(response, "error_message", None), None)
-    partition = next((part for topic in response.topics for part in topic.partitions), None)
-    if partition is None:
-        raise ProtocolError("DescribeQuorum: the response contains no partition")
-    _raise_for_error(partition.error_code, getattr(partition, "error_message", None), partition)
+    with unless_denied(link, ApiKey.DESCRIBE_QUORUM):
+        response = await exchange(link, ApiKey.DESCRIBE_QUORUM, {"topics": [_METADATA_PARTITION]})
+        _raise_for_error(response.error_code, getattr(response, "error_message", None), None)
+        partition = next((part for topic in response.topics for part in topic.partitions), None)
+        if partition is None:
+            raise ProtocolError("DescribeQuorum: the response contains no partition")
+        _raise_for_error(partition.error_code, getattr(partition, "error_message", None), partition)
     if partition.leader_id < 0:
         raise NotQuorumLeaderError(ErrorCode.LEADER_NOT_AVAILABLE, None, partition.leader_epoch)
     return QuorumResponse(*_parse_quorum(response, partition))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ktui.adapters.client.connections._gate.denials import Denials
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.requests import fetch_wire
@@ -42,6 +43,29 @@ async def fetch_topics(
     link: Link, topics: Sequence[TopicFetch], options: FetchOptions
 ) -> tuple[FetchResponse, dict[TopicPartition, FetchedPartition]]:
     """Fetch from several topics in one request, and return the response and its parts. Raises AdapterError."""
+    denials = Denials(link, fetch_wire.API_KEY, "topic", {topic.name for topic in topics})
+    wanted = [topic for topic in topics if topic.name not in denials.remembered]
+    response, parts = (
+        (FetchResponse(b"", 0, 0, ()), {}) if denials.covers_all else await _send(link, wanted, options)
+    )
+    denials.record({name: fetch_error(name, part.error) for (name, _), part in parts.items() if part.error})
+    denied = {
+        (topic.name, part.partition): _failed_partition(part.partition, error.code)
+        for topic in topics
+        if (error := denials.remembered.get(topic.name))
+        for part in topic.partitions
+    }
+    return response._replace(parts=(*response.parts, *denied.values())), parts | denied
+
+
+def _failed_partition(index: int, code: int) -> FetchedPartition:
+    unknown = fetch_wire.NOTHING
+    return FetchedPartition(index, code, unknown, unknown, unknown, (), unknown, 0, 0)
+
+
+async def _send(
+    link: Link, topics: Sequence[TopicFetch], options: FetchOptions
+) -> tuple[FetchResponse, dict[TopicPartition, FetchedPartition]]:
     offered = (await link.versions()).get(fetch_wire.API_KEY)
     version = fetch_wire.version_for(offered, has_topic_id=all(topic.id is not None for topic in topics))
     body = fetch_wire.encode_topics(version, topics, options)

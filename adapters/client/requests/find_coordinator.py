@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import raise_for_code
@@ -21,8 +22,9 @@ async def find_coordinator(link: Link, group: str, key_type: CoordinatorType = C
     is_group = key_type is CoordinatorType.GROUP
     request = {"key": group, "coordinator_keys": [group], "key_type": int(key_type)}
     lowest = 0 if is_group else _FIRST_WITH_KEY_TYPE
-    response = await exchange(link, ApiKey.FIND_COORDINATOR, request, lowest=lowest, highest=_HIGHEST)
-    (coordinator,) = getattr(response, "coordinators", (response,))
-    needs = f"Describe on {'group' if is_group else 'transactional ID'} {group}"
-    raise_for_code(coordinator.error_code, getattr(coordinator, "error_message", None), needs=needs)
+    with unless_denied(link, ApiKey.FIND_COORDINATOR, "group" if is_group else "transactional ID", group):
+        response = await exchange(link, ApiKey.FIND_COORDINATOR, request, lowest=lowest, highest=_HIGHEST)
+        (coordinator,) = getattr(response, "coordinators", (response,))
+        needs = f"Describe on {'group' if is_group else 'transactional ID'} {group}"
+        raise_for_code(coordinator.error_code, getattr(coordinator, "error_message", None), needs=needs)
     return int(coordinator.node_id)

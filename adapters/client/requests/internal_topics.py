@@ -11,8 +11,7 @@ from typing import Final
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
-from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
-from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.requests.metadata._named import read_named_metadata
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC
 
 REPLICATION_SETTINGS: Final[Mapping[str, str]] = {
@@ -48,7 +47,7 @@ async def uncreatable_topics(
     if not reasons:
         return {}
     # Old brokers create any internal topic that a Metadata request names, so name only those for which that fails.
-    response = await run_steps(MetadataDecoder().decode_named(await fetch_metadata(link, list(reasons))))
+    response = await read_named_metadata(link, list(reasons))
     return {topic: reason for topic, reason in reasons.items() if response.topic_errors.get(topic) in _ABSENT}
 
 

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Final
 
+from ktui.adapters.client.connections._gate.denials import Denials
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import error_for_code
@@ -38,17 +39,19 @@ async def list_offsets(
     If `at` is a timestamp in ms, the result is the first offset at or after it, or -1 if the broker found none.
     With `reads_committed`, the latest offset is the last stable offset.
     """
+    denials = Denials(link, ApiKey.LIST_OFFSETS, "topic", partitions)
     request = {
         "replica_id": replica_id,
         "isolation_level": _READ_COMMITTED if reads_committed else _READ_UNCOMMITTED,
         "topics": [
             {"name": name, "partitions": [{"partition_index": i, "timestamp": int(at)} for i in indexes]}
             for name, indexes in partitions.items()
+            if name not in denials.remembered
         ],
         "timeout": _REMOTE_TIMEOUT,
     }
     response = await exchange(link, ApiKey.LIST_OFFSETS, request)
-    return {
+    found: dict[str, dict[int, int | RequestError]] = {
         topic.name: {
             part.partition_index: error_for_code(part.error_code, needs=f"Describe on topic {topic.name}")
             if part.error_code
@@ -57,6 +60,10 @@ async def list_offsets(
         }
         for topic in response.topics
     }
+    denials.record({name: next(iter(results.values()), None) for name, results in found.items()})
+    for name, error in denials.remembered.items():
+        found[name] = dict.fromkeys(partitions[name], error)
+    return found
 
 
 async def replica_end_offsets(

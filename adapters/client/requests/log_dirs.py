@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import Final
 
+from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, get_codec, negotiate_version
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import (
@@ -64,8 +65,11 @@ async def describe_log_dirs(link: Link, partitions: Mapping[str, Sequence[int]] 
     topics = None
     if partitions is not None:
         topics = [{"topic": name, "partitions": list(indexes)} for name, indexes in partitions.items()]
-    data = await link.request(api, version, codec.encode({"topics": topics}), is_flexible=codec.is_flexible)
-    return await run_steps(decode_log_dirs(data, version))
+    with unless_denied(link, api):
+        data = await link.request(
+            api, version, codec.encode({"topics": topics}), is_flexible=codec.is_flexible
+        )
+        return await run_steps(decode_log_dirs(data, version))
 
 
 def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:

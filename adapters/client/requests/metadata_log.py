@@ -16,6 +16,7 @@ from datetime import timedelta
 from types import SimpleNamespace
 from typing import Any, Final
 
+from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, Fields
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import (
@@ -42,8 +43,9 @@ from ktui.adapters.client.protocol.plain_messages import (
     struct_of,
 )
 from ktui.adapters.client.protocol.primitive_types import decoding
+from ktui.adapters.client.requests.api_versions import ping
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NotSupportedError, ProtocolError, RequestError
+from ktui.adapters.common.errors import AuthorizationError, NotSupportedError, ProtocolError, RequestError
 from ktui.frozen import frozen
 
 NO_NODE_ID: Final = -1
@@ -281,8 +283,9 @@ async def fetch_log(
         "max_bytes": _MAX_FETCH_BYTES,
         "topics": [{"topic_id": _TOPIC, "partitions": [partition]}],
     }
-    response = await _exchange(link, ApiKey.FETCH, FETCH, request)
-    raise_for_code(response.error_code, needs=PERMISSION)
+    with unless_denied(link, ApiKey.FETCH):
+        response = await _exchange(link, ApiKey.FETCH, FETCH, request)
+        raise_for_code(response.error_code, needs=PERMISSION)
     result = _first_partition(response.topics, "Fetch")
     leader = _parse_leader(result, response)
     _check_partition(result.error_code, leader)
@@ -307,6 +310,9 @@ async def known_leader(link: Link, *, cluster_id: str | None) -> Leader:
         )
     except LeaderMovedError as moved:
         return moved.leader
+    except AuthorizationError:
+        await ping(link)  # A remembered denial does not show that the controller still responds.
+        raise
     return result.leader
 
 

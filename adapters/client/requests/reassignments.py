@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 
+from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import raise_for_code
@@ -26,13 +27,14 @@ async def list_reassignments(link: Link, *, timeout_s: float = 10.0) -> dict[str
     The controller serves this request. Brokers forward it only in KRaft mode.
     """
     request = {"timeout": timedelta(seconds=timeout_s), "topics": None}
-    response = await exchange(link, ApiKey.LIST_PARTITION_REASSIGNMENTS, request)
-    raise_for_code(
-        response.error_code,
-        response.error_message,
-        needs="Describe on Cluster",
-        asked=ApiKey.LIST_PARTITION_REASSIGNMENTS.title,
-    )
+    with unless_denied(link, ApiKey.LIST_PARTITION_REASSIGNMENTS):
+        response = await exchange(link, ApiKey.LIST_PARTITION_REASSIGNMENTS, request)
+        raise_for_code(
+            response.error_code,
+            response.error_message,
+            needs="Describe on Cluster",
+            asked=ApiKey.LIST_PARTITION_REASSIGNMENTS.title,
+        )
     return {
         topic.name: {
             part.partition_index: Reassignment(

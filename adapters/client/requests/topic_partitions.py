@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, Final
 
+from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
@@ -63,12 +64,13 @@ async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
             "response_partition_limit": PARTITIONS_PER_PAGE,
             "cursor": cursor,
         }
-        response = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
-        topic = next((entry for entry in response.topics if entry.name == name), None)
-        if topic is None:
-            raise ProtocolError(f"DescribeTopicPartitions: the response does not include topic {name}")
-        api_name = ApiKey.DESCRIBE_TOPIC_PARTITIONS.title
-        raise_for_code(topic.error_code, needs=f"Describe on topic {name}", asked=api_name)
+        with unless_denied(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, "topic", name):
+            response = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
+            topic = next((entry for entry in response.topics if entry.name == name), None)
+            if topic is None:
+                raise ProtocolError(f"DescribeTopicPartitions: the response does not include topic {name}")
+            api_name = ApiKey.DESCRIBE_TOPIC_PARTITIONS.title
+            raise_for_code(topic.error_code, needs=f"Describe on topic {name}", asked=api_name)
         before = len(rows)
         rows |= {part.partition_index: _parse_partition(part) for part in topic.partitions}
         next_cursor = response.next_cursor

@@ -11,6 +11,7 @@ import struct
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar
 
+from ktui.adapters.client.connections._gate.denials import Denials
 from ktui.adapters.client.connections.codec import ApiKey, negotiate_version
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import error_for_code
@@ -52,16 +53,14 @@ async def fetch_topic_settings(
     link: Link, names: Sequence[str], keys: Sequence[str]
 ) -> TopicSettingsResponse:
     """Return the effective settings of these topics. Settings that are not in `keys` are None."""
-    return decode_response(*await _request(link, names, keys))
+    return TopicSettingsResponse(*await _describe(link, names, keys, _settings))
 
 
 async def fetch_topic_overrides(
     link: Link, names: Sequence[str], keys: Sequence[str]
 ) -> Mapping[str, Mapping[str, ConfigValue] | RequestError]:
     """Return each topic's error, or those of `keys` that are set on the topic itself."""
-    version, response = await _request(link, names, keys)
-    with decoding("DescribeConfigs"):
-        overrides, refusals = _SettingsDecoder(version, response, _overrides).run()
+    overrides, refusals = await _describe(link, names, keys, _overrides)
     return {**overrides, **refusals}
 
 
@@ -69,9 +68,7 @@ async def fetch_parsed_configs(
     link: Link, names: Sequence[str], keys: Sequence[str], parse: Callable[[Mapping[str, str]], S]
 ) -> Mapping[str, S | RequestError]:
     """Return each topic's error, or what `parse` makes of its effective values. Equal values are parsed once."""
-    version, response = await _request(link, names, keys)
-    with decoding("DescribeConfigs"):
-        parsed, refusals = _SettingsDecoder(version, response, lambda entries: parse(_texts(entries))).run()
+    parsed, refusals = await _describe(link, names, keys, lambda entries: parse(_texts(entries)))
     return {**parsed, **refusals}
 
 
@@ -83,22 +80,33 @@ async def fetch_config_values(
     include_documentation: bool = False,
 ) -> Mapping[str, Mapping[str, ConfigValue] | RequestError]:
     """Return each topic's error, or its effective values for `keys` or for all. Equal topics share one mapping."""
-    version, response = await _request(link, names, keys, include_documentation=include_documentation)
-    with decoding("DescribeConfigs"):
-        configs, refusals = _SettingsDecoder(version, response, _values).run()
+    configs, refusals = await _describe(
+        link, names, keys, _values, include_documentation=include_documentation
+    )
     return {**configs, **refusals}
 
 
-async def _request(
-    link: Link, names: Sequence[str], keys: Sequence[str] | None, *, include_documentation: bool = False
-) -> tuple[int, bytes]:
-    """Send DescribeConfigs, and return the negotiated version and the response."""
+async def _describe(
+    link: Link,
+    names: Sequence[str],
+    keys: Sequence[str] | None,
+    build: Callable[[Sequence[_Entry]], S],
+    *,
+    include_documentation: bool = False,
+) -> tuple[dict[str, S], dict[str, RequestError]]:
+    """Send DescribeConfigs, and return what `build` makes of each topic's entries, and the other topics' errors."""
+    denials = Denials(link, API_KEY, "topic", names)
+    if denials.covers_all:
+        return {}, dict(denials.remembered)
     version = await negotiate_version(link, ApiKey.DESCRIBE_CONFIGS, lowest=LOWEST, highest=HIGHEST)
-    body = encode_request(version, names, keys, include_documentation=include_documentation)
+    body = encode_request(version, denials.to_request, keys, include_documentation=include_documentation)
     response = await link.request(API_KEY, version, body, is_flexible=version >= _FLEXIBLE_FROM)
     # let a task that waits for the connection send its request before decoding starts
     await asyncio.sleep(0)
-    return version, response
+    with decoding("DescribeConfigs"):
+        found, refusals = _SettingsDecoder(version, response, build).run()
+    denials.record(refusals)
+    return found, {**refusals, **denials.remembered}
 
 
 def encode_request(

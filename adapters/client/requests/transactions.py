@@ -6,9 +6,10 @@ import asyncio
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final
 
+from ktui.adapters.client.connections._gate.denials import Denials
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, raise_for_code
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code, raise_for_code
 from ktui.frozen import frozen
 
 _MESSAGES: Final[dict[int, str]] = {
@@ -105,7 +106,12 @@ async def may_describe(link: Link, ids: Sequence[str]) -> bool:
     """
     if not ids:
         return True
+    denials = Denials(link, ApiKey.DESCRIBE_TRANSACTIONS, "transactional ID", ids)
+    if denials.remembered:
+        return False
     response = await exchange(link, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": list(ids)})
+    failed = (state for state in response.transaction_states if state.error_code)
+    denials.record({str(state.transactional_id): error_for_code(state.error_code) for state in failed})
     codes = {state.error_code for state in response.transaction_states}
     if ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED in codes:
         return False

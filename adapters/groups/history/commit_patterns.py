@@ -23,7 +23,6 @@ from ktui.adapters.groups.health import (
 )
 from ktui.adapters.groups.history.commits import Commit, Commits
 from ktui.adapters.groups.history.model import GroupLog
-from ktui.adapters.groups.lag import DENIED_RETRY_INTERVAL_S
 from ktui.adapters.groups.model import GroupDetail, LastActive
 
 READ_INTERVAL_S: Final = 1.0
@@ -74,19 +73,14 @@ class CommitPatternReader:
     def __init__(self, pool: BrokerPool, snapshot: Callable[[], ClusterSnapshot]) -> None:
         self._pool = pool
         self._snapshot = snapshot
-        self._denied_until = 0.0
 
     async def __call__(self, group: str) -> GroupCommitPatterns:
         # Imported lazily: the record readers are slow to load and are only needed for lagging groups.
         from ktui.adapters.groups.history.lag import behind_since
         from ktui.adapters.groups.history.log_reader import ReadLimits, read_group_log
 
-        if time.monotonic() < self._denied_until:
-            return GroupCommitPatterns({})
         past = await read_group_log(self._pool, group, limits=ReadLimits(_MAX_BYTES, _TIMEOUT_S))
-        if past.is_denied:
-            self._denied_until = time.monotonic() + DENIED_RETRY_INTERVAL_S
-        elif past.whole_from is None and past.reason is not None:
+        if past.whole_from is None and past.reason is not None and not past.is_denied:
             return GroupCommitPatterns({}, has_failed=True)
         since = await behind_since(self._pool, self._snapshot().topics, past)
         return GroupCommitPatterns(commit_patterns_by_partition(past), since, last_active=last_active(past))

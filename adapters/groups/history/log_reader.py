@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import time
 from collections.abc import Mapping, Sequence
 from math import inf
@@ -10,7 +9,9 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.batches.record_batch import RecordBatch
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections._gate.activity import working_time
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.timeouts import working_timeout_at
 from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.client.reader import PartitionReader
@@ -113,7 +114,7 @@ class _BackwardReader:
 
     async def run(self, since_ms: float) -> None:
         """Read backwards until the start of the log, the time `since_ms` or a limit is reached."""
-        until = time.monotonic() + self._limits.most_s
+        until = working_time() + self._limits.most_s
         scan, start = self._scan, self._location.start
         while scan.position > start and (scan.whole_from is None or scan.whole_from > since_ms):
             if self._bytes >= self._limits.most_bytes:
@@ -123,7 +124,7 @@ class _BackwardReader:
             wanted = min(_FETCH_BYTES, self._limits.most_bytes - before)
             first = max(start, end - max(1, int(wanted / self._bytes_per_offset)))
             try:
-                async with asyncio.timeout(until - time.monotonic()):
+                async with working_timeout_at(until):
                     chunks = await self._fetch_range(first, end, wanted)
             except TimeoutError:
                 self._reason = f"only part of the log was read within the {self._limits.most_s:g}s time limit"

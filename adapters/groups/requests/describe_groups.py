@@ -8,8 +8,10 @@ from __future__ import annotations
 import struct
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any, Final
 
+from ktui.adapters.client.connections._gate.denials import skipping_denied
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.authorized_operations import (
@@ -40,6 +42,10 @@ async def describe_groups(link: Link, kind: GroupType, names: Sequence[str]) -> 
 
     A group that does not exist gets an error, or the state "Dead" if it is a classic group.
     """
+    return await skipping_denied(link, _APIS[kind][0], "group", names, partial(_describe, link, kind))
+
+
+async def _describe(link: Link, kind: GroupType, names: Sequence[str]) -> GroupDescriptions:
     response = await _send_describe(link, kind, names)
     if kind is GroupType.CLASSIC:
         return {str(group.group_id): _parse_classic_group(group) for group in response.groups}

@@ -11,8 +11,10 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Collection, Mapping, Sequence
+from functools import partial
 from typing import Any, Final
 
+from ktui.adapters.client.connections._gate.denials import Denials, skipping_denied
 from ktui.adapters.client.connections.codec import ApiKey, exchange, get_codec, negotiate_version, supports
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
@@ -57,6 +59,13 @@ async def fetch_offsets(
     topics: _Topics | None = None
     if parts is not None:
         topics = [{"name": name, "partition_indexes": list(indexes)} for name, indexes in parts.items()]
+    send = partial(_fetch_offsets, link, topics=topics)
+    return await skipping_denied(link, ApiKey.OFFSET_FETCH, "group", groups, send)
+
+
+async def _fetch_offsets(
+    link: Link, groups: Sequence[str], topics: _Topics | None
+) -> dict[str, CommittedOffsets | RequestError]:
     if await supports(link, ApiKey.OFFSET_FETCH, _FIRST_BATCHED):
         return await _send_offset_fetch(link, groups, topics)
     responses = await gather_all(_send_offset_fetch(link, [group], topics) for group in groups)
@@ -129,6 +138,13 @@ async def hidden_topics(link: Link, kind: GroupType, group: str, topics: Collect
 
     `group` must be a group that the principal may describe.
     """
+    denials = Denials(link, ApiKey.OFFSET_FETCH, "topic", topics)
+    hidden = () if denials.covers_all else await _probe_topics(link, kind, group, denials.to_request)
+    denials.record(dict.fromkeys(hidden, error_for_code(ErrorCode.TOPIC_AUTHORIZATION_FAILED)))
+    return frozenset((*hidden, *denials.remembered))
+
+
+async def _probe_topics(link: Link, kind: GroupType, group: str, topics: Collection[str]) -> frozenset[str]:
     if kind is GroupType.SHARE:
         named = [{"topic_name": topic, "partitions": [0]} for topic in topics]
         request: Mapping[str, object] = {"groups": [{"group_id": group, "topics": named}]}
@@ -153,6 +169,13 @@ async def fetch_share_offsets(
 
     Every record before a start offset has been acknowledged.
     """
+    send = partial(_fetch_share_offsets, link)
+    return await skipping_denied(link, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, "group", groups, send)
+
+
+async def _fetch_share_offsets(
+    link: Link, groups: Sequence[str]
+) -> dict[str, CommittedOffsets | RequestError]:
     request = {"groups": [{"group_id": group, "topics": None} for group in groups]}
     response = await exchange(link, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, request)
     found: dict[str, CommittedOffsets | RequestError] = {}

@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 from math import inf
 from typing import Final
 
+from ktui.adapters.client.connections._gate.gate import gate_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.offsets.search import search_offsets
@@ -57,6 +58,7 @@ class PacedBroker:
 
     async def search(self, partitions: Sequence[TopicPartition], at: Timestamps) -> OffsetSearch:
         """Look up a timestamp or an `OffsetSpec`, after any pause. Raises AdapterError."""
+        await gate_of(self._pool).take_turn()
         # The broker keeps working on a request whose caller was cancelled.
         if self._request is not None and not self._request.done():
             await shielded(self._request)

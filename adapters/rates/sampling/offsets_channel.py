@@ -11,12 +11,12 @@ from typing import Final, NamedTuple, Protocol
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.requests.offsets._denied_topics import request_offsets
 from ktui.adapters.client.requests.offsets.wire import (
     API_KEY,
     LATEST,
     OffsetsEntry,
     encode,
-    offsets_format,
     version_for,
 )
 from ktui.adapters.common.addresses import Address
@@ -108,8 +108,13 @@ class OffsetsChannel:
                 version = version_for((await self._link.versions()).get(API_KEY))
                 body = request.body(version)
                 with timed() as timing:
-                    data = await self._link.request(
-                        API_KEY, version, body, is_flexible=offsets_format(version).is_flexible
+                    data = await request_offsets(
+                        self._link,
+                        version,
+                        request.entries,
+                        lambda entries: (
+                            body if entries is request.entries else encode(version, entries, request.at)
+                        ),
                     )
             except AdapterError as error:
                 self.error, self._failed_at = error, time.monotonic()

@@ -2,8 +2,10 @@ from __future__ import annotations
 
 import asyncio
 
+from ktui.adapters.client.connections._gate.gate import gate_of
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.lane_connection import LaneTraffic
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError
 from ktui.adapters.polling.poller import Poller, PollState, next_poll_time
 from tests.adapters.polling.poll_states import state
@@ -91,9 +93,8 @@ class HeavyPoller(Poller):
 
     what = "much"
 
-    def __init__(self, shared: PollState, moved: LaneTraffic, *, is_vital: bool = False) -> None:
+    def __init__(self, shared: PollState, *, is_vital: bool = False) -> None:
         super().__init__(shared)
-        self.moved = moved
         self.is_vital = is_vital
         self.rounds = 0
         self.polled_again = asyncio.Event()
@@ -103,17 +104,16 @@ class HeavyPoller(Poller):
 
     async def poll(self) -> None:
         self.rounds += 1
-        self.moved.bytes_received += 1_000_000
+        await gate_of(self.state.pool).send(Lane.WHOLE, 0, lambda: asyncio.sleep(0, bytes(1_000_000)))
         if self.rounds > 1:
             self.polled_again.set()
             await asyncio.Event().wait()
 
 
 async def test_only_essential_polls_continue_while_the_traffic_limit_is_exceeded() -> None:
-    shared, _ = state(traffic_bytes_per_s=10_000)
-    moved = LaneTraffic()
-    shared.pool.traffic = lambda: {Lane.WHOLE: moved}  # type: ignore[method-assign]
-    patient, vital = HeavyPoller(shared, moved), HeavyPoller(shared, moved, is_vital=True)
+    pool = BrokerPool(())
+    shared = PollState(ConnectionConfig(traffic_bytes_per_s=10_000), pool, pool, lambda events: None)
+    patient, vital = HeavyPoller(shared), HeavyPoller(shared, is_vital=True)
     tasks = [asyncio.create_task(poller.run()) for poller in (patient, vital)]
     async with asyncio.timeout(PATIENCE_S):
         await patient.first_round.wait()
@@ -122,13 +122,6 @@ async def test_only_essential_polls_continue_while_the_traffic_limit_is_exceeded
     assert shared.must_wait_s() > 100
     for task in tasks:
         task.cancel()
-
-
-async def test_admin_requests_do_not_count_against_the_polling_traffic_limit() -> None:
-    shared, _ = state(traffic_bytes_per_s=10_000)
-    moved = LaneTraffic(bytes_received=1_000_000)
-    shared.pool.traffic = lambda: {Lane.ADMIN: moved}  # type: ignore[method-assign]
-    assert shared.must_wait_s() == 0
 
 
 async def test_repeated_poll_is_not_over_until_its_immediate_retry_is() -> None:

@@ -4,7 +4,8 @@ import random
 
 import pytest
 
-from ktui.adapters.polling.poller import BURST_WINDOW_S, TrafficLimiter
+from ktui.adapters.client.connections._gate.budget import BURST_WINDOW_S
+from ktui.adapters.polling.poller import TrafficLimiter
 
 
 class Clock:

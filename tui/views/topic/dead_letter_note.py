@@ -39,7 +39,7 @@ class DeadLetterNote:
         self._state = state
         self._topic = ""
         self._source_reader: PeriodicReader[tuple[str, str | None]] = PeriodicReader(
-            state, owner, changed, self._detect_source, period_s=PERIOD_S
+            state, owner, changed, self._detect_source, period_s=PERIOD_S, is_preview=True
         )
 
     async def _detect_source(self, cluster: LiveCluster) -> tuple[str, str | None]:

@@ -44,7 +44,13 @@ class LastWriteSweep:
         self._read_at: dict[str, float] = {}
         self._next_at = -inf
         self._reader: PeriodicReader[LastWriteTimes] = PeriodicReader(
-            state, owner, self._handle_result, self._fetch_next, period_s=PERIOD_S, rests=_DURATION_FACTOR
+            state,
+            owner,
+            self._handle_result,
+            self._fetch_next,
+            period_s=PERIOD_S,
+            rests=_DURATION_FACTOR,
+            is_preview=True,
         )
 
     def advance(self, topics: TopicMap, known: LastWriteTimes) -> None:

@@ -48,7 +48,7 @@ class LastWriteReader:
         self._requested_at: dict[str, float] = {}
         self._suspended_until = -inf
         self._reader: PeriodicReader[Mapping[str, int | None]] = PeriodicReader(
-            state, owner, self._handle_result, self._fetch_pending, period_s=inf
+            state, owner, self._handle_result, self._fetch_pending, period_s=inf, is_preview=True
         )
         self._sweep = LastWriteSweep(state, owner, self._store)
 

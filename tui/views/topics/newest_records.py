@@ -13,7 +13,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.data_formats import (
     AUTO_FORMATS,
 )
-from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.common.errors import AdapterError
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
@@ -47,29 +47,28 @@ class NewestRecords:
         self._topic: Topic | None = None
         self._selected_at = inf
         self._result: RecentRecords | AdapterError | None = None
-        self._denied: dict[tuple[str, int], AuthorizationError] = {}
-        """The authorization errors, by topic and refresh count. Brokers log every denial, so only a manual
-        refresh retries.
-        """
         self._decoder: Decoder | None = None
         self._reader: PeriodicReader[tuple[Topic, RecentRecords | AdapterError]] = PeriodicReader(
-            state, owner, self._handle_result, self._fetch_records, period_s=PERIOD_S, rests=PAUSE_FACTOR
+            state,
+            owner,
+            self._handle_result,
+            self._fetch_records,
+            period_s=PERIOD_S,
+            rests=PAUSE_FACTOR,
+            is_preview=True,
         )
 
     def choose(self, topic: Topic | None) -> None:
         """Select the topic to preview, or None for no preview. A different topic discards the loaded records."""
         if not _is_same_topic(topic, self._topic):
             self._selected_at = self._state.monotonic()
-            self._result = None if topic is None else self._denied.get((topic.name, self._state.refreshes))
+            self._result = None
             self._reader.invalidate()
         self._topic = topic
 
     def keep_fresh(self) -> None:
-        """Read the records if they are due, provided that the cursor has settled and access was not denied."""
-        if (topic := self._settled_topic) is not None and (
-            topic.name,
-            self._state.refreshes,
-        ) not in self._denied:
+        """Read the records if they are due, provided that the cursor has settled."""
+        if self._settled_topic is not None:
             self._reader.refresh_if_due()
 
     @property
@@ -78,12 +77,10 @@ class NewestRecords:
         return self._topic if self._state.monotonic() - self._selected_at >= SETTLE_DELAY_S else None
 
     def _handle_result(self) -> None:
-        """Remember a denied read, and store the result and redraw if its topic is still selected."""
+        """Store the result and redraw if its topic is still selected."""
         if self._reader.error is not None or self._reader.value is None:
             return
         topic, result = self._reader.value
-        if isinstance(result, AuthorizationError):
-            self._denied[topic.name, self._state.refreshes] = result
         if _is_same_topic(topic, self._topic) and result is not self._result:
             self._result = result
             self._changed()

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import Final
 
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.requests.offsets import wire
+from ktui.adapters.client.requests.offsets._denied_topics import request_offsets
 from ktui.adapters.client.requests.offsets.chunks import chunk_partitions
 from ktui.adapters.client.requests.offsets.table import decode_with_timestamps
 from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSearch, OffsetSpec, Timestamps
@@ -27,11 +29,9 @@ async def search_offsets(
         error = NotSupportedError(f"the server does not support ListOffsets version {needed}")
         search.errors.update({(name, index): error for name, own in partitions.items() for index in own})
         return
-    is_flexible = wire.offsets_format(version).is_flexible
     limit = wire.MAX_PARTITIONS_PER_REQUEST if isinstance(at, OffsetSpec) else _SEARCHES_PER_REQUEST
     for chunk in chunk_partitions(partitions, limit):
-        body = wire.encode(version, chunk, at)
-        data = await link.request(wire.API_KEY, version, body, is_flexible=is_flexible)
+        data = await request_offsets(link, version, chunk, partial(wire.encode, version, at=at))
         (rows, offsets, _), timestamps = await run_steps(decode_with_timestamps(version, data))
         indexes, errors = rows.indexes, rows.errors
         if len(indexes) != sum(len(requested) for _, requested in chunk):

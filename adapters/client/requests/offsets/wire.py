@@ -11,7 +11,7 @@ from functools import lru_cache
 from typing import Final
 
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint_bytes
 from ktui.adapters.client.types import Timestamps
 from ktui.adapters.common.errors import NotSupportedError, VersionMismatchError
 from ktui.frozen import frozen
@@ -76,6 +76,20 @@ class OffsetsFormat:
     def width(self) -> int:
         """The size in bytes of an entry without tagged fields."""
         return 22 + 4 * self.has_epoch + self.is_flexible
+
+    def _with_errors(self, response: bytes, entries: Sequence[OffsetsEntry], code: int) -> bytes:
+        """Return a response with these entries added, as a broker encodes them if they fail with the code."""
+        reader = WireReader(response, is_flexible=self.is_flexible)
+        reader.position = start = 4 * self.has_throttle
+        with decoding("ListOffsets"):
+            count = reader.array_length(item_bytes=3) + len(entries)
+        parts = [response[:start], uvarint_bytes(count + 1) if self.is_flexible else struct.pack(">i", count)]
+        values = (code, -1, -1, *[_ANY_EPOCH] * self.has_epoch, *[0] * self.is_flexible)
+        for name, indexes in entries:
+            rows = b"".join(struct.pack(f">{self.fields}", index, *values) for index in indexes)
+            parts.append(_encode_topic_name(name, is_flexible=self.is_flexible))
+            parts.append(_encode_array(self.version, len(indexes), rows))
+        return b"".join((*parts, response[reader.position :]))
 
 
 @lru_cache(maxsize=16)

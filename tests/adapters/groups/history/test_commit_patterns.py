@@ -57,10 +57,9 @@ def test_commit_timing_is_unknown_if_the_offset_was_deleted_or_the_offsets_topic
     assert commit_patterns_by_partition(GroupLog("g", reason="needs Read on topic __consumer_offsets")) == {}
 
 
-async def test_offsets_topic_is_not_read_for_further_groups_after_one_read_is_denied(
+async def test_denied_read_of_the_offsets_topic_is_not_a_failure_to_retry(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Brokers log every denied request."""
     requested: list[str] = []
 
     async def find(_: object, group: str) -> None:
@@ -70,7 +69,7 @@ async def test_offsets_topic_is_not_read_for_further_groups_after_one_read_is_de
     monkeypatch.setattr(log_reader, "_locate_group_log", find)
     read = CommitPatternReader(pool_of({}), ClusterSnapshot)
     assert [await read(group) for group in ("a", "b", "c")] == [GroupCommitPatterns({})] * 3
-    assert requested == ["a"]
+    assert requested == ["a", "b", "c"]
 
 
 def detail(status: LagStatus | None, behind_s: float, standing: Stall | None) -> GroupDetail:
