@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-import contextvars
 import logging
 from collections.abc import Awaitable, Callable
 from typing import Final
 
+from ktui.adapters.client.connections._gate.activity import activity_context
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.dial import CURRENT_DIAL, DialProgress
 from ktui.adapters.client.connections.network_meter import NetworkMeter
@@ -36,7 +36,7 @@ class ConnectAttempt:
         self._waiters = 0
         self._timeout: ConnectError | None = None
         self._progress = network.attempts[self] = DialProgress(waiting_since=self._started_at)
-        self._task = self._loop.create_task(self._run(connect), context=contextvars.Context())
+        self._task = self._loop.create_task(self._run(connect), context=activity_context())
         self._task.add_done_callback(self._finish)
 
     @property

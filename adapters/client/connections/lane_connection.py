@@ -417,11 +417,10 @@ class LaneConnection:
     def _close_if_idle(self) -> None:
         """Close the connection if it has been idle long enough, and otherwise schedule the next check."""
         loop = asyncio.get_running_loop()
-        idle_s = loop.time() - self._last_used
         longest_s = _ABANDONED_TIMEOUT_S if self._has_abandoned_request else self._idle_s
-        if self._callers or idle_s < longest_s:
-            left = self._idle_s if self._callers else longest_s - idle_s
-            self._idle_timer = loop.call_later(left, self._close_if_idle)
+        check_at = loop.time() + self._idle_s if self._callers else self._last_used + longest_s
+        if self._callers or loop.time() < check_at:
+            self._idle_timer = loop.call_at(check_at, self._close_if_idle)
         else:
             self.close()
 

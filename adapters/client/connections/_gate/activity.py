@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 from contextlib import contextmanager
-from contextvars import ContextVar
+from contextvars import Context, ContextVar
 from enum import Enum, auto
 from math import inf
 
@@ -76,6 +76,13 @@ def automatic(activity: Activity | None = None) -> Iterator[None]:
         yield
     finally:
         _CURRENT.set(previous)
+
+
+def activity_context() -> Context:
+    """Return a context for a new task that inherits only the caller's activity."""
+    context = Context()
+    context.run(_CURRENT.set, _CURRENT.get())
+    return context
 
 
 def working_time() -> float:

@@ -7,7 +7,7 @@ from typing import Final, TypeVar
 
 from ktui.adapters.client.connections._gate.refusals import Refusals
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
+from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectStep, FailureKind
 
 T = TypeVar("T")
 
@@ -30,8 +30,15 @@ async def unless_mismatched(
     try:
         connection = await connect()
     except ConnectError as error:
-        if error.kind in _MISMATCHES or (error.step is ConnectStep.TLS and not error.is_silent):
+        if _is_mismatch(error):
             mismatches.remember(address, error)
         raise
     mismatches.forget(address)
     return connection
+
+
+def _is_mismatch(error: ConnectError) -> bool:
+    """Return whether the listener's security differs. Rejected credentials have a backoff of their own."""
+    if error.step is ConnectStep.TLS:
+        return not error.is_silent
+    return error.kind in _MISMATCHES and not isinstance(error, AuthenticationError)

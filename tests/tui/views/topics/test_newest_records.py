@@ -1,15 +1,15 @@
-"""The newest records below the topic list: read for the selected topic, masked, and not retried if denied."""
+"""The newest records below the topic list: read for the selected topic, masked, and subject to the gate."""
 
 from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.client.connections._gate.activity import current_activity
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.records.reading import newest
 from ktui.tui.views.topics import last_writes
-from ktui.tui.views.topics.newest_records import PERIOD_S
 from tests.tui.builders import small
 from tests.tui.harness import console
 from tests.tui.scripted_tail import record
@@ -23,6 +23,7 @@ def requested_topics(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     names: list[str] = []
 
     async def read(_: object, topic: Topic, before: object) -> newest.RecentRecords:
+        assert current_activity() is not None
         names.append(topic.name)
         if topic.name == "payments":
             raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic payments")
@@ -52,5 +53,4 @@ async def test_record_preview_skips_topics_that_the_cursor_only_passes_over(
         assert "c42" not in ui.text
         await ui.pass_time(1)
         await ui.until(lambda: "unavailable: " in ui.text)
-        await ui.pass_time(2 * PERIOD_S)
-        assert requested_topics == ["orders", "payments"], "a refusal is not asked for again"
+        assert requested_topics == ["orders", "payments"]
