@@ -9,10 +9,12 @@ import asyncio
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
+from dataclasses import replace
 from math import inf
 from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections._gate.activity import automatic
 from ktui.adapters.client.connections._gate.gate import gate_of
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
@@ -301,12 +303,14 @@ class GroupPoller:
             name = self._pattern_queue.next()
             if name is not None:
                 self._jobs.start(_COMMIT_PATTERNS_JOB, self._load_commit_patterns(name, self._read_patterns))
+        if self._read_patterns is not None and gate_of(self._pool).budget is not None:
+            self._store._set_pending_logs(self._pattern_queue._pending())
 
     async def _load_commit_patterns(self, name: str, read: ReadCommitPatterns) -> None:
         """Read a group's commit patterns from `__consumer_offsets` and store them."""
-        await self._store.write(
-            self._store.commit_patterns_in_steps(name, await self._pattern_queue.read(name, read))
-        )
+        with automatic():  # Its wait for spare budget must not stop the clock of the other jobs.
+            patterns = await self._pattern_queue.read(name, read)
+        await self._store.write(self._store.commit_patterns_in_steps(name, patterns))
 
     def _is_due(self, job: CoordinatorJob, period_s: float) -> bool:
         """Return whether the job is not running and its interval has elapsed, and otherwise note when it will."""
@@ -422,7 +426,7 @@ class GroupPoller:
 
     async def _poll_visible_groups(self, broker: int, groups: list[GroupListing]) -> None:
         """Read the members and offsets of visible groups, and queue requests for their end offsets."""
-        reports = await self._fetch_reports(broker, groups, with_members=True)
+        reports = await self._fetch_visible_reports(broker, groups)
         # Groups that are already published are updated when their end offsets arrive.
         is_new = not reports.keys() <= self.view.details.keys()
         await self._store.write(
@@ -436,6 +440,25 @@ class GroupPoller:
             names.update(reports)
             waiting.append(parts)
 
+    async def _fetch_visible_reports(
+        self, broker: int, groups: list[GroupListing]
+    ) -> Mapping[str, GroupReport]:
+        """Fetch the groups' reports. While all of them rest, the listing and the offsets show that they are empty."""
+        known = {each.name: detail.seen for each in groups if (detail := self.view.details.get(each.name))}
+
+        def are_resting() -> bool:
+            # A single group is probably open on its page, where someone may be waiting for a member to join.
+            return len(self._interest.groups) > 1 and all(
+                (seen := known.get(each.name)) and not seen.is_live and self._resting.is_resting(each, 0.0)
+                for each in groups
+            )
+
+        if are_resting():
+            reports = await self._fetch_reports(broker, groups, with_members=False)
+            if are_resting():
+                return {name: replace(report, seen=known[name]) for name, report in reports.items()}
+        return await self._fetch_reports(broker, groups, with_members=True)
+
     async def _fetch_reports(
         self, broker: int, groups: list[GroupListing], *, with_members: bool
     ) -> Mapping[str, GroupReport]:
@@ -446,6 +469,9 @@ class GroupPoller:
         )
         if not with_members and (uncommitted := [g for g in groups if _needs_members(g, reports[g.name])]):
             reports |= await read_groups(self._link(broker), uncommitted, self.snapshot().topics)
+        self._resting.drop_expired()
+        for name, report in reports.items():
+            self._resting.observe(name, self._store.offsets_of(name), report.offsets or {})
         if any(report.has_moved for report in reports.values()):
             self._jobs.forget(JobKind.LIST)
         # A former coordinator knows nothing about the group, so keep the old data until the new one is found.
@@ -469,9 +495,6 @@ class GroupPoller:
         """
         is_priority = schedule is self._priority_schedule
         reports = await self._fetch_reports(broker, groups, with_members=is_priority)
-        self._resting.drop_expired()
-        for name, report in reports.items():
-            self._resting.observe(name, self._store.offsets_of(name), report.offsets or {})
         await self._store.write(
             self._store.groups_in_steps(
                 reports, time.time(), shows=False, has_members=is_priority, topics=self.snapshot().topics

@@ -23,6 +23,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.health import (
     ABANDONED_S,
+    DEFAULT_STALL_TIMEOUT_S,
     FAR_BEHIND_S,
     INACTIVE_S,
     appears_healthy,
@@ -34,6 +35,7 @@ from ktui.adapters.groups.health import (
     is_recently_active,
     is_stalled_too_long,
     is_still_committed,
+    needs_commit_interval,
     progressing_partitions,
     unread_s,
 )
@@ -60,6 +62,8 @@ _MAX_CHECKED_PARTITIONS: Final = 20
 """The maximum number of a group's partitions whose brokers are checked as possible causes."""
 _MIN_COMMITS: Final = 3
 """The number of commits that distinguishes a consumer without membership from an operator who resets offsets."""
+_MAX_LOG_WAIT_S: Final = 2 * DEFAULT_STALL_TIMEOUT_S
+"""The stall after which a group is judged without its commit log."""
 _STUCK: Final = frozenset({LagStatus.STALLED, LagStatus.BEYOND_END})
 
 Connectors: TypeAlias = Mapping[str, tuple[str, ...]]
@@ -120,6 +124,8 @@ class GroupProblems:
             if entry is None or entry.found.detail is not detail:
                 self.judged += 1
                 found = assess_group(detail, entry and entry.found, view.watched_s)
+                if _awaits_commit_log(detail, view):
+                    found = _without_new_stall(found, entry and entry.found)
                 entry = _ExplainedAssessment(found, standalone_since=entry.standalone_since if entry else {})
             self._assessments[name] = _update_causes(entry, snapshot, unavailable, keys.get(name, ()))
         self.is_known = view is EMPTY_GROUPS or (self._has_complete_data(view) and not is_offline)
@@ -147,7 +153,21 @@ def _may_hide_problem(detail: GroupDetail, view: GroupsSnapshot) -> bool:
     )
     lacks_age = is_recently_active(detail) and not is_aged and detail.status in (None, LagStatus.OK)
     is_unjudged = lacks_age or (view.watched_s is not None and detail.status is None)
-    return is_unread or (is_unjudged and bool(detail.lag))
+    return is_unread or _awaits_commit_log(detail, view) or (is_unjudged and bool(detail.lag))
+
+
+def _awaits_commit_log(detail: GroupDetail, view: GroupsSnapshot) -> bool:
+    """Return whether the traffic limit delays the read that tells a stuck group from one that rarely commits."""
+    return (
+        detail.name in view._pending_logs
+        and needs_commit_interval(detail)
+        and all(part.standing.for_s < _MAX_LOG_WAIT_S for part in detail.parts or () if part.standing)
+    )
+
+
+def _without_new_stall(found: _Assessment, before: _Assessment | None) -> _Assessment:
+    withheld = {ProblemKind.GROUP_STUCK} - {problem.kind for problem in (before.problems if before else ())}
+    return found._replace(problems=tuple(each for each in found.problems if each.kind not in withheld))
 
 
 def assess_group(

@@ -52,6 +52,8 @@ class GroupsSnapshot:
     """How long a one-off command observed the groups, or None if they are monitored continuously."""
     offline: frozenset[str] = frozenset()
     """Groups whose partition of `__consumer_offsets` has no leader; they are as they were last seen."""
+    _pending_logs: frozenset[str] = frozenset()
+    """The groups whose commit log is waiting for the traffic limit."""
 
     @property
     def is_unsupported(self) -> bool:

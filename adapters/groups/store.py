@@ -503,6 +503,10 @@ class GroupStore:
         if self._failures.pop((what, where), None) is not None:
             self._publish(faults=tuple(self._failures.values()))
 
+    def _set_pending_logs(self, names: frozenset[str]) -> None:
+        if names != self.view._pending_logs:
+            self._publish(_pending_logs=names)
+
     def _publish(self, **changed: object) -> None:
         """Replace the snapshot with a new revision that has these fields changed."""
         self.view = replace(self.view, revision=self.view.revision + 1, **changed)  # type: ignore[arg-type]

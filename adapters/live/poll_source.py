@@ -163,6 +163,8 @@ class PollSource:
         if self.state.scope.follows_changes:
             self._pollers += [self.cut_off, self._stale_views, self.controller.roles]
             self.brokers._before_report = TopicsFirst(self.state, self.topics).wait
+            self.brokers._next_header = self.topics._next_header
+            self.moving._is_resting = lambda: self.topics._is_resting
         self._pollers += [DefaultsPoller(self.state)] if self.state.target.live_log else []
         self._cross_checks: list[Poller] = []
         self._zookeeper_witness = ZooKeeperWitnessPoller(self.state, self._snapshot)

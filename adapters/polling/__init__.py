@@ -12,8 +12,9 @@ Start with `poller.py`, which has the `Poller` base class and the state that all
 | settings of missing internal topics | 10 min, and when brokers change; 30 s while one cannot be created |
 | a new connection to the advertised addresses | 5 s, only while no broker responds there |
 
-A profile's traffic limit applies to the average rate: before the next request, ktui waits until any excess has
-been paid off. Only the polls of the brokers and the controller are exempt.
+Every poll passes the gate (`client/connections/_gate/`), which enforces the traffic limit and remembers denials.
+Only the liveness polls (`is_vital`) never wait: those of the broker list and the controllers, and the checks for
+silent, cut-off, stale and wrongly advertised brokers.
 
 **The controller.** KRaft brokers report a random broker as the controller, so `controller.py` queries the
 quorum's leader instead, directly from the controllers if they are reachable. Without a response, the controller
@@ -28,7 +29,8 @@ While the metadata log is followed, brokers are not polled for the data that it 
 After 30 s without a change, the console polls the metadata and end offsets of topics that are not visible every 3 s
 instead of every second. A change, a failed request or a refresh restores the full rate. Brokers, controllers and
 visible topics are always polled every second, and so is at least one topic per leader. `ktui watch` and `ktui
-record` never slow down.
+record` never slow down. At rest, the console also skips requests that others make redundant: DescribeCluster if
+that second's Metadata lists the same brokers, and the probe of a broker that has just responded.
 
 If Metadata responses exceed 100 kB, ktui slows down to 100 kB/s, but polls at least every 5 s.
 """

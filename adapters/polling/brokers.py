@@ -19,6 +19,7 @@ from ktui.adapters.client.requests.describe_cluster import (
     DescribedBroker,
     describe_cluster,
 )
+from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified
 from ktui.adapters.cluster.model import MIN_ISR, OTHER_CLUSTER, Broker, BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.common.addresses import Address
@@ -29,10 +30,13 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     WrongClusterError,
 )
+from ktui.adapters.polling._rest import SHARED_RESPONSE_S
 from ktui.adapters.polling.each_controller import is_node_responding
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
+_MAX_REUSE_S: Final = 10.0
+"""How long Metadata may stand in for DescribeCluster. It omits a new broker that is still fenced."""
 FOREIGN: Final = OTHER_CLUSTER[1]
 """The location of the fault when the responding brokers belong to an unexpected cluster."""
 MAX_FALLBACK_BROKERS: Final = 8
@@ -71,6 +75,9 @@ class BrokersPoller(Poller):
         self._racing: set[asyncio.Task[ClusterDescription]] = set()
         self.last_error: AdapterError | None = None
         self._before_report: Callable[[], Awaitable[None]] | None = None
+        self._next_header: Callable[[], Awaitable[MetadataHeader | None]] | None = None
+        self._last_response: ClusterDescription | None = None
+        self._described_at = 0.0
 
     def period_s(self) -> float:
         return PERIOD_S
@@ -200,7 +207,10 @@ class BrokersPoller(Poller):
         After a failure, query several brokers at once and use the first response, since only one broker may be
         hung.
         """
-        links: list[Link] = [self.state.any_broker(timeout_s=QUICK_TIMEOUT_S)]
+        if (confirmed := await self._confirmed_by_metadata()) is not None:
+            return confirmed
+        waited_s = min(round(time.monotonic() - self._polled_at, 1), SHARED_RESPONSE_S)
+        links: list[Link] = [self.state.any_broker(timeout_s=QUICK_TIMEOUT_S - waited_s)]
         if self._last_request_failed:
             known = random.sample(
                 list(self.state.brokers), min(MAX_FALLBACK_BROKERS, len(self.state.brokers))
@@ -214,7 +224,18 @@ class BrokersPoller(Poller):
         except ExceptionGroup as group:
             raise group.exceptions[0] from None
         self._last_request_failed = False
+        self._last_response, self._described_at = response, self._polled_at
         return response
+
+    async def _confirmed_by_metadata(self) -> ClusterDescription | None:
+        """Return the last description if this second's poll of the topics lists the same brokers."""
+        last, is_old = self._last_response, self._polled_at - self._described_at >= _MAX_REUSE_S
+        if last is None or is_old or self._last_request_failed or self._next_header is None:
+            return None
+        if (header := await self._next_header()) is None or header.cluster_id != last.cluster_id:
+            return None
+        listed = {DescribedBroker(each.id, each.host, each.port, each.rack) for each in header.brokers}
+        return last if listed == set(last.brokers) else None
 
     async def _describe_in_race(self, link: Link) -> ClusterDescription:
         """Describe the cluster, and let the request finish if another one wins.

@@ -14,6 +14,7 @@ from typing import Final
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.api_versions import ping
 from ktui.adapters.common.errors import AdapterError, ConnectError
+from ktui.adapters.polling._rest import SHARED_RESPONSE_S
 from ktui.adapters.polling.each_controller import is_node_responding
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
@@ -45,7 +46,10 @@ class LivenessPoller(Poller):
                 self._failing_since.setdefault(broker, time.time() - silence_s)
         turn, remainder = divmod(next(self._polls), ROUTINE_EVERY)
         routine = [up[turn % len(up)]] if up and not remainder else []
-        await asyncio.gather(*map(self._probe, {*self._failing_since, *routine}))
+        if routine and self.state.may_rest and not self._failing_since:
+            await self._probe_unless_heard(routine[0])
+        else:
+            await asyncio.gather(*map(self._probe, {*self._failing_since, *routine}))
         self._report({broker: at for broker, at in self.state.silent.items() if broker in self.state.up})
 
     async def confirm(self, suspects: Collection[int]) -> Mapping[int, float]:
@@ -55,9 +59,16 @@ class LivenessPoller(Poller):
         await asyncio.gather(*(self._probe(broker) for broker in suspects if broker not in self.state.silent))
         return self.state.silent
 
-    async def _probe(self, broker: int) -> None:
+    async def _probe_unless_heard(self, broker: int) -> None:
+        """Probe a broker, unless it responds to another poller in this tick."""
+        pool, tick_at = self.state.pool, asyncio.get_running_loop().time()
+        await asyncio.sleep(SHARED_RESPONSE_S)
+        if (address := pool.address_of(broker)) is None or pool.network.node(address).heard_at < tick_at:
+            await self._probe(broker, QUICK_TIMEOUT_S - SHARED_RESPONSE_S)
+
+    async def _probe(self, broker: int, timeout_s: float | None = None) -> None:
         since, sent_at = self._failing_since.get(broker), time.time()
-        if not await self._is_silent(broker):
+        if not await self._is_silent(broker, timeout_s or QUICK_TIMEOUT_S):
             self._failing_since.pop(broker, None)
             self._report({other: at for other, at in self.state.silent.items() if other != broker})
         elif since is None:
@@ -65,11 +76,11 @@ class LivenessPoller(Poller):
         else:
             self._report({broker: since, **self.state.silent})
 
-    async def _is_silent(self, broker: int) -> bool:
+    async def _is_silent(self, broker: int, timeout_s: float) -> bool:
         """Send a probe. A timeout counts only as silence, which excludes latency, logins and ktui's own pauses."""
         pool = self.state.pool
         try:
-            await ping(pool.link(broker, Lane.READ, timeout_s=QUICK_TIMEOUT_S, is_urgent=True))
+            await ping(pool.link(broker, Lane.READ, timeout_s=timeout_s, is_urgent=True))
         except AdapterError as error:
             is_rejected = isinstance(error, ConnectError) and not error.is_silent
             return is_node_responding(error) is False and (is_rejected or pool.silence_s(broker) > 0)

@@ -33,6 +33,8 @@ from ktui.adapters.polling.releases import infer_release, metadata_version_text
 from ktui.aliases import method_aliases
 
 REASSIGNMENTS_PERIOD_S: Final = 5.0
+_RESTING_REASSIGNMENTS_PERIOD_S: Final = 15.0
+"""The interval while no topic changes. A new reassignment adds out-of-sync replicas, which prompts a poll."""
 MODE_PERIOD_S: Final = 30.0
 SEARCH_PERIOD_S: Final = 1.0
 LOG_DIRS_PERIOD_S: Final = 30.0
@@ -62,9 +64,11 @@ class ReassignmentsPoller(Poller):
         """Create the poller. `snapshot` returns the cluster state, which is used while the metadata log is live."""
         super().__init__(state)
         self._snapshot = snapshot
+        self._is_resting: Callable[[], bool] = lambda: False
 
     def period_s(self) -> float:
-        return REASSIGNMENTS_PERIOD_S
+        is_idle = self._is_resting() and not self.state.is_moving
+        return _RESTING_REASSIGNMENTS_PERIOD_S if is_idle else REASSIGNMENTS_PERIOD_S
 
     @property
     def is_covered(self) -> bool:

@@ -6,6 +6,7 @@ import asyncio
 import time
 from array import array
 from collections.abc import Callable, Collection, Iterable, Mapping
+from contextlib import suppress
 from functools import lru_cache
 from math import inf
 from typing import Final
@@ -20,6 +21,7 @@ from ktui.adapters.client.requests.metadata.decoder import (
     run_steps,
     strip_metadata_header,
 )
+from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.missing import MissingNames
 from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
 from ktui.adapters.cluster.events import HealthHint, TopicsReplaced, TopicState
@@ -28,7 +30,7 @@ from ktui.adapters.cluster.partitions import NO_LEADER, Column, column, raw_colu
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
 from ktui.adapters.common.formats import and_more
-from ktui.adapters.polling._rest import REST_AFTER_S, REST_PERIOD_S
+from ktui.adapters.polling._rest import REST_AFTER_S, REST_PERIOD_S, SHARED_RESPONSE_S
 from ktui.adapters.polling.head_start import FIRST_METADATA_TIMEOUT_S
 from ktui.adapters.polling.hidden_topics import HiddenTopics
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
@@ -95,6 +97,8 @@ class TopicsPoller(Poller):
         self._unchanged_since = inf
         """The time of the first poll after the last change, failure or sign of a change."""
         self._took_s: float | None = None
+        self._header: MetadataHeader | None = None
+        self._header_arrived = asyncio.Event()
         self._short: set[str] = set()
         self._ids: dict[str, bytes | None] = {}
 
@@ -109,6 +113,17 @@ class TopicsPoller(Poller):
         """Return whether all partitions are in sync, and nothing has changed for `REST_AFTER_S`."""
         is_unchanged = self._requested_at - self._unchanged_since >= REST_AFTER_S
         return is_unchanged and not self._short and self.state.may_rest
+
+    async def _next_header(self) -> MetadataHeader | None:
+        """Return the header of this second's response, if the cluster is at rest and the response is prompt."""
+        is_prompt = self._took_s is not None and self._took_s < SHARED_RESPONSE_S
+        if is_prompt and self._is_resting and not (self.is_paced or self.is_covered):
+            self._header_arrived.clear()
+            with suppress(TimeoutError):
+                async with asyncio.timeout(SHARED_RESPONSE_S):
+                    await self._header_arrived.wait()
+                    return self._header
+        return None
 
     @property
     def names(self) -> Collection[str]:
@@ -159,6 +174,8 @@ class TopicsPoller(Poller):
         metadata = await run_steps(decoder.decode_all(raw, self._on_part))
         if decoder is not self.decoder:
             return
+        self._header = metadata.header
+        self._header_arrived.set()
         missing = await self._classify_missing(metadata)
         if decoder is not self.decoder:
             return

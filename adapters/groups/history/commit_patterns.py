@@ -142,6 +142,7 @@ class CommitPatternQueue:
         """The groups whose log could not be read, and when to retry each."""
         self._stopped: dict[str, bool] = {}
         """The groups that stopped before monitoring began, and whether each is still queued."""
+        self._reading: str | None = None
 
     def offer(self, details: Iterable[GroupDetail]) -> None:
         """Queue the groups whose commit log is needed, and drop those that have recovered."""
@@ -163,6 +164,10 @@ class CommitPatternQueue:
         """Release the slots of stopped groups that are not in `names` because they were deleted."""
         self._stopped = {name: is_queued for name, is_queued in self._stopped.items() if name in names}
 
+    def _pending(self) -> frozenset[str]:
+        """Return the lagging groups whose log is queued or being read."""
+        return frozenset(filter(None, (*self._waiting, self._reading)))
+
     def _needs_read(self, name: str) -> bool:
         """Return whether the group's log has not been read yet, or a failed read is due for a retry."""
         return name not in self._already_read or time.monotonic() >= self._retry_at.get(name, inf)
@@ -172,6 +177,7 @@ class CommitPatternQueue:
         name = next(iter(self._waiting), None)
         if name is not None:
             self._already_read[name] = self._waiting.pop(name)
+            self._reading = name
             self._retry_at.pop(name, None)
         elif (
             name := next((group for group, is_queued in self._stopped.items() if is_queued), None)
@@ -182,6 +188,7 @@ class CommitPatternQueue:
     async def read(self, name: str, read: ReadCommitPatterns) -> GroupCommitPatterns:
         """Read a group's commit patterns with `read`. If that fails, return an empty result and allow a later retry."""
         found = await read(name)
+        self._reading = None
         if found.has_failed:
             self._retry_at[name] = time.monotonic() + RETRY_INTERVAL_S
         return found

@@ -41,6 +41,8 @@ EARLY_SIZE_TICKS: Final = (3, 13)
 """The ticks at which log sizes are refreshed, so that mean record sizes are known soon after startup."""
 EARLY_SIZE_MAX_PARTITIONS: Final = 20_000
 _MIN_TOPICS_WITH_HISTORY: Final = 20
+_MIN_RESTING_BYTES: Final = 5_000
+"""The size of a sample from which resting topics are worth a request of their own."""
 WHAT: Final = "throughput"
 
 
@@ -171,7 +173,9 @@ class RatesPoller(Poller):
             return frozenset()
         if (self._number + 1) % REST_PERIOD_S:
             return self._resting
-        return resting_topics(self.hot.tracks.values(), set(displayed), now)
+        resting = resting_topics(self.hot.tracks.values(), set(displayed), now)
+        saved_bytes = sum(self.hot.tracks[name].cost_bytes for name in resting)
+        return resting if saved_bytes >= _MIN_RESTING_BYTES else frozenset()
 
     async def _build_batches(self, resting: frozenset[str]) -> None:
         """Build the requests of each turn, and those of the resting topics."""

@@ -162,3 +162,17 @@ def test_broker_failure_after_a_group_got_stuck_is_not_reported_as_the_cause() -
     blocked = replace(blocked, brokers=(blocked.brokers[0], second, blocked.brokers[2]))
     seen = detector.check(blocked, view(detail("reports", part())), now=NOW + 40)
     assert seen.by_key["group-stuck:reports"].explained_by is None
+
+
+@pytest.mark.parametrize(
+    ("stall_s", "was_reported", "is_stuck"), [(400, False, False), (400, True, True), (600, False, True)]
+)
+def test_stall_is_unknown_for_a_while_if_the_traffic_limit_delays_the_commit_log(
+    stall_s: float, was_reported: bool, is_stuck: bool
+) -> None:
+    detector, stalled = GroupProblems(), part(standing=Stall(stall_s))
+    if was_reported:
+        detector.detect(view(detail("reports", stalled)), cluster())
+    waiting = replace(view(detail("reports", stalled)), _pending_logs=frozenset({"reports"}))
+    assert [each.kind for each in detector.detect(waiting, cluster())] == [ProblemKind.GROUP_STUCK] * is_stuck
+    assert is_stuck or not detector.is_known

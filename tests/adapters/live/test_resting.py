@@ -16,6 +16,7 @@ from ktui.adapters.groups.schedule import MAX_CYCLE_S
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.polling import _rest, topics
 from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.sampling import poller as rates_poller
 from tests.support.network import simulated_cluster
 from tests.support.network.simulated_cluster import BROKERS, GROUP, SimulatedCluster, Values
 
@@ -42,6 +43,7 @@ class Console:
         leaders = {name: (1 if number < 20 else BROKERS[number % 3],) for number, name in enumerate(NAMES)}
         self.brokers.topics = leaders
         monkeypatch.setattr(topics, "_RESTING_BYTES_PER_S", 100)
+        monkeypatch.setattr(rates_poller, "_MIN_RESTING_BYTES", 0)
         handlers = {
             ApiKey.METADATA: self._metadata,
             ApiKey.LIST_OFFSETS: self._list_offsets,
