@@ -40,6 +40,7 @@ from ktui.adapters.changes.shell import (
 )
 from ktui.adapters.changes.topics.definition import save_definition
 from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.blocking._policy import Purpose, sending_as
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -142,6 +143,10 @@ class ChangeExecutor:
         that a later topic with the same name is not affected. Raises ConfigError for an invalid value, and
         RequestError if the cluster would refuse the change.
         """
+        with sending_as(Purpose.ESSENTIAL):
+            return await self._plan(change)
+
+    async def _plan(self, change: Change) -> ChangePlan:
         operation = operation_for(change)
         operation.check(change)
         try:
@@ -261,7 +266,8 @@ class ChangeExecutor:
         operation = operation_for(change)
         operation.check(change)
         try:
-            return await operation.validate(self.admin, change, self._target.timeout_s)
+            with sending_as(Purpose.ESSENTIAL):
+                return await operation.validate(self.admin, change, self._target.timeout_s)
         except NoResponseError as error:
             raise with_message(error, f"Cannot validate the change: {error}") from error
 
@@ -279,7 +285,7 @@ class ChangeExecutor:
         if self.is_dry_run:
             raise GuardError(GuardName.DRY_RUN, "Nothing was changed, because this is a dry run.")
         try:
-            with self._tracked(plan, report or _ignore_progress) as stages:
+            with sending_as(Purpose.ESSENTIAL), self._tracked(plan, report or _ignore_progress) as stages:
                 return await self._apply(plan, typed, stages)
         except (GuardError, RequestError, UnknownOutcomeError, ConfigError):
             raise

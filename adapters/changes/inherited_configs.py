@@ -12,6 +12,7 @@ from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.topics.config_risks import REMOTE_STORAGE
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests._topic_defaults import PARENTS, inherited_value
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSynonym, ConfigValue
 
@@ -19,25 +20,13 @@ BUILT_IN_DEFAULTS: Final = dict.fromkeys(
     (REMOTE_STORAGE, "remote.log.delete.on.disable", "remote.log.copy.disable"), "false"
 )
 """The values that these topic configs revert to, because they inherit from no broker config."""
-_UNLISTED_PARENTS: Final = {
-    "retention.ms": ("log.retention.ms", "log.retention.minutes", "log.retention.hours"),
-    "segment.ms": ("log.roll.ms", "log.roll.hours"),
-    "segment.jitter.ms": ("log.roll.jitter.ms", "log.roll.jitter.hours"),
-}
+_UNLISTED_PARENTS: Final = {key: PARENTS[key] for key in ("retention.ms", "segment.ms", "segment.jitter.ms")}
 """The broker configs that a topic's synonyms omit unless the first one is set, in order of precedence."""
-_NEW_TOPIC_PARENTS: Final = {
-    "retention.ms": _UNLISTED_PARENTS["retention.ms"],
-    "retention.bytes": ("log.retention.bytes",),
-    "cleanup.policy": ("log.cleanup.policy",),
-    "compression.type": ("compression.type",),
-    "max.message.bytes": ("message.max.bytes",),
-    "segment.bytes": ("log.segment.bytes",),
-    **{
-        f"message.timestamp.{name}": (f"log.message.timestamp.{name}",)
-        for name in ("type", "before.max.ms", "after.max.ms", "difference.max.ms")
-    },
-}
-_UNIT_MS: Final = {"minutes": 60_000, "hours": 3_600_000}
+_NEW_TOPIC_KEYS: Final = (
+    "retention.ms", "retention.bytes", "cleanup.policy", "compression.type", "max.message.bytes", "segment.bytes",
+    *(f"message.timestamp.{name}" for name in ("type", "before.max.ms", "after.max.ms", "difference.max.ms")),
+)  # fmt: skip
+_NEW_TOPIC_PARENTS: Final = {key: PARENTS[key] for key in _NEW_TOPIC_KEYS}
 
 
 async def read_inherited(
@@ -54,7 +43,7 @@ async def read_inherited(
             )
         elif parents := await _read_parents(context, config):
             inherited[config.name] = replace(
-                config, value=_convert(parents[0], config.name), source=parents[0].source
+                config, value=inherited_value(parents[0], config.name), source=parents[0].source
             )
     return inherited
 
@@ -71,7 +60,7 @@ async def read_new_topic_defaults(context: PlanContext) -> dict[str, str]:
         key: value
         for key, parents in _NEW_TOPIC_PARENTS.items()
         for parent in reversed(parents)
-        if parent in found and (value := _convert(found[parent], key)) is not None
+        if parent in found and (value := inherited_value(found[parent], key)) is not None
     }
 
 
@@ -85,9 +74,3 @@ async def _read_parents(context: PlanContext, config: ConfigValue) -> Sequence[C
     reading = context.admin.client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker, describe)
     found = unknown_to_none(await best_effort(reading)) or {}
     return [found[key] for key in keys if key in found and found[key].value is not None]
-
-
-def _convert(parent: ConfigSynonym | ConfigValue, key: str) -> str | None:
-    """Return a parent's value in the unit of `key`. A negative limit is unlimited in any unit."""
-    factor, text = _UNIT_MS.get(parent.name.rpartition(".")[2]), (parent.value or "").strip()
-    return str(int(text) * factor) if factor and key.endswith(".ms") and text.isdecimal() else parent.value

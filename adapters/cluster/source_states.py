@@ -9,6 +9,7 @@ from typing import Final
 from ktui.adapters.cluster.events import SourceName, SourceState
 from ktui.adapters.cluster.model import NO_BROKER, Broker, BrokerState, Mode, ReadFailure
 from ktui.adapters.cluster.source_topics import SourceTopics
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.ui_priority import ScreenPriority
 
 SOURCE_PRIORITY: Final = (SourceName.METADATA_LOG, SourceName.ZOOKEEPER, SourceName.POLL)
@@ -35,6 +36,8 @@ class SourceStateStore:
             return
         previous = self.faults.get(key)
         since = previous.since if previous else event.stamp.seen_at
+        if event.kind is FailureKind.NOT_REFRESHED:
+            since = event.stamp.happened_at or since
         self.faults[key] = ReadFailure(
             event.what,
             event.where,

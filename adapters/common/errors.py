@@ -76,6 +76,10 @@ class FailureKind(StrEnum):
     TUNNEL_PROXY = "tunnel-proxy"
     ZOOKEEPER_SUSPECTED = "zookeeper-suspected"
     """A broker has not responded to a request that needs ZooKeeper, which may therefore be down."""
+    WITHHELD = "withheld"
+    """The request was not sent, because it would block a broker's thread if ZooKeeper were down."""
+    NOT_REFRESHED = "not-refreshed"
+    """For the same reason, the data is as it was last read."""
 
     @property
     def is_authentication(self) -> bool:
@@ -87,7 +91,8 @@ class FailureKind(StrEnum):
         """Return whether the cause may lie anywhere between ktui and the server."""
         return self._is_tunnel or self in (
             self.OTHER, self.TIMEOUT, self.CLOSED, self.NOT_TLS, self.TLS_REQUIRED, self.SASL_REQUIRED,
-            self.OPEN_FILES, self.WRONG_CLUSTER, self.UNKNOWN_ADDRESS, self.ZOOKEEPER_SUSPECTED,
+            self.OPEN_FILES, self.WRONG_CLUSTER, self.UNKNOWN_ADDRESS, self.ZOOKEEPER_SUSPECTED, self.WITHHELD,
+            self.NOT_REFRESHED,
         )  # fmt: skip
 
     @property

@@ -15,6 +15,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectStep, FailureKind
+from ktui.adapters.live._config_readers import ConfigReaders
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.blocking.guard import Registrations
@@ -28,6 +29,7 @@ class BrokerLookup:
         self.target = target
         self.pool = pool
         self.zookeeper = zookeeper
+        self._config_readers = ConfigReaders(pool, target)
 
     @property
     def find(self) -> Callable[[], Awaitable[tuple[Address, ...]]] | None:

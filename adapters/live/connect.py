@@ -7,12 +7,13 @@ from collections.abc import Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, nullcontext, suppress
 from dataclasses import dataclass, field
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, Generic, TypeVar, cast
+from typing import TYPE_CHECKING, Final, Generic, TypeVar, cast
 
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.requests.config_values import ConfigResourceType
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import ClusterSource
 from ktui.adapters.common.errors import ConnectStep, WrongClusterError, ZooKeeperConnectError
@@ -32,6 +33,7 @@ if TYPE_CHECKING:
     from ktui.adapters.changes.change import Change
     from ktui.adapters.changes.executor import ChangeExecutor
     from ktui.adapters.changes.log_level_timers import LogLevelTimers
+    from ktui.adapters.changes.operations.alter_config import AlterConfig
     from ktui.adapters.changes.operations.set_log_level import SetLogLevel
     from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
     from ktui.adapters.changes.plan import ChangePlan
@@ -48,6 +50,8 @@ if TYPE_CHECKING:
     Maker = TypeVar("Maker", bound=SnapshotPublisher, default=StatePublisher)
 else:  # defaults of type variables need Python 3.13
     Maker = TypeVar("Maker")
+
+_CONFIG_OPERATIONS: Final = ("create-topic", "restore-topic", "alter-config", "alter-configs")
 
 
 @method_aliases(wish="retry_now")
@@ -129,12 +133,22 @@ class LiveCluster(Generic[Maker]):
             raise mismatch
 
     def _on_change_applied(self, change: Change) -> None:
-        """Remove a broker from the cluster state after ktui has unregistered it."""
+        """Update what polling would not: an unregistered broker, and the configs that a console does not poll."""
         from ktui.adapters.changes.registry import operation_for
 
-        if operation_for(change).name == "unregister-broker":
+        name = operation_for(change).name
+        if name in _CONFIG_OPERATIONS and self.poll._config_source is not None:
+            is_default = (
+                name == "alter-config" and cast("AlterConfig", change).owner.kind is ConfigResourceType.BROKER
+            )
+            self.poll._config_source.after_change(affects_all_topics=is_default)
+        elif name == "unregister-broker":
             broker = cast("UnregisterBroker", change).broker
             self.pictures.run_with_reducer(partial(self.pictures.reducer.forget_broker, broker))
+
+    async def _read_configs(self) -> str | None:
+        """Read the topic configs again at the user's request, and return a message that says what happens."""
+        return None if self.poll._config_source is None else self.poll._config_source.read_from_broker()
 
     def _known_size(self, topic: str) -> int | None:
         """Return the topic's size in bytes from the latest snapshot, or None if it is unknown."""
@@ -376,6 +390,8 @@ def make_cluster(
     zookeeper = (
         None if zookeeper_access is None else zookeeper_access.source(lambda: poll.state.expected_cluster_id)
     )
+    brokers._config_readers.source = zookeeper
+    poll._use_config_readers(brokers._config_readers)
     if zookeeper is not None:
         poll._add_zookeeper_checks(zookeeper)
     log = _create_metadata_log_source(poll) if target.live_log else None

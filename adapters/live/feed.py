@@ -16,6 +16,7 @@ from math import inf
 from typing import TypeVar
 
 from ktui.adapters.changes.lock import WriteLock
+from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.common.ui_priority import ScreenPriority, create_yielding_loop
@@ -40,6 +41,7 @@ class Feed:
         pictures.problems.unclean.keep_s = inf  # in the console, the user dismisses it
         self.cluster: LiveCluster = make_cluster(target, pictures)
         self.cluster.poll.state.rests = True
+        self.cluster.pool.guard._policy.role = Role.CONSOLE
         self._on_state: StateCallback = lambda picture: None
         self.witness: StateCallback = lambda picture: None
         """A callback that receives every cluster state on the feed's thread, regardless of who displays it."""

@@ -11,6 +11,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.client._confirmation.confirm import read_confirmed
 from ktui.adapters.client._confirmation.model import Confirmation
+from ktui.adapters.client.connections.blocking._persistence import has_persistent_state
+from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import network_timeout
@@ -172,7 +174,10 @@ class OpenCluster:
         self._publisher.flush()
         self._raise_if_wrong_cluster()
         snapshot = self._publisher.snapshot()
-        lacks_settings = self._cluster.poll.settings.has_failed and snapshot.topics.health.unjudged > 0
+        settings = self._cluster.poll.settings
+        lacks_settings = snapshot.topics.health.unjudged > 0 and (
+            settings.has_failed or settings._has_withheld_topics
+        )
         return self._mark_partial(snapshot) if has_timed_out or lacks_settings else snapshot
 
     async def _preliminary_snapshot(
@@ -235,10 +240,15 @@ class OpenCluster:
         return replace(snapshot, faults=(*others, *found))
 
     async def _is_metadata_frozen(self, snapshot: ClusterSnapshot) -> bool:
-        """Return whether the cluster cannot notice a dead broker. Without ZooKeeper's address, ask a broker."""
+        """Return whether the cluster cannot notice a dead broker. If ZooKeeper is out of reach, ask a broker."""
         if snapshot.is_metadata_frozen or self.zookeeper is not None:
             return snapshot.is_metadata_frozen
-        return await self._cluster.poll._zookeeper_witness.is_zookeeper_working() is False
+        poll, is_working = self._cluster.poll, None
+        if snapshot.mode is not Mode.KRAFT and poll._config_source is not None:
+            is_working = await poll._config_source.is_zookeeper_working()
+        if is_working is None:
+            is_working = await poll._zookeeper_witness.is_zookeeper_working()
+        return is_working is False
 
     async def _with_min_isr(self, snapshot: ClusterSnapshot, names: Collection[str]) -> ClusterSnapshot:
         """Add the min.insync.replicas of these topics, if configs can be read."""
@@ -371,6 +381,8 @@ class OpenCluster:
         self._running.cancel()
         await asyncio.wait([self._running], timeout=0.5)
         await self._cluster.close()
+        if self.poll_state.mode is Mode.ZOOKEEPER:
+            has_persistent_state()  # A healthy run needs no configs, but must leave the marker for one that does.
 
     def _has_basic_metadata(self, *, with_names: bool) -> bool:
         """Return whether the brokers are loaded, and also the topics if `with_names` is set."""
@@ -480,6 +492,7 @@ async def open_cluster(
     follows_replacement: bool = False,
     with_timeline: bool = True,
     scope: Scope = LIVE,
+    _role: Role = Role.COMMAND,
 ) -> AsyncIterator[OpenCluster]:
     """Open a cluster for a command, and always close it on exit.
 
@@ -507,6 +520,7 @@ async def open_cluster(
         follows_replacement=follows_replacement,
         scope=LIVE if target.live_log else scope,
     )
+    live_cluster.pool.guard._policy.role = _role
     live_cluster.pool.shares_connections = not scope.follows_changes
     live_cluster.poll.topics.hidden.counts_at_any_size = at_any_size
     live_cluster.poll.internal_topics.is_on_demand = True

@@ -15,6 +15,8 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.live._config_readers import ConfigReaders
+from ktui.adapters.live._config_source_poller import ConfigSourcePoller
 from ktui.adapters.polling._cut_off import CutOffPoller
 from ktui.adapters.polling._shared_addresses import SharedAddressPoller
 from ktui.adapters.polling._stale_views import StaleViewPoller
@@ -67,6 +69,7 @@ class PollSource:
 
     name = SourceName.POLL
     _metrics: MetricsPoller | None = None
+    _config_source: ConfigSourcePoller | None = None
 
     def __init__(
         self,
@@ -189,11 +192,19 @@ class PollSource:
         if self.state.scope.follows_changes and self.state.scope.has_health:
             self._pollers.append(poller)
 
+    def _use_config_readers(self, readers: ConfigReaders) -> None:
+        """Follow the pool's source of ZooKeeper-mode topic configs. Call this before `run`."""
+        self._zookeeper_witness.policy = readers.policy
+        self._config_source = ConfigSourcePoller(self.state, readers, self.settings, self.topics)
+        if self.state.scope.follows_changes and self.state.scope.has_health:
+            self._pollers.append(self._config_source)
+
     def _add_zookeeper_checks(self, zookeeper: ZooKeeperSource) -> None:
         """Add the checks that need ZooKeeper's address. Call this before `run`."""
         from ktui.adapters.live._ensemble_poller import EnsemblePoller
 
         self._zookeeper_witness.reports_no_quorum = zookeeper._reports_no_quorum
+        self._zookeeper_witness.is_refused_after_working = zookeeper._is_refused_after_working
         if isinstance(self.topics, NamedTopicsPoller):
             self._zookeeper_witness.list_topics = self.topics.fetch_all_names
         self.state.pool.guard.read_registrations = lambda: self._zookeeper_witness.registrations(
@@ -220,6 +231,8 @@ class PollSource:
             self.brokers.hurry()
             if self.state.scope.follows_changes:
                 self.moving.hurry()
+        if self._config_source is not None:
+            self._config_source.on_deleted(removed)
         self.settings.on_names(fresh, removed, short)
 
     def _topic_names(self) -> Collection[str]:

@@ -1,25 +1,33 @@
 """Asks a broker whether ZooKeeper works, when ktui cannot reach ZooKeeper itself.
 
 A ZooKeeper-mode broker reads topic configs from ZooKeeper on every request. In a real outage that blocks one of its
-handler threads, so the request always goes to the same broker, whose guard allows only one to be unanswered.
+handler threads, so a process asks one random broker, and only if the guard's policy allows it.
 """
 
 from __future__ import annotations
 
+import random
 import time
 from collections.abc import Awaitable, Callable, Sequence
 from itertools import islice
 from typing import Final
 
 from ktui.adapters.client.connections.blocking._persistence import has_persistent_state
+from ktui.adapters.client.connections.blocking._policy import BlockingPolicy
 from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
-from ktui.adapters.client.connections.blocking.guard import ReadRegistrations, Registrations
+from ktui.adapters.client.connections.blocking.guard import (
+    ReadRegistrations,
+    Registrations,
+    unanswered_brokers,
+)
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests._config_reader import from_broker
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.cluster.model import (
+    _CUT_OFF,
     _ROUTE_UNCHECKED,
     _ZOOKEEPER_ROUTE,
     MIN_ISR,
@@ -57,6 +65,9 @@ class ZooKeeperWitnessPoller(Poller):
         self._snapshot = snapshot
         self._has_persistent_state = state.target.zookeeper is not None and has_persistent_state()
         self._has_held_back = False
+        self._chosen: int | None = None
+        self.policy = BlockingPolicy()
+        self.is_refused_after_working: Callable[[], bool] = lambda: False
         self._pool: BrokerPool | None = None
         self._was_needed = False
         self._retry_at: dict[int, float] = {}
@@ -111,10 +122,16 @@ class ZooKeeperWitnessPoller(Poller):
         """Return whether a broker can read from ZooKeeper, or None if no broker or topic is suitable for the test."""
         snapshot = self._snapshot()
         names = [topic.name for topic in islice(snapshot.topics, _MAX_TOPICS)] or self._listed
-        if self.state.mode is Mode.KRAFT or not names or (broker := self._witness(snapshot)) is None:
+        self._has_held_back = False
+        if self.state.mode is Mode.KRAFT or (broker := self._witness(snapshot)) is None:
             return None
         if self.reports_no_quorum is not None and await self.reports_no_quorum():
             return False
+        if not self.policy.allows():
+            self._has_held_back = True
+            return False if self.is_refused_after_working() else None
+        if not names:
+            return None
         link = (await self._own_pool()).link(broker, Lane.BULK, timeout_s=QUICK_TIMEOUT_S)
         is_connected = False
         try:
@@ -127,7 +144,8 @@ class ZooKeeperWitnessPoller(Poller):
             if self._has_held_back:
                 return None
             is_connected = True
-            configs, _ = await fetch_topic_settings(link, names, (MIN_ISR,))
+            with from_broker():
+                configs, _ = await fetch_topic_settings(link, names, (MIN_ISR,))
         except AdapterError as error:
             is_blocked = is_connected and isinstance(error, NoResponseError | RequestWithheldError)
             return False if is_blocked else None
@@ -142,16 +160,20 @@ class ZooKeeperWitnessPoller(Poller):
             self.state.target.zookeeper is None
             or self.state.scope.follows_changes
             or self._has_persistent_state
+            or self.policy.is_overridden
         ):
             return True
         return any(fault.what == VERSIONS and fault.kind is FailureKind.REFUSED for fault in snapshot.faults)
 
     def _witness(self, snapshot: ClusterSnapshot) -> int | None:
-        """Return the broker to ask: the controller, whose session elects leaders, or else another that responds."""
-        failing = {fault.broker for fault in snapshot.faults if fault.what == VERSIONS}
+        """Return the broker to ask: a random one, for as long as it responds."""
+        failing = {fault.broker for fault in snapshot.faults if fault.what in (VERSIONS, _CUT_OFF)}
         responding = set(self.state.up).difference(failing, self.state.silent)
-        controller = self.state.controller_id
-        return controller if controller in responding else min(responding, default=None)
+        if self._chosen not in responding:
+            # Repeated commands return to a broker that they have blocked, where the guard stops them.
+            blocked = responding.intersection(unanswered_brokers(self.state.cluster_id))
+            self._chosen = random.choice(sorted(blocked or responding)) if responding else None
+        return self._chosen
 
     async def _own_pool(self) -> BrokerPool:
         """Return a pool whose guard does not require ktui's own ZooKeeper session, but shares the brokers' slots."""

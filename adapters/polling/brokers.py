@@ -21,7 +21,15 @@ from ktui.adapters.client.requests.describe_cluster import (
 )
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified
-from ktui.adapters.cluster.model import MIN_ISR, OTHER_CLUSTER, Broker, BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import (
+    _DISCOVERED_ZOOKEEPER,
+    MIN_ISR,
+    OTHER_CLUSTER,
+    Broker,
+    BrokerState,
+    ClusterSnapshot,
+    Mode,
+)
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -166,13 +174,14 @@ class BrokersPoller(Poller):
     def _may_be_frozen(self) -> bool:
         """Return whether the cluster may be unable to notice a dead broker.
 
-        Without ZooKeeper's address, the only evidence that ZooKeeper is up is a broker that returns topic configs.
+        Without `-z`, the evidence is a lost session with a discovered ensemble, or a broker that returns no configs.
         """
         state = self.state
         if state.mode is Mode.KRAFT:
             return state.has_no_quorum
         is_unverified = state.target.zookeeper is None and self.where in state.fault_locations(MIN_ISR)
         snapshot = self._snapshot()
+        is_unverified |= bool(state.fault_locations(_DISCOVERED_ZOOKEEPER))
         is_frozen = snapshot.has_no_controller or (
             snapshot.is_metadata_frozen and not state.may_zookeeper_work
         )

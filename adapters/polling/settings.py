@@ -27,6 +27,7 @@ from ktui.adapters.cluster.model import MIN_ISR, Mode
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
+    FailureKind,
     NotSupportedError,
     RequestError,
     RequestWithheldError,
@@ -98,6 +99,10 @@ class SettingsPoller(Poller):
     def has_unrequested_topics(self) -> bool:
         """Return whether the poller is active and has due topics that no pending request covers."""
         return len(self._due) > len(self._in_flight) and not (self.has_failed or self.is_covered)
+
+    @property
+    def _has_withheld_topics(self) -> bool:
+        return any(error.kind is FailureKind.WITHHELD for error in self._refused.values())
 
     @property
     def is_covered(self) -> bool:
@@ -245,9 +250,10 @@ class SettingsPoller(Poller):
     def _priority_topics(self) -> Iterable[str]:
         """Return the topics to refresh more often: the visible ones and a limited number of unhealthy ones.
 
-        Without ZooKeeper's address there is always one, because only reading it shows that ZooKeeper is up.
+        In ZooKeeper mode there is always one, because reading it reveals an outage and changed broker defaults.
+        The guard's policy decides whether such a read may go to a broker.
         """
-        needs_evidence = self.state.mode is Mode.ZOOKEEPER and self.state.target.zookeeper is None
+        needs_evidence = self.state.mode is Mode.ZOOKEEPER
         readable = (name for name in self._known if name not in self._refused)
         probe = islice(readable, 1 if needs_evidence else 0)
         return chain(self.state.watched, islice(self._urgent, MAX_PRIORITY_TOPICS), probe)
@@ -270,6 +276,5 @@ class SettingsPoller(Poller):
             return
         denied = [error for error in self._refused.values() if isinstance(error, AuthorizationError)]
         error = next(iter(denied or self._refused.values()))
-        self.state.set_fault(
-            self.what, "topics", f"{len(self._refused)} or more topics: {error}", kind=error.kind
-        )
+        count = "" if error.kind is FailureKind.WITHHELD else f"{len(self._refused)} or more topics: "
+        self.state.set_fault(self.what, "topics", f"{count}{error}", kind=error.kind)

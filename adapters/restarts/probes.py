@@ -5,15 +5,18 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Collection, Sequence
+from contextlib import suppress
 from functools import partial
 from itertools import islice
 from math import inf
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.blocking._policy import DeniedByPolicyError
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests._config_reader import config_reader_for, from_broker
 from ktui.adapters.client.requests.api_versions import api_versions, detect_mode
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
@@ -43,6 +46,8 @@ MAX_CONCURRENT_LISTINGS: Final = 4
 MAX_PROBED_TOPICS: Final = 20
 """The number of topics per DescribeConfigs probe. The principal may lack the permission on some of them."""
 _PERMANENT_ERRORS: Final = (AuthorizationError, NotSupportedError)
+_CONFIRMATION_MAX_AGE_S: Final = 15.0
+"""How long a broker's confirmation counts in a console, which asks only on request. A ZooKeeper session outlasts it."""
 _USE_ZOOKEEPER: Final = "pass -z to check ZooKeeper directly"
 
 
@@ -60,6 +65,7 @@ class StopProbes:
         self._timeout_s: Final = timeout_s
         self._lock: Final = asyncio.Lock()
         self._listed: frozenset[int] = frozenset()
+        self._confirmed_at = -inf
         self._listed_at = -inf
         """The wall-clock time of the last listing. That clock keeps running while the machine sleeps."""
         self._listing_result = unverified_blocks(MissingEvidence.TOPICS)
@@ -84,8 +90,26 @@ class StopProbes:
                     topics, unverified_blocks(MissingEvidence.ZOOKEEPER, f"{error}; {_USE_ZOOKEEPER}")
                 )
             return ProbeResults(
-                topics, await _check_topic_configs(link, _probed_topics(snapshot, visible)), is_migrating
+                topics, await self._check_without_source(link, snapshot, visible), is_migrating
             )
+
+    async def _check_without_source(
+        self, link: Link, snapshot: ClusterSnapshot, visible: Collection[str]
+    ) -> Blocks:
+        """Verify that ZooKeeper is up through a discovered ensemble that lists the controller, or else a broker."""
+        with suppress(AdapterError):
+            reader = await config_reader_for(link)
+            registered = None if reader is None else await reader.registered_brokers(link)
+            if registered and snapshot.controller is not None and snapshot.controller.id in registered:
+                return VERIFIED
+        try:
+            blocks = await _check_topic_configs(link, _probed_topics(snapshot, visible))
+        except DeniedByPolicyError as error:
+            if 0 <= time.time() - self._confirmed_at <= _CONFIRMATION_MAX_AGE_S:
+                return VERIFIED
+            return unverified_blocks(MissingEvidence.ZOOKEEPER, str(error))
+        self._confirmed_at = time.time() if blocks == VERIFIED else -inf
+        return blocks
 
     async def check_topics(self, brokers: frozenset[int], visible: Collection[str]) -> Blocks:
         """Return a block if the brokers' log directories hold topics hidden from the principal, or cannot be listed."""
@@ -162,7 +186,10 @@ async def _check_topic_configs(link: Link, names: Sequence[str]) -> Blocks:
         return unverified_blocks(MissingEvidence.ZOOKEEPER, detail, is_permanent=True)
     failure: AdapterError | None
     try:
-        configs, refusals = await fetch_topic_settings(link, names, (MIN_ISR,))
+        with from_broker():
+            configs, refusals = await fetch_topic_settings(link, names, (MIN_ISR,))
+    except DeniedByPolicyError:
+        raise
     except AdapterError as error:
         failure = error
     else:

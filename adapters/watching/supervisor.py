@@ -12,6 +12,7 @@ from typing import Any, Final
 
 from ktui.adapters.alerts.causes import NO_RESPONSE_YET
 from ktui.adapters.client.connections._gate.activity import automatic
+from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectStep, WrongClusterError
@@ -196,7 +197,9 @@ class ClusterSupervisor:
         target, publisher = self._open_target(), StatePublisher(is_beside=True)
         files = (target.command_config, target.controller_command_config, target.server_config)
         self._file_versions = {file: _file_version(file) for file in files if file}
-        return make_cluster(target, publisher, with_rates=self._with_rates, follows_replacement=True)
+        cluster = make_cluster(target, publisher, with_rates=self._with_rates, follows_replacement=True)
+        cluster.pool.guard._policy.role = Role.WATCH
+        return cluster
 
     async def _run_cluster(self, cluster: LiveCluster) -> None:
         """Run the cluster's sources, and return if authentication fails before the brokers have ever responded.

@@ -107,6 +107,7 @@ class ZooKeeperSource:
         self._last_contact_at: float | None = None
         self._must_reread: set[str] = set()
         self._was_lost = False
+        self._has_started = asyncio.Event()
         self._restart_requested = asyncio.Event()
         """Set when the whole cluster state must be reported again."""
         self._has_read = False
@@ -130,6 +131,15 @@ class ZooKeeperSource:
         return any(each.detail == _NO_QUORUM for each in servers) and not any(
             each.is_serving for each in servers
         )
+
+    @property
+    def _is_disconnected(self) -> bool:
+        return self._session is not None and self._connection_failure_reason(self._session) is not None
+
+    def _is_refused_after_working(self) -> bool:
+        """Return whether the ensemble has served this process, and now every server refuses connections."""
+        session = self._session
+        return self._has_read and isinstance(session, KazooSession) and session._is_refused_by_all
 
     async def _count_voters(self) -> int | None:
         """Return the number of voters in the ensemble, or None if its configuration cannot be read."""
@@ -261,6 +271,7 @@ class ZooKeeperSource:
 
         session = self._open_session(self._ensemble, self._config, on_state, self._dispatch_watch_event)
         self._session = session
+        self._has_started.set()
         session.start()
         coroutines: list[Coroutine[Any, Any, object]] = [
             self._supervise_follower(follower, session, gate) for follower in self._followers

@@ -94,7 +94,7 @@ SHARDS: Final = {
     # A real MirrorMaker between two clusters, dedicated and on Kafka Connect; `ktui topic diff`.
     "mirror": integration("mirror* topic_diff"),
     # Each Kafka version that the sandbox has.
-    "versions": integration("versions"),
+    "versions": integration("versions znode_configs"),
     # franz-go's kfake, plain and imitating hosted services.
     "compatible": integration("kfake"),
     # An hour of recording and half an hour of a busy cluster.

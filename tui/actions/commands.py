@@ -71,6 +71,8 @@ COMMANDS: Final = (
             keywords="time zone, timezone, tz, local time"),
     Command("refresh", "r", "refresh", "refresh from the cluster now", HelpGroup.SHOWING,
             aliases=("refresh",), in_replay=False, keywords="reload, reconnect"),
+    Command("read-configs", "ctrl+g", "read configs", "get topic configs if ZooKeeper is out of reach",
+            HelpGroup.SHOWING, aliases=("read-configs",), in_replay=False, lifts_safeguard=True),
     Command("retry-zookeeper", "", "retry ZooKeeper", "resend withheld requests after an outage", HelpGroup.SHOWING,
             aliases=("retry-zookeeper",), in_replay=False, lifts_safeguard=True),
     Command("slower", "less_than_sign", "slower", "halve the refresh rate or replay speed", HelpGroup.SHOWING,

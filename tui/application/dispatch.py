@@ -29,6 +29,7 @@ from ktui.tui.application.availability import (
 )
 from ktui.tui.application.command_line import ParsedCommand
 from ktui.tui.application.replay_handlers import replay_handlers, request_replay, seek
+from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import PACE_STEP, ConsoleState
 from ktui.tui.lists._partition_name import named_partition
 from ktui.tui.resources._page_tabs import page_at
@@ -135,6 +136,7 @@ class CommandDispatcher:
             "pause": self._toggle_pause,
             "utc": self._toggle_utc,
             "refresh": self._refresh,
+            "read-configs": self._read_configs,
             "retry-zookeeper": self._retry_zookeeper,
             "slower": lambda: self._change_pace(PACE_STEP),
             "faster": lambda: self._change_pace(1 / PACE_STEP),
@@ -457,6 +459,17 @@ class CommandDispatcher:
         self._host.state.refresh()
         self._host.pages.view.run_command("refresh")
         self._host.remark("Refreshing.")
+
+    def _read_configs(self) -> None:
+        """Read the topic configs once, through a broker if ZooKeeper is out of reach."""
+        state = self._host.state
+
+        async def read() -> None:
+            if message := await run_on_feed(state.feed, lambda cluster: cluster._read_configs()):
+                self._host.remark(message)
+            state.refresh()
+
+        self._host.pages.view.run_worker(read(), exit_on_error=False)
 
     def _retry_zookeeper(self) -> None:
         """Allow the requests that the ZooKeeper guard withheld to be sent again, then refresh."""

@@ -117,6 +117,7 @@ def _resolve_choice(choice: Choice, given: Options, current: ConnectionConfig | 
                 is_read_only=given["read_only"],
                 expect_cluster_id=given["expect_cluster_id"],
                 live_log=bool(given["live_log"]),
+                configs_from_brokers=bool(given.get("configs_from_brokers")),
             )
         case UseProfile(name=name):
             return target_from_options({**given, **NO_ADDRESS, "profile": name})

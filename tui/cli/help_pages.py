@@ -15,6 +15,7 @@ from ktui.tui.cli.exits import print_note, write_error
 CONNECTION_FLAGS: Final = (
     "--bootstrap-server", "--command-config", "--server-config", "--profile", "--via", "--bootstrap-controller",
     "--controller-command-config", "--zookeeper", "--zk-config", "--live-log", "--timeout", "--expect-cluster-id",
+    "--configs-from-brokers",
     "--read-only", "--allow-writes",
 )  # fmt: skip
 LOG_FLAGS: Final = ("--log-file", "--log-level")

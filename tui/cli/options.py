@@ -123,6 +123,12 @@ _OPTIONS = (
         "[default: off]",
     ),
     click.option(
+        "--configs-from-brokers",
+        is_flag=True,
+        help="Always read topic configs from ZooKeeper-mode brokers. While ZooKeeper is down, each run can block a "
+        "broker thread.",
+    ),
+    click.option(
         "--expect-cluster-id",
         metavar="ID",
         callback=_strip_whitespace,
@@ -175,7 +181,7 @@ dry_run_option: Final = click.option(
 _CONNECTION_PARAMS: Final = frozenset({
     "bootstrap_server", "bootstrap_controller", "zookeeper", "command_config", "controller_command_config",
     "zk_config", "via", "profile", "live_log", "read_only", "allow_writes", "expect_cluster_id", "timeout_s",
-    "log_file", "log_level", "server_config",
+    "log_file", "log_level", "server_config", "configs_from_brokers",
 })  # fmt: skip
 
 

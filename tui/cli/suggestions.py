@@ -18,7 +18,7 @@ _NAME_SIMILARITY: Final = 0.75
 
 GUARD_OPTIONS: Final = frozenset({
     "--allow-writes", "--allow-remote", "--execute", "--confirm", "--permanent", "--delete", "--retry-zookeeper",
-    "--no-transactions", "--resend", "--unclean", "--live-log", "--resume", "--cancel",
+    "--no-transactions", "--resend", "--unclean", "--live-log", "--resume", "--cancel", "--configs-from-brokers",
 })  # fmt: skip
 """Options that lift a safeguard. They are never suggested: `--no-writes` looks a lot like `--allow-writes`."""
 

@@ -21,7 +21,7 @@ ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper", "se
 NO_ADDRESS: Final = dict.fromkeys((*ADDRESSES, "command_config", "controller_command_config", "zk_config"))
 """Overrides that clear the address and config file options, so that a profile's own values apply."""
 NO_CLUSTER_OPTIONS: Final = {
-    "via": None, "allow_writes": False, "live_log": None, "expect_cluster_id": None,
+    "via": None, "allow_writes": False, "live_log": None, "expect_cluster_id": None, "configs_from_brokers": False,
 }  # fmt: skip
 """Overrides that clear the options meant for one cluster only, for use when switching to another.
 
@@ -128,6 +128,7 @@ def _target_without_profile(given: dict[str, Any]) -> ConnectionConfig:
         allows_writes=given["allow_writes"],
         expect_cluster_id=given["expect_cluster_id"],
         timeout_s=given["timeout_s"],
+        configs_from_brokers=bool(given.get("configs_from_brokers")),
     )
 
 
@@ -159,6 +160,7 @@ def _target_with_profile(profile: Profile, given: dict[str, Any]) -> ConnectionC
         is_read_only=overrides.is_read_only or (base.is_read_only and not overrides.allows_writes),
         allows_writes=overrides.allows_writes or base.allows_writes,
         timeout_s=overrides.timeout_s,
+        configs_from_brokers=overrides.configs_from_brokers or base.configs_from_brokers,
     )
 
 

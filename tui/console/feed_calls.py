@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, TypeVar
 
+from ktui.adapters.client.connections.blocking._policy import Purpose, sending_as
 from ktui.adapters.common.concurrency import shielded
 from ktui.tui.console.feed import FeedPort
 
@@ -15,6 +16,13 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-async def run_on_feed(feed: FeedPort, work: Callable[[LiveCluster], Awaitable[T]]) -> T:
-    """Run `work` on the feed's thread and return its result. The work continues even if the caller is cancelled."""
-    return await shielded(asyncio.wrap_future(feed.submit(work)))
+async def run_on_feed(
+    feed: FeedPort, work: Callable[[LiveCluster], Awaitable[T]], *, _purpose: Purpose = Purpose.ESSENTIAL
+) -> T:
+    """Run `work` on the feed's thread and return its result. The work continues even if the caller is cancelled.
+
+    This is for the steps of a change, whose requests may block a ZooKeeper-mode broker. Timers use `PeriodicReader`.
+    """
+    with sending_as(_purpose):
+        running = feed.submit(work)
+    return await shielded(asyncio.wrap_future(running))

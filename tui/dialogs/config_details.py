@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
+from ktui.adapters.client.connections.blocking._policy import Purpose
 from ktui.adapters.client.requests.config_values import ConfigSynonym, ConfigValue, effective_variant
 from ktui.adapters.common.errors import AdapterError
 from ktui.tui.console.feed_calls import run_on_feed
@@ -37,6 +38,7 @@ class ConfigDetails(Notice):
             configs = await run_on_feed(
                 self._state.feed,
                 lambda cluster: read_configs(cluster.operator.admin, self._owner, with_documentation=True),
+                _purpose=Purpose.REQUESTED,
             )
         except AdapterError as error:
             failure = line(TextRun(f"Cannot read the details: {safe(str(error))}", Tone.BAD))

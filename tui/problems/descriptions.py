@@ -162,7 +162,7 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ),
     ProblemKind.NO_CONTROLLER: lambda problem: "no active controller",
     ProblemKind.ZOOKEEPER_UNREACHABLE: lambda problem: (
-        "ktui cannot reach ZooKeeper"
+        ("ktui cannot reach ZooKeeper" if problem.may_be_running else "ZooKeeper is down or unreachable")
         if problem.next is SuggestedAction.CHECK_NETWORK
         else "ZooKeeper is not responding"
     ),

@@ -46,7 +46,9 @@ _OUTAGE_KINDS: Final = (
     ProblemKind.ZOOKEEPER_UNREACHABLE,
 )
 _ONLY_KTUI: Final = "The brokers still reach ZooKeeper, so only ktui is affected."
-_ZOOKEEPER_UNCHECKED: Final = "It is unknown whether the brokers reach ZooKeeper. The console checks that."
+_ZOOKEEPER_UNCHECKED: Final = (
+    "If ZooKeeper is down, no leader or ISR can change. Otherwise, only ktui is affected."
+)
 
 
 def short_effect(effect: ProblemImpact, width: int | None = None) -> str:

@@ -44,6 +44,8 @@ def profile_connection_config(profile: Profile) -> ConnectionConfig:
         schema_files=profile.schema_files,
         decoder_commands=profile.decoder_commands,
         backfills=profile.backfills,
+        discovers_zookeeper=profile.discovers_zookeeper,
+        configs_from_brokers=profile.configs_from_brokers,
         connect=profile.connect,
         mask_rules=profile.mask_rules,
         limits=profile.limits,

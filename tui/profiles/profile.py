@@ -36,7 +36,8 @@ SETTINGS: Final = (
     *_ADDRESS_SETTINGS, *_FILE_SETTINGS, "client", "controller_client", "environment", "color", "read_only",
     "allow_writes", "live_log", "expect_cluster_id", "protected_topics", "traffic_bytes_per_s", "metrics",
     "schema_registry", "schemas", "key_schemas", "kafka_connect", "masks", "key_masks", "via", "addresses",
-    "problems", "alerts", "all_clusters", "decoders", "key_decoders", "backfill",
+    "problems", "alerts", "all_clusters", "decoders", "key_decoders", "backfill", "discover_zookeeper",
+    "configs_from_brokers",
 )  # fmt: skip
 _MIN_TRAFFIC_BYTES_PER_S: Final = 10_000
 
@@ -88,6 +89,8 @@ class Profile:
     backfills: bool = True
     """Whether the console fills in the last minutes of its charts and sparklines when it opens."""
     metrics_template: str | None = field(default=None, repr=False)
+    discovers_zookeeper: bool = True
+    configs_from_brokers: bool = False
 
     def security(self) -> Security | None:
         """Return the TLS and SASL settings from the `client` table, or None if there is no such table.
@@ -169,6 +172,8 @@ def parse_profile(name: str, table: ConfigTable, *, takes_inline_secrets: bool) 
         alerts=parse_alert_tables(table),
         is_in_all_clusters=table.get_bool("all_clusters") is not False,
         backfills=table.get_bool("backfill") is not False,
+        discovers_zookeeper=table.get_bool("discover_zookeeper") is not False,
+        configs_from_brokers=bool(table.get_bool("configs_from_brokers")),
         client=table.get_table("client"),
         controller_client=table.get_table("controller_client"),
         takes_inline_secrets=takes_inline_secrets,

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.model import CLUSTER_MISMATCH, NO_ZOOKEEPER, ClusterSnapshot, ReadFailure
+from ktui.adapters.common.errors import FailureKind
 from ktui.tui.text.formats import NO_RIGHT, UNKNOWN, age, first_few
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import unsupported_names, unsupported_note
@@ -29,7 +30,8 @@ def read_failure_lines(
     there is space for it.
     """
     faults = list(faults)
-    failures = (fault for fault in faults if not fault.is_unsupported)
+    notes = [fault for fault in faults if fault.kind is FailureKind.NOT_REFRESHED]
+    failures = (fault for fault in faults if not fault.is_unsupported and fault not in notes)
     ordered = group_by_cause(
         sorted(failures, key=lambda fault: (not fault.blocks, fault.what != CLUSTER_MISMATCH))
     )
@@ -39,6 +41,7 @@ def read_failure_lines(
     if omitted:
         hint = TextRun("   press 5 to see all", Tone.MUTED) if limit == DEFAULT_FAILURE_LINES else TextRun("")
         lines.append((TextRun(f"▲ {omitted} more could not be read", Tone.WARN), hint))
+    lines += (_format_age(note, now) for note in notes[::-1][: limit - len(lines)])
     if (unsupported := unsupported_names(faults)) and len(lines) < limit:
         lines.append((TextRun(unsupported_note(unsupported), Tone.MUTED),))
     return tuple(lines)
@@ -65,9 +68,18 @@ def zookeeper_error(reason: str) -> str:
     return reason if stale is None else stale[1] or "no response"
 
 
+def _format_age(note: ReadFailure, now: float) -> Line:
+    """Format the age of data that is not refreshed. Seconds would keep an idle screen redrawing."""
+    age_s = now - note.since
+    text = f"{note.what.capitalize()} read {age(age_s) if age_s >= 60 else '<1m'} ago"
+    return (TextRun(safe(f"{text}: {_WITHHELD.sub('', note.reason)}"), Tone.MUTED),)
+
+
 def _format_cause(faults: Sequence[ReadFailure], now: float, max_names: int) -> Line:
     """Format the failures that have one cause: the data, its location, the reason and the age."""
     first = faults[0]
+    if first.kind is FailureKind.WITHHELD:  # This is normal in Docker, so it is not a warning.
+        return (TextRun(f"Topic configs not read: {safe(_WITHHELD.sub('', first.reason))}"),)
     if is_zookeeper_outage(first) and _STALE_ZOOKEEPER.search(first.reason):
         subject, reason = "ZooKeeper data is stale", zookeeper_error(first.reason)
     else:

@@ -13,7 +13,7 @@ from textual.widget import Widget
 from ktui.adapters.client.connections._gate.activity import Activity, automatic
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.concurrency import shielded
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
 
@@ -67,6 +67,8 @@ class PeriodicReader(Generic[T]):
         """The request that is in flight."""
         self.value: T | None = None
         self.error: AdapterError | None = None
+        self._withheld: AdapterError | None = None
+        """The reason why `value` is not refreshed, although nothing has failed."""
         self._failing_since = 0.0
         self._received_at: float | None = None
 
@@ -122,6 +124,9 @@ class PeriodicReader(Generic[T]):
 
         Returns an empty tuple if there is no value, because the view's empty text then shows the error.
         """
+        if self._withheld is not None:
+            read_at = self._state.now() - (self.age_s() or 0.0)
+            return (ReadFailure(what, where, str(self._withheld), read_at, kind=FailureKind.NOT_REFRESHED),)
         if self.error is None or self.value is None:
             return ()
         return (ReadFailure.from_error(what, where, self.error, self._failing_since),)
@@ -131,13 +136,22 @@ class PeriodicReader(Generic[T]):
         started_at = self._state.monotonic()
         try:
             self.value, self.error = await shielded(asyncio.wrap_future(request)), None
-            self._received_at = self._state.monotonic()
+            self._received_at, self._withheld = self._state.monotonic(), None
         except AdapterError as error:
-            if self.error is None:
-                self._failing_since = self._state.now()
-            self.error = error
+            self._store_error(error)
         finally:
             if self._request is request:  # A cancelled request may already have a successor.
                 self._request = None
                 self._last_duration_s = self._state.monotonic() - started_at - self._activity.held_s
         self._on_change()
+
+    def _store_error(self, error: AdapterError) -> None:
+        if error.kind is FailureKind.WITHHELD:
+            if self.error is None and self.value is not None:
+                self._withheld = error
+                return
+            if self.error is not None and self.error.kind is not FailureKind.WITHHELD:
+                return  # The last request that was sent says more.
+        if self.error is None:
+            self._failing_since = self._state.now()
+        self.error, self._withheld = error, None

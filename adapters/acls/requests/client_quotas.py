@@ -11,6 +11,7 @@ from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, Fields, exchange, supports
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import raise_for_code
+from ktui.adapters.client.requests._config_reader import blocking_link
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 
@@ -21,7 +22,9 @@ async def describe_quotas(link: Link) -> tuple[Quota, ...]:
     Raises AuthorizationError without DescribeConfigs on Cluster, and NotSupportedError before Kafka 2.6.
     """
     with unless_denied(link, ApiKey.DESCRIBE_CLIENT_QUOTAS):
-        response = await _exchange(link, ApiKey.DESCRIBE_CLIENT_QUOTAS, {"components": [], "strict": False})
+        response = await _exchange(
+            await blocking_link(link), ApiKey.DESCRIBE_CLIENT_QUOTAS, {"components": [], "strict": False}
+        )
         raise_for_code(
             response.error_code,
             response.error_message,

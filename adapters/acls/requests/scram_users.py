@@ -16,6 +16,7 @@ from ktui.adapters.client.connections._gate.denials import unless_denied
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, raise_for_code
+from ktui.adapters.client.requests._config_reader import blocking_link
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from ktui.adapters.common.secret import Secret
@@ -38,7 +39,9 @@ async def describe_scram_users(link: Link, names: Sequence[str] = ()) -> tuple[S
     # An empty array and null both mean all users, but with null a 4.4 broker that denies access never responds.
     with unless_denied(link, ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS):
         response = await _exchange(
-            link, ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, {"users": [{"name": name} for name in names]}
+            await blocking_link(link),
+            ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS,
+            {"users": [{"name": name} for name in names]},
         )
         api_name = ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS.title
         raise_for_code(

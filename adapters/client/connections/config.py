@@ -124,6 +124,10 @@ class ConnectionConfig:
     """The metrics URL of all other brokers, with `{host}` or `{id}` in it."""
     server_config: str | None = None
     """Path of the broker's server.properties that the addresses and credentials come from."""
+    discovers_zookeeper: bool = True
+    """Whether to read topic configs from the ensemble in the brokers' `zookeeper.connect`, if none is given."""
+    configs_from_brokers: bool = False
+    """Whether to always read topic configs from ZooKeeper-mode brokers, which can block them during an outage."""
 
     @property
     def has_metrics(self) -> bool:

@@ -87,6 +87,9 @@ class BrokerPool:
         self._is_closed = False
         self._gate = RequestGate()
         self.guard = BlockingGuard()
+        self._config_reader: Callable[[], object] | None = None
+        """Returns the `ConfigReader` for ZooKeeper-mode brokers."""
+        self._on_close: Callable[[], Awaitable[None]] | None = None
         self.choice = PreferredEndpoints(
             known=lambda: self._endpoints_for(self._known.values()),
             bootstrap=lambda: self._endpoints_for(self._bootstrap),
@@ -163,7 +166,8 @@ class BrokerPool:
         other._gate = self._gate
         other.learn(self._known)
         other.choice._stale = self.choice._stale
-        other.guard.read_registrations = self.guard.read_registrations
+        other.guard._join(self.guard)
+        other._config_reader = self._config_reader
         return other
 
     def _hand_over(self, sibling: BrokerPool, address: Address) -> Connection | None:
@@ -349,6 +353,8 @@ class BrokerPool:
         for dial in self._dials:
             dial.cancel()
         await self.guard.close()
+        if self._on_close is not None:
+            await self._on_close()
         open_ = [connection for endpoint in self._endpoints.values() for connection in endpoint.close()]
         for connection in list(self._opened):
             connection.abort()

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests._config_reader import config_reader_for
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.client.requests.topic_settings import fetch_config_values
 from ktui.adapters.common.errors import ProtocolError, RequestError
@@ -29,8 +30,11 @@ async def describe_topic_configs(
 async def describe_topic_configs_all(
     link: Link, name: str, *, include_documentation: bool = False
 ) -> Mapping[str, ConfigValue]:
-    """Return all effective configs of one topic by key. Raises RequestError if the broker returns an error."""
-    described = await fetch_config_values(link, [name], include_documentation=include_documentation)
+    """Return all effective configs of one topic, always from a broker. Raises RequestError if it returns an error."""
+    if (reader := await config_reader_for(link)) is not None:
+        described = await reader.describe(link, [name], None, with_documentation=include_documentation)
+    else:
+        described = await fetch_config_values(link, [name], include_documentation=include_documentation)
     configs = described.get(name)
     if configs is None:
         raise ProtocolError(f"DescribeConfigs: the response does not include topic {name}")

@@ -1,7 +1,7 @@
 """DescribeConfigs (32) for topics: the wire format, made for thousands of topics at once.
 
 Most topics have identical settings, so the bytes after a topic's name are decoded once and only compared
-afterwards.
+afterwards. In ZooKeeper mode, every function here goes through the pool's `ConfigReader`.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint, uvarint_bytes
 from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.client.requests._config_reader import config_reader_for, convert_configs
 from ktui.adapters.client.requests.config_values import (
     ConfigSource,
     ConfigSynonym,
@@ -53,6 +54,14 @@ async def fetch_topic_settings(
     link: Link, names: Sequence[str], keys: Sequence[str]
 ) -> TopicSettingsResponse:
     """Return the effective settings of these topics. Settings that are not in `keys` are None."""
+    if (reader := await config_reader_for(link)) is not None:
+        found = convert_configs(
+            await reader.read(link, names, keys), lambda c: settings_from_configs(c.values())
+        )
+        return TopicSettingsResponse(
+            {name: each for name, each in found.items() if isinstance(each, TopicSettings)},
+            {name: each for name, each in found.items() if isinstance(each, RequestError)},
+        )
     return TopicSettingsResponse(*await _describe(link, names, keys, _settings))
 
 
@@ -60,6 +69,11 @@ async def fetch_topic_overrides(
     link: Link, names: Sequence[str], keys: Sequence[str]
 ) -> Mapping[str, Mapping[str, ConfigValue] | RequestError]:
     """Return each topic's error, or those of `keys` that are set on the topic itself."""
+    if (reader := await config_reader_for(link)) is not None:
+        return convert_configs(
+            await reader.read(link, names, keys),
+            lambda configs: {key: each for key, each in configs.items() if each.source is ConfigSource.TOPIC},
+        )
     overrides, refusals = await _describe(link, names, keys, _overrides)
     return {**overrides, **refusals}
 
@@ -68,6 +82,13 @@ async def fetch_parsed_configs(
     link: Link, names: Sequence[str], keys: Sequence[str], parse: Callable[[Mapping[str, str]], S]
 ) -> Mapping[str, S | RequestError]:
     """Return each topic's error, or what `parse` makes of its effective values. Equal values are parsed once."""
+    if (reader := await config_reader_for(link)) is not None:
+        return convert_configs(
+            await reader.read(link, names, keys),
+            lambda configs: parse(
+                {key: each.value for key, each in configs.items() if each.value is not None}
+            ),
+        )
     parsed, refusals = await _describe(link, names, keys, lambda entries: parse(_texts(entries)))
     return {**parsed, **refusals}
 
@@ -80,6 +101,10 @@ async def fetch_config_values(
     include_documentation: bool = False,
 ) -> Mapping[str, Mapping[str, ConfigValue] | RequestError]:
     """Return each topic's error, or its effective values for `keys` or for all. Equal topics share one mapping."""
+    if (reader := await config_reader_for(link)) is not None:
+        if include_documentation:
+            return await reader.describe(link, names, keys, with_documentation=True)
+        return await reader.read(link, names, keys)
     configs, refusals = await _describe(
         link, names, keys, _values, include_documentation=include_documentation
     )

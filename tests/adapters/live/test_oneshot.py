@@ -79,7 +79,7 @@ async def test_cluster_snapshot_waits_for_zookeeper_to_report_the_controller() -
 
     async def nothing() -> None: ...
 
-    state = SimpleNamespace(is_kind_told=True, log=SimpleNamespace(is_pending=False), scope=LIVE)
+    state = SimpleNamespace(is_kind_told=True, log=SimpleNamespace(is_pending=False), scope=LIVE, mode=None)
     settings = SimpleNamespace(has_failed=False)
     poll = SimpleNamespace(first_round=nothing, last_error=lambda: None, state=state, settings=settings)
     poll.controller = SimpleNamespace(foreign={})

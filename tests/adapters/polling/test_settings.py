@@ -262,9 +262,9 @@ async def test_configs_are_requested_again_if_the_topic_was_recreated_during_the
 
 @pytest.mark.parametrize(
     ("mode", "zookeeper", "reread"),
-    [(Mode.ZOOKEEPER, None, [["a"]]), (Mode.ZOOKEEPER, "zk", []), (Mode.KRAFT, None, [])],
+    [(Mode.ZOOKEEPER, None, [["a"]]), (Mode.ZOOKEEPER, "zk", [["a"]]), (Mode.KRAFT, None, [])],
 )
-async def test_one_topic_config_is_reread_as_a_zookeeper_health_check_if_no_zookeeper_address_is_set(
+async def test_one_topic_config_is_reread_in_zookeeper_mode_to_reveal_an_outage_or_changed_defaults(
     broker: Broker,
     monkeypatch: pytest.MonkeyPatch,
     mode: Mode,

@@ -9,6 +9,7 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from ktui.adapters.client.connections.blocking._persistence import MARKER, has_persistent_state
+from ktui.adapters.client.connections.blocking._policy import Reach, Role
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.events import SourceName, SourceState, Stamp
 from ktui.adapters.cluster.model import (
@@ -20,6 +21,8 @@ from ktui.adapters.cluster.model import (
     ReadFailure,
 )
 from ktui.adapters.common.errors import FailureKind, NoResponseError, RequestWithheldError
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from ktui.adapters.polling import _zookeeper_witness
 from ktui.adapters.polling._zookeeper_witness import ZooKeeperWitnessPoller
@@ -28,6 +31,7 @@ from ktui.adapters.problems.recovery import recovery_steps
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
 from ktui.adapters.zookeeper.connection.server_status import _NO_QUORUM, ServerStatus
 from ktui.adapters.zookeeper.source import ZooKeeperSource
+from ktui.tui.cli.cluster.status_check import StatusReport
 from ktui.tui.cli.printing import print_read_failures
 from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.times import TimeFormatter
@@ -49,7 +53,7 @@ CONFIGS = ({"orders": object()}, {})
         pytest.param([({}, {"orders": object()})], True, id="denied"),
     ],
 )
-async def test_unreachable_zookeeper_is_not_an_outage_while_the_controller_reads_from_it(
+async def test_unreachable_zookeeper_is_not_an_outage_while_a_broker_reads_from_it(
     responses: list[object], is_down: bool, threads: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(_zookeeper_witness, "fetch_topic_settings", fetch := AsyncMock(side_effect=responses))
@@ -58,7 +62,7 @@ async def test_unreachable_zookeeper_is_not_an_outage_while_the_controller_reads
     is_down |= threads == 2
     polled, events = state(Mode.ZOOKEEPER, zookeeper="z:2181")
     pool = polled.pool = Mock()
-    pool.sibling.return_value, polled.controller_id = pool, 2
+    pool.sibling.return_value = pool
     pool.link.return_value.versions = AsyncMock(return_value={ApiKey.LEADER_AND_ISR: None})
 
     def snapshot() -> ClusterSnapshot:
@@ -74,7 +78,7 @@ async def test_unreachable_zookeeper_is_not_an_outage_while_the_controller_reads
         await poller.poll()
 
     assert fetch.called is (threads == 8)
-    assert {call.args[0] for call in pool.link.call_args_list} == {2}
+    assert len({call.args[0] for call in pool.link.call_args_list}) == 1
     assert [problem.severity for problem in events.problems()] == ["red" if is_down else "amber"]
     assert snapshot().is_metadata_frozen is is_down
     assert polled.may_zookeeper_work is not is_down
@@ -161,3 +165,28 @@ async def test_single_check_in_a_new_container_risks_no_thread_and_claims_no_out
 
     assert fetch.called is snapshot().is_metadata_frozen is (situation != "new container")
     assert not any(problem.may_be_running for problem in events.problems())
+
+
+@pytest.mark.parametrize("role", [Role.CONSOLE, Role.STATUS])
+@pytest.mark.parametrize(("has_stopped", "severity", "strict_code"), [(False, "amber", 2), (True, "red", 1)])
+async def test_consoles_and_status_ask_no_broker_and_strict_fails_if_zookeeper_may_be_down(
+    role, has_stopped, severity, strict_code
+):
+    polled, events = state(Mode.ZOOKEEPER, zookeeper="z:2181")
+    polled.pool = Mock()
+    polled.set_fault(*NO_ZOOKEEPER, "refused", blocks=True)
+
+    def snapshot():
+        return replace(
+            kraft([topic("orders", 1)]), mode=Mode.ZOOKEEPER, faults=SnapshotReducer().apply(events).faults
+        )
+
+    poller = ZooKeeperWitnessPoller(polled, snapshot)
+    poller.policy.role, poller.policy.reach = role, lambda: Reach.DOWN
+    poller.is_refused_after_working = lambda: has_stopped
+    await poller.poll()
+
+    report = StatusReport(snapshot(), None, EMPTY_GROUPS, ProblemDetector().check(snapshot(), now=NOW))
+    assert polled.pool.mock_calls == []
+    assert [problem.severity for problem in events.problems()] == [severity]
+    assert report.code(is_strict=True) == strict_code

@@ -101,7 +101,8 @@ def status(
     controller, a broker is missing, refuses connections or advertises another's address, or a connector has failed
     (with --kafka-connect). Problems that the profile ignores and missing brokers without replicas do not count.
 
-    Exits 2 if ktui cannot connect, no broker is reachable at its advertised address, or the check times out.
+    Exits 2 if ktui cannot connect, no broker is reachable at its advertised address, or the check times out. With
+    --strict, also exits 2 if the ZooKeeper in -z may be down.
 
     With --all-profiles, exits 2 if any cluster is unreachable, and otherwise 1 if any cluster is unhealthy.
     """
@@ -140,6 +141,7 @@ async def _run_status(
     from ktui.adapters.polling.head_start import prefetch_metadata
 
     ahead = await prefetch_metadata(target)
+    from ktui.adapters.client.connections.blocking._policy import Role
     from ktui.adapters.live.oneshot import open_cluster
     from ktui.adapters.live.problem_detector import ProblemDetector
     from ktui.adapters.polling.scope import LIVE, WHOLE_CLUSTER
@@ -148,7 +150,9 @@ async def _run_status(
     watch.limits = target.limits
     dated: ConnectorTimesCache = {}
     scope = WHOLE_CLUSTER if watch_s is None else LIVE
-    async with open_cluster(target, counts_hidden=True, ahead=ahead, scope=scope) as cluster:
+    async with open_cluster(
+        target, counts_hidden=True, ahead=ahead, scope=scope, _role=Role.STATUS
+    ) as cluster:
         while True:
             report = await check_status(target, cluster, watch, dated, groups_s)
             code = report.code(is_strict=is_strict)

@@ -15,6 +15,7 @@ from typing import Any, Final, NoReturn
 
 import click
 
+from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
@@ -207,7 +208,7 @@ async def _check_profile(status: ProfileStatus, given: dict[str, Any]) -> None:
         print_connection_notes(target)
         target, is_watching = replace(target, timeout_s=given["timeout_s"]), given["watch_s"] is not None
         async with open_cluster(
-            target, counts_hidden=True, scope=LIVE if is_watching else WHOLE_CLUSTER
+            target, counts_hidden=True, scope=LIVE if is_watching else WHOLE_CLUSTER, _role=Role.STATUS
         ) as cluster:
             await _poll_cluster(status, cluster, given["groups_s"], given["watch_s"])
     except AdapterError as error:

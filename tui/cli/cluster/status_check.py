@@ -127,12 +127,16 @@ def _strict_exit_code(problems: ProblemsSnapshot, groups: GroupsSnapshot) -> Exi
     """Return the exit code for `--strict`: UNHEALTHY for any critical problem.
 
     If a broker does not respond, its groups may be stuck, so the code is NO_CONNECTION. Missing permission to
-    see some groups does not count.
+    see some groups does not count. The same code applies if ZooKeeper may be down.
     """
     from ktui.adapters.groups.jobs import JobKind
+    from ktui.adapters.problems.model import ProblemKind
 
     if problems.has_red:
         return ExitCode.UNHEALTHY
+    zookeeper = problems.of(ProblemKind.ZOOKEEPER_UNREACHABLE)
+    if any(problem.affects_health and not problem.may_be_running for problem in zookeeper):
+        return ExitCode.NO_CONNECTION
     unanswered = frozenset(JobKind)
     return (
         ExitCode.NO_CONNECTION if any(fault.what in unanswered for fault in groups.faults) else ExitCode.DONE

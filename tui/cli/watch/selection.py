@@ -32,7 +32,7 @@ from ktui.tui.profiles.profile import Profile
 from ktui.tui.profiles.table import ConfigTable
 
 _SINGLE_CLUSTER_OPTIONS: Final = (
-    *NO_ADDRESS, "via", "live_log", "expect_cluster_id",
+    *NO_ADDRESS, "via", "live_log", "expect_cluster_id", "configs_from_brokers",
 )  # fmt: skip
 
 

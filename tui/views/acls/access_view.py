@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, ClassVar, Final, Generic, TypeVar
 
 from ktui.adapters.acls.queries import has_no_authorizer
+from ktui.adapters.client.connections.blocking._policy import Purpose, sending_as
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.steps import Steps
 from ktui.tui.console.state import ConsoleState
@@ -33,8 +34,18 @@ class AccessView(TableView, Generic[T]):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self.reader: PeriodicReader[tuple[T, ...]] = PeriodicReader(
-            state, self, self.update_view, self.fetch, period_s=PERIOD_S
+            state, self, self.update_view, self._fetch_entries, period_s=PERIOD_S
         )
+        self._served_refresh: int | None = None
+
+    async def _fetch_entries(self, cluster: LiveCluster) -> tuple[T, ...]:
+        """Fetch the entries. A ZooKeeper-mode broker is asked for users and quotas only at first and on a refresh."""
+        is_requested, self._served_refresh = (
+            self._served_refresh != self.state.refreshes,
+            self.state.refreshes,
+        )
+        with sending_as(Purpose.REQUESTED if is_requested else Purpose.AUTOMATIC):
+            return await self.fetch(cluster)
 
     async def fetch(self, cluster: LiveCluster) -> tuple[T, ...]:
         """Fetch all entries from the cluster. Runs on the feed's thread."""

@@ -22,6 +22,7 @@ from ktui.adapters.backups.verification import Progress, VerifiedBackup, verify_
 from ktui.adapters.changes.backups import _last_backup, _track_backup, back_up_by_name
 from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
 from ktui.adapters.changes.restores.request import RestoreTopic
+from ktui.adapters.client.connections.blocking._policy import Purpose, sending_as
 from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_byte_rate, parse_path
 from ktui.tui.actions.selection import Selection
@@ -95,7 +96,8 @@ def _start_backup(
 
     async def run(cluster: LiveCluster) -> BackupResult:
         options = BackupOptions(path, cluster.target.timeout_s, cluster.target.mask_rules, bytes_per_s)
-        return await back_up_by_name(cluster.operator.admin, name, options, progress)
+        with sending_as(Purpose.ESSENTIAL):
+            return await back_up_by_name(cluster.operator.admin, name, options, progress)
 
     return asyncio.wrap_future(app.state.feed.submit(run))
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import field
 from typing import Any, Final
 
 from ktui.adapters.client.connections.codec import ApiKey
@@ -65,6 +66,7 @@ _METADATA: Final = WireMessage(
         ),
     ),
 )
+_TOPIC_AUTHORIZATION_FAILED: Final = 29
 _TAGGED_API_VERSIONS: Final = 3
 
 
@@ -79,6 +81,8 @@ class BrokerView:
     controller: int | None
     has_topic: bool
     """Whether the topic that was named is known to exist."""
+    _hides_topic: bool = field(default=False, kw_only=True)
+    """Whether the principal may not describe that topic."""
 
 
 async def fetch_view(connection: Connection, topic: str | None) -> BrokerView:
@@ -97,6 +101,7 @@ async def fetch_view(connection: Connection, topic: str | None) -> BrokerView:
         tuple(ids),
         response.controller_id if response.controller_id >= 0 else None,
         has_topic=any(entry.error_code == 0 for entry in response.topics),
+        _hides_topic=any(entry.error_code == _TOPIC_AUTHORIZATION_FAILED for entry in response.topics),
     )
 
 

@@ -16,6 +16,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Final, NamedTuple, TypeVar
 
+from ktui.adapters.client.connections.blocking._policy import BlockingPolicy
 from ktui.adapters.client.connections.blocking.broker_view import BrokerView, fetch_view, is_migrating
 from ktui.adapters.client.connections.blocking.classify import (
     may_block,
@@ -48,6 +49,11 @@ _LATE_RESPONSE_S: Final = 600.0
 _ABORT_S: Final = 0.2
 _BRIEF_WAIT_S: Final = 0.05
 _POLL_S: Final = 0.01
+_READS: Final = (
+    ApiKey.DESCRIBE_CONFIGS,
+    ApiKey.DESCRIBE_CLIENT_QUOTAS,
+    ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS,
+)
 
 
 class Registrations(NamedTuple):
@@ -92,6 +98,14 @@ class BlockingGuard:
         self._lost: dict[int, Permit] = {}
         """The last request of each API that ended without a response."""
         self._is_closed = False
+        self._policy = BlockingPolicy()
+        self._pending_reads: list[Permit] = []
+        """The unanswered reads of this process. A change does not count, because another broker must confirm it."""
+
+    def _join(self, other: BlockingGuard) -> None:
+        """Follow the rules of a sibling pool's guard."""
+        self.read_registrations = other.read_registrations
+        self._policy, self._pending_reads = other._policy, other._pending_reads
 
     async def admit(
         self, connection: Connection, request: RawRequest, deadline: float, *, has_alternatives: bool
@@ -103,7 +117,7 @@ class BlockingGuard:
         """
         if not may_block(connection.versions, request):
             return None
-        admission = _Admission(connection, request, deadline, self.read_registrations)
+        admission = _Admission(connection, request, deadline, self)
         permit = await admission.run(has_alternatives=has_alternatives)
         if permit is not None and self._is_closed:  # nobody would wait for the response
             permit.slot.write(None)
@@ -115,12 +129,16 @@ class BlockingGuard:
         """Send the request in a task that outlives its caller, because a late response frees the slot."""
         task = asyncio.create_task(_exchange(permit, connection, request))
         self._pending[task] = permit, connection
+        if request.api_key in _READS and not self._policy.is_overridden:
+            self._pending_reads.append(permit)
         task.add_done_callback(partial(self._release, request.api_key))
         return task
 
     def _release(self, api_key: int, task: asyncio.Task[bytes]) -> None:
         """Unlock the slot of a finished request, and remember its permit if no response arrived."""
         permit, _ = self._pending.pop(task)
+        if permit in self._pending_reads:
+            self._pending_reads.remove(permit)
         permit.slot.lock.release()
         if task.cancelled() or task.exception() is not None:
             self._lost[api_key] = permit
@@ -174,17 +192,15 @@ class _Admission:
     """The checks and the wait for a free slot that precede one blocking request."""
 
     def __init__(
-        self,
-        connection: Connection,
-        request: RawRequest,
-        deadline: float,
-        read_registrations: ReadRegistrations | None,
+        self, connection: Connection, request: RawRequest, deadline: float, guard: BlockingGuard
     ) -> None:
         self._connection = connection
         self._deadline = deadline
-        self._read_registrations = read_registrations
+        self._guard = guard
+        self._read_registrations = guard.read_registrations
         self._loop = asyncio.get_running_loop()
-        self._not_sent = f"{ApiKey(request.api_key).title} not sent"
+        self._api = ApiKey(request.api_key).title
+        self._not_sent = f"{self._api} not sent"
         self._topic = topic_created_by(request)
 
     async def run(self, *, has_alternatives: bool) -> Permit | None:
@@ -192,9 +208,15 @@ class _Admission:
 
         Raises RequestWithheldError if the request must not be sent.
         """
+        if self._topic is None:
+            self._check_policy()
         view = await self._query_broker(partial(fetch_view, topic=self._topic))
         if view.has_topic:
             return None
+        if (
+            not view._hides_topic
+        ):  # Most users may not describe the internal topics, which nearly always exist.
+            self._check_policy()
         if view.broker is None and has_alternatives:
             raise self._withheld_error("the broker at this address is unknown", is_temporary=True)
         slots = ClusterSlots(view.cluster_id)
@@ -211,12 +233,26 @@ class _Admission:
         finally:
             queue.release()
 
+    def _check_policy(self) -> None:
+        if not self._guard._policy.allows():
+            raise self._guard._policy.denial(self._api)
+
+    def _blockers(self, view: BrokerView) -> tuple[int | None, ...]:
+        """Return the IDs of the slots that must be empty: this broker's, and that of the process's unanswered read.
+
+        A read on a broker that has since been dropped does not count, because dropping a broker needs ZooKeeper.
+        """
+        own = (permit.slot.broker for permit in self._guard._pending_reads if self._topic is None)
+        return tuple(
+            dict.fromkeys((*_conflicting_slots(view), *(each for each in own if each in view.brokers)))
+        )
+
     async def _claim_when_free(
         self, view: BrokerView, slots: ClusterSlots, until: float, *, is_stale: bool
     ) -> Permit:
         """Poll until the broker's slot can be claimed, refreshing a stale view of the cluster first."""
         while True:
-            if not slots.occupied(_conflicting_slots(view)):
+            if not slots.occupied(self._blockers(view)):
                 if is_stale:  # an outdated controller in the record would later pass for a new election
                     view = await self._query_broker(partial(fetch_view, topic=None))
                     await self._check_zookeeper(view, slots)
@@ -235,7 +271,7 @@ class _Admission:
             request = UnansweredRequest(now, overdue_at, view.controller, view.brokers)
             # Write before checking the other slots: of two racing senders, at least one then sees the other.
             slot.write(request)
-            if slots.occupied(_conflicting_slots(view)) == [slot]:
+            if slots.occupied(self._blockers(view)) == [slot]:
                 return Permit(slot, request, view)
             slot.write(None)
         slot.lock.release()
@@ -243,7 +279,7 @@ class _Admission:
 
     async def _pause(self, view: BrokerView, slots: ClusterSlots, until: float) -> None:
         """Sleep briefly. Raises WithheldFromBrokerError if further waiting is pointless."""
-        if slots.stuck(_conflicting_slots(view)):
+        if slots.stuck(self._blockers(view)):
             brokers = (slot.broker for slot in slots.stuck((view.broker, *view.brokers)))
             error = self._withheld_error(
                 f"ZooKeeper may be down (no response from {format_brokers(brokers)}). Once it is back, run ktui "
@@ -252,8 +288,9 @@ class _Admission:
             error.kind = FailureKind.ZOOKEEPER_SUSPECTED
             raise error
         if self._loop.time() + _POLL_S >= until:
+            busy = [slot.broker for slot in slots.occupied(self._blockers(view))][:1] or [view.broker]
             reason = (
-                f"{format_brokers([view.broker])} is still working on an earlier request, so ZooKeeper may be slow "
+                f"{format_brokers(busy)} is still working on an earlier request, so ZooKeeper may be slow "
                 "or down. Try again"
             )
             raise self._withheld_error(reason, is_temporary=True)

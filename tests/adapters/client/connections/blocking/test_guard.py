@@ -13,7 +13,14 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.client.connections.blocking import guard
+from ktui.adapters.client.connections.blocking import _policy, guard
+from ktui.adapters.client.connections.blocking._policy import (
+    DeniedByPolicyError,
+    Purpose,
+    Reach,
+    Role,
+    sending_as,
+)
 from ktui.adapters.client.connections.blocking.guard import Registrations, allow_retry, unanswered_brokers
 from ktui.adapters.client.connections.blocking.slots import Slot, UnansweredRequest
 from ktui.adapters.client.connections.codec import ApiKey
@@ -302,12 +309,12 @@ async def test_controller_change_does_not_unblock_requests_if_ktui_cannot_tell_w
 async def test_zookeeper_backed_request_does_not_bypass_busy_brokers_via_the_bootstrap_address(
     state_directory: Path,
 ) -> None:
-    async with stub_cluster(2) as cluster, pool_for(cluster) as busy:
+    async with stub_cluster(2) as cluster, pool_for(cluster) as first, pool_for(cluster) as second:
         pool = BrokerPool([cluster.alias])
         link = pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
         await link.versions()
         pool.learn(cluster.addresses)
-        for broker in cluster.addresses:
+        for broker, busy in ((1, first), (2, second)):
             await give_up_on(cluster, link_to(busy, broker))
         before = cluster.count(ApiKey.METADATA)
         request = asyncio.create_task(describe(link))
@@ -412,3 +419,43 @@ async def test_zookeeper_backed_requests_stay_blocked_if_the_outage_state_file_i
         record.write_text('{"sent_at": ')
         with pytest.raises(RequestWithheldError):
             await describe(link_to(pool))
+
+
+async def test_process_stops_at_its_first_unanswered_read_until_that_broker_is_dropped():
+    async with stub_cluster(3) as cluster, pool_for(cluster) as pool:
+        await give_up_on(cluster, link_to(pool))
+        sibling = pool.sibling()
+        with pytest.raises(RequestWithheldError, match="broker 1"):
+            await describe(sibling.link(2, Lane.BULK, timeout_s=0.5))
+        await sibling.close()
+        assert cluster.blocked.total() == 1
+
+        del cluster.addresses[1]
+        await give_up_on(cluster, link_to(pool, 2))
+
+
+@pytest.mark.parametrize(
+    ("role", "purpose", "is_persistent", "allowed"),
+    [
+        (Role.CONSOLE, Purpose.AUTOMATIC, True, set()),
+        (Role.CONSOLE, Purpose.REQUESTED, False, {Reach.READABLE, Reach.OUT_OF_REACH}),
+        (Role.CONSOLE, Purpose.ESSENTIAL, False, set(Reach)),
+        (Role.STATUS, Purpose.AUTOMATIC, False, set()),
+        (Role.STATUS, Purpose.AUTOMATIC, True, {Reach.OUT_OF_REACH}),
+        (Role.WATCH, Purpose.AUTOMATIC, False, set(Reach) - {Reach.READABLE}),
+        (Role.COMMAND, Purpose.AUTOMATIC, False, set(Reach)),
+    ],
+)
+async def test_blocking_request_is_sent_only_where_the_policy_or_its_override_allows(
+    role, purpose, is_persistent, allowed, monkeypatch
+):
+    monkeypatch.setattr(_policy, "has_persistent_state", lambda: is_persistent)
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        policy = pool.guard._policy
+        for reach in Reach:
+            for is_overridden in (False, True):
+                policy.role, policy.reach, policy.is_overridden = role, lambda r=reach: r, is_overridden
+                cluster.received.clear()
+                with sending_as(purpose), suppress(DeniedByPolicyError):
+                    await describe(link_to(pool))
+                assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == (is_overridden or reach in allowed), reach

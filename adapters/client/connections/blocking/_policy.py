@@ -1,0 +1,116 @@
+"""Decides who may send a blocking request.
+
+The slots limit one user, but a broker pays for all of them. What a whole team runs at once, consoles and `status`,
+therefore sends nothing unless a rule here allows it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from enum import Enum, auto
+from typing import Final
+
+from ktui.adapters.client.connections.blocking._persistence import has_persistent_state
+from ktui.adapters.common.errors import FailureKind, RequestWithheldError
+
+OVERRIDE: Final = "--configs-from-brokers"
+
+
+class Role(Enum):
+    """The kind of process, which tells how many of them run at once."""
+
+    CONSOLE = auto()
+    STATUS = auto()
+    WATCH = auto()
+    COMMAND = auto()
+
+
+class Reach(Enum):
+    """What ktui's own connections say about ZooKeeper."""
+
+    READABLE = auto()
+    DOWN = auto()
+    """`-z` fails, a session was lost, or a server reports that it has no quorum."""
+    DOUBTFUL = auto()
+    """Discovery has not run yet, or failed as it would in an outage. In Docker, that is normal."""
+    OUT_OF_REACH = auto()
+    """ktui has no access, so an outage would go unnoticed."""
+
+
+class Purpose(Enum):
+    """The reason for a request."""
+
+    AUTOMATIC = auto()
+    """A timer or a cursor move."""
+    REQUESTED = auto()
+    """The user has opened or refreshed something that only a broker can supply."""
+    ESSENTIAL = auto()
+    """A change or backup, which acts on the broker's own response."""
+
+
+PURPOSE: Final = ContextVar("purpose", default=Purpose.AUTOMATIC)
+
+
+@contextmanager
+def sending_as(purpose: Purpose) -> Iterator[None]:
+    """Give a purpose to the requests of the block, and of the tasks that it starts."""
+    token = PURPOSE.set(purpose)
+    try:
+        yield
+    finally:
+        PURPOSE.reset(token)
+
+
+class DeniedByPolicyError(RequestWithheldError):
+    """Raised instead of sending a blocking request that this process may not send now."""
+
+    kind = FailureKind.WITHHELD
+    is_retriable = False
+
+
+class BlockingPolicy:
+    """The rules for one process and cluster. Sibling pools share an instance."""
+
+    def __init__(self) -> None:
+        self.role = Role.COMMAND
+        self.is_overridden = False
+        self.reach: Callable[[], Reach] = lambda: Reach.DOUBTFUL
+        self.pass_allowed_in: tuple[Reach, ...] = ()
+        """The situations in which a console's current pass over the topic configs may use a broker."""
+
+    @property
+    def is_restricted(self) -> bool:
+        """Whether the current task's requests depend on ZooKeeper's state."""
+        return not (self.is_overridden or self.role is Role.COMMAND or PURPOSE.get() is Purpose.ESSENTIAL)
+
+    def allows(self) -> bool:
+        """Return whether the current task may send a blocking request."""
+        if not self.is_restricted:
+            return True
+        reach = self.reach()
+        if self.role is Role.WATCH:
+            return reach is not Reach.READABLE
+        if self.role is Role.STATUS:
+            # A new container does not know of the threads that its predecessors have left blocked.
+            return reach is Reach.OUT_OF_REACH and has_persistent_state()
+        is_requested = PURPOSE.get() is Purpose.REQUESTED and reach in (Reach.READABLE, Reach.OUT_OF_REACH)
+        return is_requested or reach in self.pass_allowed_in
+
+    def denial(self, api: str) -> DeniedByPolicyError:
+        """Return the error that says why a request was not sent, and how to send it."""
+        return DeniedByPolicyError(f"{api} not sent: {self.explain()}")
+
+    def explain(self) -> str:
+        reach = self.reach()
+        if self.role is not Role.CONSOLE:
+            return (
+                "ktui cannot read ZooKeeper, and during an outage the request blocks a broker thread. "
+                f"If ZooKeeper is up, use {OVERRIDE}"
+            )
+        if reach is Reach.READABLE:
+            return "press r to refresh"
+        if reach is Reach.DOWN:
+            return "ZooKeeper is down or unreachable"
+        return "if ZooKeeper is up, ctrl+g asks a broker"

@@ -1,0 +1,250 @@
+"""The one reader of a ZooKeeper-mode cluster's topic configs."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
+from functools import partial
+from math import inf
+from typing import TYPE_CHECKING, Final, TypeVar
+
+from ktui.adapters.client.connections.blocking._policy import (
+    PURPOSE,
+    DeniedByPolicyError,
+    Purpose,
+    Reach,
+    Role,
+)
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import AnyLink, BrokerPool, NodeLink
+from ktui.adapters.client.requests._config_reader import Configs, ConfigsByTopic, convert_configs, from_broker
+from ktui.adapters.client.requests._topic_defaults import BROKER_KEYS, topic_defaults
+from ktui.adapters.client.requests.broker_configs import describe_broker_config_entries
+from ktui.adapters.client.requests.config_values import config_values
+from ktui.adapters.client.requests.topic_settings import fetch_config_values
+from ktui.adapters.cluster.model import MIN_ISR
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, FailureKind, RequestError
+from ktui.adapters.zookeeper._configs.access import (
+    RESPONSE_TIMEOUT_S,
+    DiscoveredAccess,
+    EnsembleAccess,
+    SourceAccess,
+)
+from ktui.adapters.zookeeper._configs.discovery import DISCOVERY_KEYS, discovered_ensemble, may_discover
+from ktui.adapters.zookeeper._configs.last_values import LastValues
+from ktui.adapters.zookeeper._configs.random_broker import RandomBroker, live_brokers
+from ktui.adapters.zookeeper._configs.stored import StoredDocument
+from ktui.adapters.zookeeper._configs.znodes import read_topic_configs
+from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+from ktui.adapters.zookeeper.connection.protocol import ZkSession
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig, load_target_zk_config
+from ktui.adapters.zookeeper.decode import BROKER_IDS
+
+if TYPE_CHECKING:
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
+
+T = TypeVar("T")
+
+_HIDDEN_RETRY_S: Final = 600.0
+
+
+class _NotReadError(RequestError):
+    """The result for a topic whose configs no broker may be asked for."""
+
+    kind = FailureKind.WITHHELD
+
+
+class TopicConfigReader:
+    """A `ConfigReader` that prefers the znodes, then a broker if the policy allows, then a console's last values."""
+
+    def __init__(self, pool: BrokerPool, target: ConnectionConfig, source: ZooKeeperSource | None) -> None:
+        self.identity = pool.identity
+        self._pool, self._target, self._policy = pool, target, pool.guard._policy
+        self._cluster_id = cluster_id = pool.identity.cluster_id if pool.identity else None
+        self._is_disabled = self._policy.is_overridden or not (target.zookeeper or may_discover(target))
+        self._broker = RandomBroker(pool, cluster_id)
+        self._given = None if source is None else SourceAccess(source, cluster_id)
+        self.discovered: DiscoveredAccess | None = None
+        self.defaults: Configs | None = None
+        """The configs of a topic without overrides, as last read. They are empty if the brokers do not report them."""
+        self._hidden_at = -inf
+        """When a ZooKeeper ACL last hid a topic's configs."""
+        self.last_values: LastValues | None = None
+        self.outdated_before = -inf
+        """The time before which a last value is read again, if the policy allows."""
+        self._policy.reach = lambda: self.reach
+        if self._policy.role is Role.CONSOLE and not self._policy.is_overridden:
+            self.last_values = LastValues(StoredDocument(cluster_id, "configs"))
+            self._policy.pass_allowed_in = () if self.last_values.by_topic else (Reach.OUT_OF_REACH,)
+
+    @property
+    def _access(self) -> EnsembleAccess | None:
+        return self._given or self.discovered
+
+    @property
+    def reach(self) -> Reach:
+        """ZooKeeper's state. If it responds but the configs cannot be derived, it counts as out of reach."""
+        if (access := self._access) is None:
+            return Reach.DOUBTFUL if self.defaults is None and not self._is_disabled else Reach.OUT_OF_REACH
+        is_useless = self.defaults == {} or time.monotonic() - self._hidden_at < _HIDDEN_RETRY_S
+        return Reach.OUT_OF_REACH if is_useless and access.reach is Reach.READABLE else access.reach
+
+    @property
+    def suspects_outage(self) -> bool:
+        """Whether a discovered ensemble has no quorum, or has stopped responding since this user last read it."""
+        access = self.discovered
+        if access is None or not access.has_tried:
+            return False
+        return access.reach is Reach.DOWN or (access.reach is Reach.DOUBTFUL and bool(access.was_readable))
+
+    async def read(self, link: Link, names: Sequence[str], keys: Sequence[str] | None) -> ConfigsByTopic:
+        if self._policy.is_overridden or PURPOSE.get() is Purpose.ESSENTIAL:
+            return await self.describe(link, names, keys)
+        results = await self._read_znodes(link, names)
+        if results is None and self.last_values is None:
+            return await self._describe_if_allowed(link, names, keys)
+        if self.last_values is not None:
+            if results is None:
+                results = await self._recall(self.last_values, link, names)
+            else:
+                self.last_values.update(results)
+        assert results is not None
+        if keys is None:
+            return results
+        return convert_configs(results, lambda configs: {key: configs[key] for key in keys if key in configs})
+
+    async def describe(
+        self,
+        link: Link,
+        names: Sequence[str],
+        keys: Sequence[str] | None,
+        *,
+        with_documentation: bool = False,
+    ) -> ConfigsByTopic:
+        link = await self.blocking_link(link)
+        with from_broker():
+            results = await fetch_config_values(link, names, keys, include_documentation=with_documentation)
+        # A broker rejects unknown and forbidden topics without reading ZooKeeper.
+        if self.discovered is not None and not all(
+            isinstance(each, RequestError) for each in results.values()
+        ):
+            self.discovered.on_read_by_broker()
+        if self.last_values is not None:
+            self.last_values.update(results, is_complete=keys is None)
+        return results
+
+    async def blocking_link(self, link: Link) -> Link:
+        if self._policy.is_restricted:
+            await self.connect(link)
+        # A change reads its result back from the broker that knows of it.
+        is_spread = self._policy.allows() and PURPOSE.get() is not Purpose.ESSENTIAL
+        chosen = await self._broker.choose() if is_spread and len(live_brokers(self._pool)) > 1 else None
+        return link if chosen is None else _redirect(link, chosen[1])
+
+    async def registered_brokers(self, link: Link) -> frozenset[int] | None:
+        ids = await self._with_session(
+            link, lambda session: asyncio.wait_for(session.children(BROKER_IDS), self._timeout_s)
+        )
+        return None if ids is None else frozenset(int(broker) for broker in ids if broker.isdecimal())
+
+    async def connect(self, link: Link) -> ZkSession | None:
+        """Return a session if there can be one, and bring `reach` up to date. Raises AdapterError if `link` fails."""
+        if self._is_disabled:
+            return None
+        if self.defaults is None:
+            await self._read_defaults(link)
+        return None if self._access is None else await self._access.session()
+
+    async def close(self) -> None:
+        if self.last_values is not None:
+            await self.last_values.save()
+        if self.discovered is not None:
+            await self.discovered.close()
+
+    @property
+    def _timeout_s(self) -> float:
+        return RESPONSE_TIMEOUT_S + self._pool.network.allowance_s(None)
+
+    async def _read_znodes(self, link: Link, names: Sequence[str]) -> ConfigsByTopic | None:
+        if self._is_disabled:
+            return None
+        if not self.defaults or self.reach is Reach.READABLE:
+            await self._read_defaults(link)
+        await self.connect(link)
+        if not (defaults := self.defaults) or self.reach is not Reach.READABLE:
+            return None
+        return await self._with_session(
+            link, lambda session: read_topic_configs(session, names, defaults, self._timeout_s)
+        )
+
+    async def _with_session(self, link: Link, read: Callable[[ZkSession], Awaitable[T]]) -> T | None:
+        """Return the result of `read`, or None without ZooKeeper. If one server fails, another gets a chance."""
+        for _ in range(2):
+            if (session := await self.connect(link)) is None or self._access is None:
+                break
+            try:
+                return await read(session)
+            except AuthorizationError:
+                self._hidden_at = time.monotonic()
+                break
+            except (AdapterError, TimeoutError):
+                await self._access.discard(session)
+        return None
+
+    async def _read_defaults(self, link: Link) -> None:
+        """Read a broker's configs, which it serves from memory, and discover ZooKeeper from them."""
+        assert isinstance(link, NodeLink | AnyLink)
+        await link.versions()
+        brokers = live_brokers(self._pool)
+        broker = next(
+            (i for i, address in brokers.items() if address == link.address or len(brokers) == 1), None
+        )
+        if broker is None and (chosen := await self._broker.choose()) is not None:
+            broker, link = chosen[0], _redirect(link, chosen[1])
+        configs: Configs = {}
+        if broker is not None:
+            with suppress(RequestError):
+                keys = (*BROKER_KEYS, *DISCOVERY_KEYS)
+                configs = config_values(
+                    await describe_broker_config_entries(link, broker, keys, synonyms=True)
+                )
+        if (defaults := topic_defaults(configs) if MIN_ISR in configs else {}) != self.defaults:
+            self.defaults = defaults
+        if self._access is None and defaults:
+            self._discover(configs, [address.host for address in brokers.values()])
+
+    def _discover(self, configs: Configs, hosts: Sequence[str]) -> None:
+        target = self._target
+        if target.zookeeper is None:
+            # Only an address that the user has given gets credentials.
+            ensemble, config = discovered_ensemble(configs, hosts), ZkConfig(via=target.via)
+        else:
+            ensemble, config = parse_ensemble(target.zookeeper, "--zookeeper"), load_target_zk_config(target)
+        if ensemble is not None:
+            allowance_s = partial(self._pool.network.allowance_s, None)
+            self.discovered = DiscoveredAccess(ensemble, config, self._cluster_id, allowance_s)
+
+    async def _describe_if_allowed(
+        self, link: Link, names: Sequence[str], keys: Sequence[str] | None
+    ) -> ConfigsByTopic:
+        with suppress(DeniedByPolicyError):
+            if self._policy.allows():
+                return await self.describe(link, names, keys)
+        return dict.fromkeys(names, _NotReadError(0, "NOT_SENT", str(self._policy.denial("DescribeConfigs"))))
+
+    async def _recall(self, values: LastValues, link: Link, names: Sequence[str]) -> ConfigsByTopic:
+        """Return the last values. During a pass, first read all configs of the topics that need it, for any screen."""
+        last = values.by_topic
+        due = [name for name in names if name not in last or last[name].read_at < self.outdated_before]
+        results = await self._describe_if_allowed(link, due, None) if due else {}
+        return {**results, **{name: last[name].configs for name in names if name in last}}
+
+
+def _redirect(link: Link, address: Address) -> Link:
+    """Return a link with the same pool, lane and timeout, but to another address."""
+    assert isinstance(link, NodeLink | AnyLink)
+    return link._pool.link(address, link._lane, timeout_s=link._timeout_s, is_urgent=link._is_urgent)

@@ -1,0 +1,69 @@
+"""Sends `srvr` to one ZooKeeper server."""
+
+from __future__ import annotations
+
+import re
+import time
+from typing import Final
+
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectStep, FailureKind
+from ktui.adapters.tunnels.tunnel import TunnelError
+from ktui.adapters.zookeeper.connection.attempts import CONNECT_TIMEOUT_S, describe_dial_error, dial
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
+
+_MODE: Final = re.compile(rb"^Mode: ([a-z-]+)$", re.MULTILINE)
+_MAX_RESPONSE_BYTES: Final = 1 << 14
+
+
+class SrvrQuery:
+    """One query, whose progress another thread can follow."""
+
+    def __init__(self, address: Address, config: ZkConfig) -> None:
+        self.address = address
+        self._config = config
+        self.is_connected = False
+        self.is_refused = False
+        self.response = b""
+        self.failure: str | None = None
+        """The reason why there is no response."""
+
+    def run(self) -> None:
+        """Query the server. This blocks."""
+        steps, host = [ConnectStep.CONNECT], self.address.host
+        tls = self._config.tls.context() if self._config.tls else None
+        try:
+            with dial((host, self.address.port), host, tls, self._config.via, at_step=steps.append) as sock:
+                self.is_connected = True
+                steps.append(ConnectStep.PROTOCOL)
+                sock.sendall(b"srvr")
+                deadline = time.monotonic() + CONNECT_TIMEOUT_S
+                while (
+                    len(self.response) < _MAX_RESPONSE_BYTES
+                    and time.monotonic() < deadline
+                    and (chunk := sock.recv(4096))
+                ):
+                    self.response += chunk
+        except OSError as error:
+            self.is_refused = isinstance(error, ConnectionRefusedError) or (
+                isinstance(error, TunnelError) and error.kind is FailureKind.REFUSED
+            )
+            if not self.response:  # ZooKeeper may reset the connection after responding.
+                self.failure = describe_dial_error(error, steps[-1], is_tls=tls is not None)
+
+    @property
+    def role(self) -> str | None:
+        """The server's role, such as `leader`, if it has named one."""
+        mode = _MODE.search(self.response)
+        return mode[1].decode() if mode else None
+
+    @property
+    def has_no_quorum(self) -> bool:
+        return b"not currently serving" in self.response
+
+    @property
+    def is_serving(self) -> bool | None:
+        """Whether the server accepts sessions, or None if it responds but does not say."""
+        if self.failure is not None or self.has_no_quorum:
+            return False
+        return None if self.role is None else self.role != "read-only"

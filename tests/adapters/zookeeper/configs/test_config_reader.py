@@ -1,0 +1,232 @@
+"""The source of topic configs in each situation, with stub brokers and a ZooKeeper server that can fail."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+import struct
+from contextlib import asynccontextmanager
+
+import pytest
+
+from ktui.adapters.client.connections.blocking._policy import Reach, Role
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.live.broker_lookup import create_broker_lookup
+from ktui.adapters.zookeeper._configs import access
+from ktui.adapters.zookeeper._configs.discovery import discovered_ensemble
+from ktui.adapters.zookeeper._configs.stored import StoredDocument
+from ktui.adapters.zookeeper.connection import _srvr, attempts
+from tests.adapters.client.connections.blocking.guard_helpers import CLUSTER_ID
+from tests.adapters.client.connections.blocking.zookeeper_brokers import stub_cluster, text
+from tests.adapters.zookeeper.server import FakeServer
+from tests.adapters.zookeeper.tree import Tree
+from tests.support.network.non_kafka_servers import closed_port
+from tests.support.patience import PROCESS_PATIENCE_S
+
+MIN_ISR = "min.insync.replicas"
+FROM_ZNODES, FROM_BROKER, WITHHELD = 2, 7, "withheld"
+
+
+class Lab:
+    """Brokers whose response for a topic differs from their default, so that a value reveals its source."""
+
+    def __init__(self, cluster, zookeeper):
+        self.cluster, self.zookeeper = cluster, zookeeper
+        self.configs = {MIN_ISR: str(FROM_ZNODES), "zookeeper.connect": str(zookeeper.ensemble)}
+        self.blocking_requests = 0
+        self._respond, cluster._response = cluster._response, self._response
+
+    def _response(self, api, version, body):
+        if api != ApiKey.DESCRIBE_CONFIGS:
+            return self._respond(api, version, body)
+        is_topic = body[4] == 2
+        self.blocking_requests += is_topic
+        configs = {MIN_ISR: str(FROM_BROKER)} if is_topic else self.configs
+        head = struct.pack(">iihhb", 0, 1, 0 if configs else 31, -1, body[4]) + text("orders")
+        entries = (text(key) + text(value) + b"\0\x05\0" + bytes(4) for key, value in configs.items())
+        return head + struct.pack(">i", len(configs)) + b"".join(entries)
+
+    @asynccontextmanager
+    async def process(self, role, **options):
+        lookup = create_broker_lookup(ConnectionConfig((self.cluster.addresses[1],), **options))
+        lookup.pool.guard._policy.role = role
+        try:
+            yield lookup
+        finally:
+            await lookup.close()
+
+    async def run(self, role, **options):
+        async with self.process(role, **options) as lookup:
+            return await min_isr(lookup)
+
+
+async def min_isr(lookup):
+    link = lookup.pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
+    settings, errors = await fetch_topic_settings(link, ["orders"], [MIN_ISR])
+    return settings["orders"].min_isr if settings else errors["orders"].kind
+
+
+@pytest.fixture
+async def lab(tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+    tree = Tree()
+    tree.put("/")
+    tree.put("/cluster/id", {"version": "1", "id": CLUSTER_ID})
+    tree.put("/config/topics/orders", {"version": 1, "config": {}})
+    async with stub_cluster(3) as cluster, FakeServer(tree) as zookeeper:
+        yield Lab(cluster, zookeeper)
+
+
+def inject(fault, lab, monkeypatch):
+    def dropped(*_, **__):
+        raise TimeoutError
+
+    match fault:
+        case "refused":
+            lab.configs["zookeeper.connect"] = closed_port()
+        case "hung":
+            lab.zookeeper.is_silent = True
+            monkeypatch.setattr(attempts, "CONNECT_TIMEOUT_S", 0.2)
+        case "no quorum":
+            monkeypatch.setattr(
+                lab.zookeeper, "_srvr", lambda: b"This instance is not currently serving requests"
+            )
+        case "firewall":
+            monkeypatch.setattr(_srvr, "dial", dropped)
+        case "other cluster":
+            lab.zookeeper.tree.put("/cluster/id", {"version": "1", "id": "other"})
+        case "hidden znode":
+            lab.zookeeper.tree.hidden.add("/config/topics/orders")
+        case "denied":
+            lab.configs = {}
+        case "off":
+            monkeypatch.setenv("KTUI_DISCOVER_ZOOKEEPER", "0")
+
+
+@pytest.mark.parametrize("role", Role)
+async def test_every_process_follows_the_znodes_and_defaults_without_credentials(lab, role, tmp_path):
+    (credentials := tmp_path / "zk.properties").write_text("zookeeper.auth=digest:admin:secret")
+    lab.configs["zookeeper.connect"] += f",{closed_port()}"
+    async with lab.process(role, zk_config=str(credentials)) as lookup:
+        assert await min_isr(lookup) == FROM_ZNODES
+        lab.configs[MIN_ISR] = "3"
+        assert await min_isr(lookup) == 3
+        lab.zookeeper.tree.put("/config/topics/orders", {"version": 1, "config": {MIN_ISR: "4"}})
+        lab.zookeeper.drop()
+        assert await min_isr(lookup) == 4
+    assert (lab.blocking_requests, lab.zookeeper.auth) == (0, [])
+
+
+@pytest.mark.parametrize("fault", ["refused", "hung", "no quorum"])
+async def test_new_consoles_and_status_ask_no_broker_while_zookeeper_seems_down(lab, fault, monkeypatch):
+    inject(fault, lab, monkeypatch)
+
+    assert [await lab.run(Role.CONSOLE), await lab.run(Role.STATUS)] == [WITHHELD, WITHHELD]
+    assert lab.blocking_requests == 0
+    assert await lab.run(Role.STATUS, configs_from_brokers=True) == FROM_BROKER
+    assert await lab.run(Role.WATCH) == FROM_BROKER
+
+
+@pytest.mark.parametrize("fault", ["firewall", "other cluster", "hidden znode", "denied", "off"])
+async def test_only_a_users_first_console_asks_a_broker_if_zookeeper_is_out_of_reach(lab, fault, monkeypatch):
+    inject(fault, lab, monkeypatch)
+
+    assert await lab.run(Role.STATUS) == WITHHELD
+    assert [await lab.run(Role.CONSOLE), await lab.run(Role.CONSOLE)] == [FROM_BROKER, FROM_BROKER]
+    assert lab.blocking_requests == 1
+    assert fault != "off" or not lab.zookeeper.connections
+
+
+async def test_refusing_ensemble_counts_as_out_of_reach_once_a_broker_has_read_from_it(lab, monkeypatch):
+    inject("refused", lab, monkeypatch)
+
+    assert [await lab.run(role) for role in (Role.CONSOLE, Role.COMMAND, Role.CONSOLE)] == [
+        WITHHELD,
+        FROM_BROKER,
+        FROM_BROKER,
+    ]
+
+
+async def test_silent_ensemble_that_an_earlier_run_could_read_is_no_firewall(lab, monkeypatch):
+    await lab.run(Role.COMMAND)
+    inject("firewall", lab, monkeypatch)
+
+    assert await lab.run(Role.CONSOLE) == WITHHELD
+
+
+async def test_console_keeps_its_last_values_during_an_outage_and_then_recovers(lab, monkeypatch):
+    monkeypatch.setitem(access._RETRY_S, Reach.DOWN, 0)
+    async with lab.process(Role.CONSOLE) as lookup:
+        await min_isr(lookup)
+        with monkeypatch.context() as outage:
+            inject("no quorum", lab, outage)
+            lab.zookeeper.drop()
+            lab.configs[MIN_ISR] = "3"
+            assert await min_isr(lookup) == FROM_ZNODES
+            assert lookup._config_readers.current.suspects_outage
+        async with asyncio.timeout(PROCESS_PATIENCE_S):
+            while await min_isr(lookup) != 3:  # noqa: ASYNC110
+                await asyncio.sleep(0.01)
+    assert lab.blocking_requests == 0
+
+
+async def test_processes_with_one_bootstrap_address_each_keep_to_a_random_broker(lab, monkeypatch):
+    inject("off", lab, monkeypatch)
+    monkeypatch.setattr(random, "shuffle", random.Random(1).shuffle)
+    asked = []
+    for _ in range(12):
+        lab.cluster.received.clear()
+        async with lab.process(Role.COMMAND) as lookup:
+            await min_isr(lookup)
+            await min_isr(lookup)
+        asked.append({broker for broker, api in lab.cluster.received if api == ApiKey.DESCRIBE_CONFIGS})
+
+    assert set(map(len, asked)) == {1}
+    assert set.union(*asked) == {1, 2, 3}
+
+
+FORMAT_1 = (
+    '{"format": 1, "values": [["min.insync.replicas", "5", "topic", false, false, "int"]], "sets": [[0]], '
+    '"topics": {"orders": [0, 1700000000]}}'
+)
+
+
+@pytest.mark.parametrize(
+    ("content", "expected"),
+    [
+        (FORMAT_1, 5),
+        (FORMAT_1[:40], FROM_BROKER),
+        (FORMAT_1.replace("[[0]]", "[[9]]"), FROM_BROKER),
+        ("[]", FROM_BROKER),
+    ],
+)
+async def test_saved_values_open_and_damaged_ones_are_read_again(lab, content, expected, monkeypatch):
+    inject("off", lab, monkeypatch)
+    stored = StoredDocument(CLUSTER_ID, "configs")
+    stored.save()
+    stored._path.write_text(content)
+
+    assert await lab.run(Role.CONSOLE) == expected
+
+
+@pytest.mark.parametrize(
+    ("connect", "tls", "host", "expected"),
+    [
+        ("z1:2181,z2/kafka", "false", "b1", "z1:2181,z2:2181/kafka"),
+        ("localhost:2181", "false", "127.0.0.1", "localhost:2181"),
+        ("localhost:2181", "false", "b1", "None"),
+        ("z1:2182", "true", "b1", "None"),
+        (None, "false", "b1", "None"),
+    ],
+)
+def test_discovery_skips_tls_and_the_loopback_address_of_a_remote_broker(connect, tls, host, expected):
+    values = {"zookeeper.connect": connect, "zookeeper.ssl.client.enable": tls}
+    configs = {
+        key: ConfigValue(key, value, ConfigSource.STATIC, False, True) for key, value in values.items()
+    }
+
+    assert str(discovered_ensemble(configs, [host])) == expected
