@@ -79,7 +79,7 @@ async def test_derived_configs_equal_the_brokers_with_static_and_dynamic_default
     real, tmp_path, monkeypatch
 ):
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "new"))  # so that `status` may not ask a broker
-    chance, admin = random.Random(1), AdminClient({"bootstrap.servers": real.cluster.bootstrap_servers})
+    chance, admin = random.Random(1), AdminClient({"bootstrap.servers": real.cluster.bootstrap_servers, "log_level": 0})
     topics = {
         f"topic-{number}": {
             key: chance.choice(OVERRIDES[key]) for key in chance.sample(list(OVERRIDES), number % 8)
@@ -91,7 +91,7 @@ async def test_derived_configs_equal_the_brokers_with_static_and_dynamic_default
     ).values():
         created.result()
     wait_until(
-        lambda: topics.keys() <= admin.list_topics().topics.keys(), SERVER_PATIENCE_S, "the topics exist"
+        lambda: all(map(real.client.topic, topics)), SERVER_PATIENCE_S, "the topics exist"
     )
     target = ConnectionConfig(parse_addresses(real.cluster.bootstrap_servers, "-b"))
 

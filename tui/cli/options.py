@@ -125,6 +125,7 @@ _OPTIONS = (
     click.option(
         "--configs-from-brokers",
         is_flag=True,
+        default=None,
         help="Always read topic configs from ZooKeeper-mode brokers. While ZooKeeper is down, each run can block a "
         "broker thread.",
     ),

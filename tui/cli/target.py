@@ -21,7 +21,7 @@ ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper", "se
 NO_ADDRESS: Final = dict.fromkeys((*ADDRESSES, "command_config", "controller_command_config", "zk_config"))
 """Overrides that clear the address and config file options, so that a profile's own values apply."""
 NO_CLUSTER_OPTIONS: Final = {
-    "via": None, "allow_writes": False, "live_log": None, "expect_cluster_id": None, "configs_from_brokers": False,
+    "via": None, "allow_writes": False, "live_log": None, "expect_cluster_id": None, "configs_from_brokers": None,
 }  # fmt: skip
 """Overrides that clear the options meant for one cluster only, for use when switching to another.
 
