@@ -79,9 +79,12 @@ async def test_derived_configs_equal_the_brokers_with_static_and_dynamic_default
     real, tmp_path, monkeypatch
 ):
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "new"))  # so that `status` may not ask a broker
-    chance, admin = random.Random(1), AdminClient({"bootstrap.servers": real.cluster.bootstrap_servers, "log_level": 0})
+    chance, admin = (
+        random.Random(1),
+        AdminClient({"bootstrap.servers": real.cluster.bootstrap_servers, "log_level": 0}),
+    )
     topics = {
-        f"topic-{number}": {
+        f"prod.commerce.orders.order-created.v{number}": {
             key: chance.choice(OVERRIDES[key]) for key in chance.sample(list(OVERRIDES), number % 8)
         }
         for number in range(24)
@@ -90,9 +93,7 @@ async def test_derived_configs_equal_the_brokers_with_static_and_dynamic_default
         [NewTopic(name, 1, 1, config=c) for name, c in topics.items()]
     ).values():
         created.result()
-    wait_until(
-        lambda: all(map(real.client.topic, topics)), SERVER_PATIENCE_S, "the topics exist"
-    )
+    wait_until(lambda: all(map(real.client.topic, topics)), SERVER_PATIENCE_S, "the topics exist")
     target = ConnectionConfig(parse_addresses(real.cluster.bootstrap_servers, "-b"))
 
     for owner, values in (((), {}), *DYNAMIC):

@@ -1,0 +1,66 @@
+"""When a console asks a real broker for topic configs, if it cannot read ZooKeeper."""
+
+from __future__ import annotations
+
+from unittest.mock import AsyncMock
+from uuid import uuid4
+
+import pytest
+
+from ktui.adapters.client.connections.blocking._policy import Reach
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.live import _config_source_poller
+from ktui.adapters.live.feed import Feed
+from ktui.adapters.zookeeper._configs import access
+from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.patience import SERVER_PATIENCE_S
+
+pytestmark = [pytest.mark.integration, pytest.mark.zookeeper]
+
+
+@pytest.mark.parametrize("found", [Reach.OUT_OF_REACH, Reach.DOUBTFUL], ids=["firewall", "docker"])
+def test_console_reads_configs_at_most_at_its_start_and_then_only_on_request(
+    cluster, found, monkeypatch, tmp_path, request
+):
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+    monkeypatch.setattr(access, "find_server", AsyncMock(return_value=found))
+    monkeypatch.setattr(_config_source_poller, "_NOTED_AGE_S", 0)
+    client = Librdkafka(cluster.bootstrap_servers)
+    feed = Feed(ConnectionConfig(parse_addresses(cluster.bootstrap_servers, "-b")))
+    policy = feed.cluster.pool.guard._policy
+
+    def create():
+        client.create(name := f"passes-{uuid4().hex[:6]}")
+        request.addfinalizer(lambda: client.delete(name))
+        return name
+
+    def has_configs(name):
+        topic = feed.picture.snapshot.topics.get(name)
+        return None if topic is None else topic.settings.min_isr is not None
+
+    def kinds():
+        return {fault.kind for fault in feed.picture.snapshot.faults}
+
+    def wait_for(condition, what):
+        wait_until(condition, SERVER_PATIENCE_S, what)
+
+    old = create()
+    feed.start(lambda state: None)
+    request.addfinalizer(feed.stop)
+    wait_for(lambda: has_configs(old) or FailureKind.WITHHELD in kinds(), "the first pass has a result")
+    wait_for(lambda: not policy.pass_allowed_in, "the first pass has ended")
+    assert bool(has_configs(old)) is (found is Reach.OUT_OF_REACH)
+
+    new = create()
+    feed.look_at([new])
+    feed.refresh()
+    wait_for(
+        lambda: has_configs(new) is False and FailureKind.WITHHELD in kinds(), "the new topic is not read"
+    )
+
+    feed.submit(lambda live: live._read_configs()).result()
+    wait_for(lambda: has_configs(old) and has_configs(new), "both topics are read")
+    wait_for(lambda: FailureKind.NOT_REFRESHED in kinds() and not policy.pass_allowed_in, "the age is shown")
+    assert policy.reach() is Reach.OUT_OF_REACH
