@@ -13,8 +13,8 @@ Start with `poller.py`, which has the `Poller` base class and the state that all
 | a new connection to the advertised addresses | 5 s, only while no broker responds there |
 
 Every poll passes the gate (`client/connections/_gate/`), which enforces the traffic limit and remembers denials.
-Only the liveness polls (`is_vital`) never wait: those of the broker list and the controllers, and the checks for
-silent, cut-off, stale and wrongly advertised brokers.
+Only the liveness polls (`is_vital`) never wait: those of the broker list, the controllers and ZooKeeper, and the
+checks for silent, cut-off, stale and wrongly advertised brokers.
 
 **The controller.** KRaft brokers report a random broker as the controller, so `controller.py` queries the
 quorum's leader instead, directly from the controllers if they are reachable. Without a response, the controller

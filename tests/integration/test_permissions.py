@@ -483,6 +483,7 @@ def test_console_uses_newly_granted_permissions_without_a_restart(guest: Guest) 
         guest.rights.set((DESCRIBE_TOPIC, RequiredPermission(AclOperation.DESCRIBE, ResourceKind.CLUSTER)))
         if guest.secured.mode is SandboxMode.KRAFT:
             terminal.press("1")
+            terminal.press("r")  # A denied request is otherwise repeated only after ten minutes.
             terminal.wait_for("◆ 101", 30)
 
 

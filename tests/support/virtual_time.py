@@ -82,3 +82,12 @@ def run_virtual(work: Coroutine[Any, Any, T], monkeypatch: pytest.MonkeyPatch) -
             return loop.run_until_complete(_run_and_clean_up(work))
     finally:
         loop.close()
+
+
+async def seconds_until(condition: Callable[[], bool], limit_s: float = 60) -> float:
+    """Return the simulated seconds until the condition holds."""
+    began = time.monotonic()
+    async with asyncio.timeout(limit_s):
+        while not condition():  # noqa: ASYNC110 - the clock is simulated
+            await asyncio.sleep(0.1)
+    return round(time.monotonic() - began, 1)

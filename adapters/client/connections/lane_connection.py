@@ -12,6 +12,7 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.client.connections._bursts import is_in_burst
+from ktui.adapters.client.connections._frame_sizes import REQUEST_FRAME_BYTES, RESPONSE_FRAME_BYTES
 from ktui.adapters.client.connections.backoff import Backoff
 from ktui.adapters.client.connections.blocking.classify import may_block
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard, Permit
@@ -52,11 +53,6 @@ _BULK_GRACE_S: Final = 1.0
 
 Leaving a screen abandons healthy requests.
 """
-
-_REQUEST_FRAME_BYTES: Final = 18
-"""The size of a request's length, API key, version, correlation ID and length-prefixed client ID `ktui`."""
-_RESPONSE_FRAME_BYTES: Final = 8
-"""The size of a response's length and correlation ID."""
 
 
 @dataclass(slots=True)
@@ -330,8 +326,8 @@ class LaneConnection:
         if self._lane in (Lane.FETCH, Lane.ADMIN):
             connection.muted_until = self._last_contact_at + throttle_s(request, response)
         self._traffic.requests += 1
-        self._traffic.bytes_sent += len(call.body) + _REQUEST_FRAME_BYTES
-        self._traffic.bytes_received += len(response) + _RESPONSE_FRAME_BYTES
+        self._traffic.bytes_sent += len(call.body) + REQUEST_FRAME_BYTES
+        self._traffic.bytes_received += len(response) + RESPONSE_FRAME_BYTES
         return response
 
     async def _admit(

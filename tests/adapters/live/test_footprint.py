@@ -13,15 +13,17 @@ import pytest
 
 from ktui.adapters.client.connections._gate import refusals
 from ktui.adapters.client.connections._gate.budget import BURST_WINDOW_S, TrafficBudget
+from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.model import BrokerState, Mode
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.live.state_publisher import ClusterState, StatePublisher
-from tests.adapters.live.test_resting import SETTLED_S, seconds_until
+from ktui.adapters.polling._rest import REST_AFTER_S
 from tests.support.network import simulated_cluster
 from tests.support.network.simulated_cluster import BROKERS, GROUP, SimulatedCluster, Values
+from tests.support.virtual_time import seconds_until
 
 _IN_BOTH_MODES: Final = {
     "ApiVersions": 110,
@@ -44,14 +46,13 @@ ALLOWED_PER_MINUTE: Final = {
         **_IN_BOTH_MODES,
         "Metadata": 160,
         "broker configs": 16,
-        "topic configs": 5,
     },
 }
 """All that an idle console may send to three brokers. Every open console multiplies an addition."""
 ALSO_AT_THE_START: Final = ("DescribeConfigs", "DescribeGroups", "Fetch")
 LIVENESS_POLLS: Final = {
     "AdvertisedPoller", "BrokersPoller", "ControllerPoller", "CutOffPoller", "EachControllerPoller",
-    "LivenessPoller", "MismatchPoller", "StaleViewPoller",
+    "LivenessPoller", "MismatchPoller", "StaleViewPoller", "ConfigSourcePoller",
 }  # fmt: skip
 
 
@@ -93,11 +94,12 @@ class IdleConsole:
         async def work() -> None:
             self.cluster = cluster = make_cluster(self.brokers.target, StatePublisher(self.states.append))
             cluster.poll.state.rests = rests
+            cluster.pool.guard._policy.role = Role.CONSOLE
             cluster.poll.set_visible_topics(["orders"])
             cluster.groups.set_interest(GroupInterest(has_list=True, groups=frozenset({GROUP, "other"})))
             running = asyncio.create_task(cluster.run(with_groups=True, with_connectors=True))
             try:
-                await asyncio.sleep(SETTLED_S + 5.5)
+                await asyncio.sleep(REST_AFTER_S + 15.5)
                 await scenario()
             finally:
                 running.cancel()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections import Counter
 from collections.abc import Awaitable, Callable
 from typing import Any, Final, TypeVar
@@ -19,6 +18,7 @@ from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.sampling import poller as rates_poller
 from tests.support.network import simulated_cluster
 from tests.support.network.simulated_cluster import BROKERS, GROUP, SimulatedCluster, Values
+from tests.support.virtual_time import seconds_until
 
 T = TypeVar("T")
 
@@ -107,14 +107,6 @@ class Console:
     def is_healthy(self, broker_id: int) -> bool:
         (broker,) = (each for each in self.cluster.pictures.picture.snapshot.brokers if each.id == broker_id)
         return broker.state is BrokerState.UP and broker.silent_since is None
-
-
-async def seconds_until(condition: Callable[[], bool], limit_s: float = 60) -> float:
-    began = time.monotonic()
-    async with asyncio.timeout(limit_s):
-        while not condition():  # noqa: ASYNC110 - the clock is simulated
-            await asyncio.sleep(0.1)
-    return round(time.monotonic() - began, 1)
 
 
 @pytest.mark.parametrize(

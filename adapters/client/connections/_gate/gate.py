@@ -7,11 +7,11 @@ from collections.abc import Awaitable, Callable
 from math import inf
 from typing import Final
 
+from ktui.adapters.client.connections._frame_sizes import REQUEST_FRAME_BYTES, RESPONSE_FRAME_BYTES
 from ktui.adapters.client.connections._gate.activity import Activity, Priority, current_activity
 from ktui.adapters.client.connections._gate.budget import TrafficBudget
 from ktui.adapters.client.connections._gate.refusals import Refusals
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.lane_connection import _REQUEST_FRAME_BYTES, _RESPONSE_FRAME_BYTES
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AuthorizationError, ConnectError
 
@@ -77,7 +77,7 @@ class RequestGate:
         finally:
             if is_spare:
                 self._next_fetch_at = -inf
-        budget.spend(_REQUEST_FRAME_BYTES + size + _RESPONSE_FRAME_BYTES + len(response), is_spare=is_spare)
+        budget.spend(REQUEST_FRAME_BYTES + size + RESPONSE_FRAME_BYTES + len(response), is_spare=is_spare)
         return response
 
     async def _wait_for_turn(self, activity: Activity) -> None:
