@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
-import signal
 import subprocess
 import time
 from collections.abc import Callable, Iterator
@@ -19,6 +17,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.sandbox_command import environment
 from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.clusters.broker_probe import BrokerProbe
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.programs.watch_process import WatchProcess
@@ -28,7 +27,6 @@ LEAST_RUNS: Final = 4
 """Enough runs of may-stop to block all four handlers, if each blocked one."""
 TOPIC: Final = "orders"
 BROKERS: Final = (1, 2)
-_HANDLER: Final = re.compile(r'^"data-plane-kafka-request-handler-\d+".*?\n\n', re.MULTILINE | re.DOTALL)
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(60 * MINUTES + 900)]
 
@@ -45,24 +43,6 @@ def sandbox(tmp_path: Path) -> Iterator[Sandbox]:
         yield made
     finally:
         made.down(deletes_data=True)
-
-
-def blocked_handlers(sandbox: Sandbox, logs: Path, broker: int) -> int:
-    """Count the request handlers that wait for ZooKeeper, in a thread dump of the broker."""
-    name = f"broker-{broker}"
-    (pid,) = (node.pid for node in sandbox.status().nodes if node.name == name)
-    assert pid is not None
-    log = logs / f"{name}.log"
-    start = log.stat().st_size
-    os.kill(pid, signal.SIGQUIT)
-    wait_until(
-        lambda: b"JNI global ref" in log.read_bytes()[start:],
-        SERVER_PATIENCE_S,
-        "the thread dump is complete",
-    )
-    handlers = _HANDLER.findall(log.read_bytes()[start:].decode(errors="replace"))
-    assert len(handlers) == 2
-    return sum("kafka.zookeeper.ZooKeeperClient" in stack for stack in handlers)
 
 
 def assert_brokers_serve(sandbox: Sandbox) -> None:
@@ -108,7 +88,7 @@ def test_polling_during_a_zookeeper_outage_blocks_at_most_one_request_handler_pe
             console.press("r")
             assert run(state, "broker", "may-stop", "1", *address).returncode != 0
             runs += 1
-            blocked = [blocked_handlers(sandbox, tmp_path / "cluster" / "logs", each) for each in BROKERS]
+            blocked = [BrokerProbe(sandbox, each).blocked_handlers(of=2) for each in BROKERS]
             assert max(blocked) <= 1, f"after {runs} runs of may-stop"
             most_seen = max(most_seen, *blocked)
             assert_brokers_serve(sandbox)

@@ -61,6 +61,8 @@ SHARDS: Final = {
     "restarts": integration(
         "may_stop may_stop_accuracy may_stop_topologies quorum rolling_restart zookeeper_outage"
     ),
+    # Ten consoles and twenty runs of `status` during a ZooKeeper outage, judged from the broker's side.
+    "footprint": integration("footprint"),
     # Hanging transactions, unclean leader elections and broker log levels.
     "incidents": integration("elect_unclean election_advice hanging_transactions log_levels"),
     # Outages that are ended by following ktui's advice, and changes that are unsafe during one.

@@ -1,0 +1,48 @@
+"""Runs ktui as many users who share nothing, as on separate laptops or in new containers."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import tempfile
+from collections.abc import Iterable, Sequence
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Final
+
+from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.terminal import Terminal, ktui
+
+TEAM_SIZE: Final = int(os.environ.get("KTUI_TEST_TEAM_SIZE", "10"))
+
+
+class Team(ExitStack):
+    """A context manager that gives each process a new state directory, and closes the consoles on exit."""
+
+    def __init__(self, directory: Path) -> None:
+        super().__init__()
+        self._directory = directory
+        self.consoles: list[Terminal] = []
+
+    def open_consoles(self, options: Iterable[Sequence[str]], *, showing: str) -> None:
+        """Open a read-only console for each list of options, and wait until they all show a text."""
+        opened = [
+            self.enter_context(Terminal(ktui("--read-only", *words), columns=160, env=self._new_user()))
+            for words in options
+        ]
+        self.consoles += opened
+        for console in opened:
+            console.wait_for(showing, SERVER_PATIENCE_S)
+
+    def run(self, *words: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(
+            ktui(*words),
+            env=os.environ | self._new_user(),
+            capture_output=True,
+            text=True,
+            timeout=SERVER_PATIENCE_S,
+            check=False,
+        )
+
+    def _new_user(self) -> dict[str, str]:
+        return {"XDG_STATE_HOME": tempfile.mkdtemp(prefix="user-", dir=self._directory)}
