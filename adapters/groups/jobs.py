@@ -27,6 +27,7 @@ class JobKind(StrEnum):
     ENDS = "end offsets"
     RECORDS = "first unread records"
     ROUND = "groups out of sight"
+    ROUND_RECORDS = "first unread records of off-screen groups"
     READERS = "readers of the topic"
     HABITS = "earlier commits"
 

@@ -19,6 +19,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, StepTimer, step_chunks
+from ktui.adapters.groups._record_search import POSTPONED, FirstRecord
 from ktui.adapters.groups.health import FAR_BEHIND_S, adjust_status, usual_pause_s
 from ktui.adapters.groups.model import (
     CLOCK_SKEW_S,
@@ -32,7 +33,6 @@ from ktui.adapters.groups.model import (
 )
 from ktui.adapters.groups.off_by_one import was_at_end
 from ktui.adapters.groups.ranges import OffsetRangeCache, WriteTimeEstimate
-from ktui.adapters.groups.unread import FirstRecord
 from ktui.aliases import method_aliases
 
 WINDOW_S: Final = 60.0
@@ -41,12 +41,9 @@ MIN_WINDOW_S: Final = 20.0
 """The shortest observation that allows a status to be evaluated."""
 MIN_TREND_WINDOW_S: Final = 0.5
 REFETCH_INTERVAL_S: Final = 30.0
-"""The interval between fetches of the first unread record while a group makes progress.
-
-Each fetch costs a batch, which may be in tiered storage.
-"""
-DENIED_RETRY_INTERVAL_S: Final = 600.0
-"""The interval between fetches after an authorization failure. Brokers log each denial."""
+"""The interval between fetches of the first unread record while a group makes progress. Each can cost a batch."""
+_OUTDATED_S: Final = 3 * REFETCH_INTERVAL_S
+"""How long a fetched record stays in use while the next fetch is postponed."""
 PRECISE_S: Final = 10.0
 """The uncertainty up to which an estimated write time is always precise enough."""
 PRECISE_SHARE: Final = 0.1
@@ -351,7 +348,7 @@ class LagSeries:
     def _may_be_marker(self) -> bool:
         """Return whether the one remaining offset may be a transaction marker, which many clients never commit.
 
-        This cannot be checked without the Read permission. A group that once reached the end offset either
+        This cannot be checked without reading it. A group that once reached the end offset either
         skips markers or meets none.
         """
         is_denied = self._read is not None and self._read.record.is_denied
@@ -379,10 +376,8 @@ class LagSeries:
         now, offset, read = time.monotonic(), self.first_unread, self._read
         if not self.has_unread:
             return None
-        if read is not None and read.from_offset <= offset:
-            interval_s = DENIED_RETRY_INTERVAL_S if read.record.is_denied else REFETCH_INTERVAL_S
-            if now - read.read_at < interval_s:
-                return None
+        if read is not None and read.from_offset <= offset and now - read.read_at < REFETCH_INTERVAL_S:
+            return None
         is_known = read is not None and read.record.offset == offset and read.written_at is not None
         is_precise = written is not None and written.doubt_s <= max(
             PRECISE_S, PRECISE_SHARE * (now - written.at)
@@ -404,6 +399,9 @@ class LagSeries:
 
     def set_first_record(self, record: FirstRecord) -> None:
         """Store the record that was fetched at the requested offset."""
+        if record is POSTPONED:
+            self._postpone_fetch()
+            return
         now, before = time.monotonic(), self._read
         age_s = None if record.written_ms is None else time.time() - record.written_ms / 1000
         if self._watched_at is not None and age_s is not None and record.offset == self._fetch_offset:
@@ -413,6 +411,19 @@ class LagSeries:
         from_offset = before.from_offset if before is not None and is_continuation else self._fetch_offset
         self._read = _FetchedRecord(from_offset, record, None if age_s is None else now - age_s, now)
         self._update_first_unread()
+
+    def _postpone_fetch(self) -> None:
+        """Treat the record as unreadable until it is fetched. An outdated one would overstate the time lag."""
+        read, offset = self._read, self._fetch_offset
+        if offset != self.first_unread:
+            return
+        if read is not None and read.from_offset <= offset:
+            is_known = read.record.offset == offset and read.written_at is not None
+            is_recent = time.monotonic() - read.read_at < _OUTDATED_S
+            if is_recent or (is_known and not self.is_blocked_by_transaction):
+                return
+        from_offset = read.from_offset if read is not None and read.record.offset == offset else offset
+        self._read = _FetchedRecord(from_offset, FirstRecord(offset, None, None), None, -inf)
 
     @property
     def is_blocked_by_transaction(self) -> bool:
@@ -430,6 +441,8 @@ class LagSeries:
         at = None if read is None else read.written_at
         if at is not None and at > seen_at + CLOCK_SKEW_S:
             at = None  # The record existed before its timestamp: its producer's clock is ahead.
+        if at is not None and read is not None and read.record.is_denied:
+            at, seen_at = None, min(at, seen_at)  # A later record's time gives only a lower bound.
         is_exact = at is not None and read is not None and read.record.offset == offset
         if not is_exact and (written := ranges.written(key, offset)) is not None:
             at = written.at

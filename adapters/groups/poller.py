@@ -8,12 +8,11 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
-from contextlib import suppress
 from dataclasses import replace
 from math import inf
 from typing import Final
 
-from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.client import LinkPool
 from ktui.adapters.client.connections._gate.activity import automatic
 from ktui.adapters.client.connections._gate.gate import gate_of
 from ktui.adapters.client.connections.lane import Lane
@@ -21,6 +20,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups._automatic_records import AutomaticRecords
 from ktui.adapters.groups._resting import RestingGroups
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.consumer_search import TopicConsumerSearch
@@ -54,7 +54,6 @@ from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.adapters.groups.schedule import MIN_CYCLE_S, PRIORITY_CYCLE_S, GroupPollSchedule, next_cycle_at
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
 from ktui.adapters.groups.store import GroupStore
-from ktui.adapters.groups.unread import read_first_records
 from ktui.aliases import method_aliases
 
 LIST_INTERVAL_S: Final = 10.0
@@ -111,8 +110,9 @@ class GroupPoller:
         """The groups requested from each coordinator in the current interval."""
         self._pending_ends: dict[int, tuple[set[str], list[Parts]]] = {}
         """The groups and partitions whose end offsets are waiting to be fetched from each leader."""
-        self._pending_records: dict[int, set[str]] = {}
+        self._pending_records: dict[CoordinatorJob, set[str]] = {}
         """Groups whose first unread records are to be read from each leader."""
+        self._records = AutomaticRecords(pool, timeout_s=RESPONSE_TIMEOUT_S)
         self.rounds = GroupPollSchedule(MIN_CYCLE_S)
         self._priority_schedule = GroupPollSchedule(PRIORITY_CYCLE_S)
         self._priority_groups: set[str] = set()
@@ -209,6 +209,7 @@ class GroupPoller:
         """Start every polling job that is due."""
         is_idle, self._next_job_at = self._interest.is_nothing, inf
         if is_idle and not self._priority_groups and time.monotonic() < self.rounds.due_at:
+            self._schedule_leader_requests()
             return
         brokers = self._live_broker_ids()
         for gone in self._requested.keys() - set(brokers):
@@ -292,15 +293,14 @@ class GroupPoller:
             job = CoordinatorJob(JobKind.ENDS, leader)
             if not self._jobs.is_running(job):
                 self._jobs.start(job, self._poll_end_offsets(leader, *self._pending_ends.pop(leader)))
-        for leader in list(self._pending_records):
-            job = CoordinatorJob(JobKind.RECORDS, leader)
+        for job in list(self._pending_records):
             if not self._jobs.is_running(job):
-                self._jobs.start(job, self._poll_first_unread(leader, self._pending_records.pop(leader)))
+                self._jobs.start(job, self._poll_first_unread(job.broker, self._pending_records.pop(job)))
 
     def _schedule_commit_patterns(self) -> None:
         """Start reading the commit log of the next queued group, if that is due."""
         if self._read_patterns is not None and self._is_due(_COMMIT_PATTERNS_JOB, READ_INTERVAL_S):
-            name = self._pattern_queue.next()
+            name = self._pattern_queue.next() if self._records.leaves_spare_traffic() else None
             if name is not None:
                 self._jobs.start(_COMMIT_PATTERNS_JOB, self._load_commit_patterns(name, self._read_patterns))
         if self._read_patterns is not None and gate_of(self._pool).budget is not None:
@@ -368,7 +368,7 @@ class GroupPoller:
         elif job.kind is JobKind.ROUND:
             self.rounds.skip(job.broker)
             self._priority_schedule.skip(job.broker)
-        else:
+        elif job.kind is not JobKind.ROUND_RECORDS:
             self._store.put_fault(fault)
         self._finish_job(job)
 
@@ -377,7 +377,7 @@ class GroupPoller:
         self._wakeup.set()
         if self.cycle_s is not None:
             self._held_since = self._held_since or time.monotonic()
-        elif job.kind is JobKind.ROUND:
+        elif job.kind in (JobKind.ROUND, JobKind.ROUND_RECORDS):
             self._publish_within(BACKGROUND_PUBLISH_DELAY_S)
         else:
             self._publish_soon()
@@ -520,8 +520,7 @@ class GroupPoller:
                 else [candidate.name for candidate in details if needs_record_timestamps(candidate)]
             )
             for leader in leaders if to_inspect else ():
-                with suppress(AdapterError):
-                    await self._poll_first_unread(leader, to_inspect)
+                self._queue_records(CoordinatorJob(JobKind.ROUND_RECORDS, leader), to_inspect)
             self._pattern_queue.offer(details)
             self._priority_groups.difference_update(names)
             self._priority_groups.update(detail.name for detail in details if may_be_stuck(detail))
@@ -552,7 +551,11 @@ class GroupPoller:
         if self.cycle_s is None:
             self._pattern_queue.offer(self.view.details[name] for name in visible & self.view.details.keys())
         if visible:
-            self._pending_records.setdefault(leader, set()).update(visible)
+            self._queue_records(CoordinatorJob(JobKind.RECORDS, leader), visible)
+
+    def _queue_records(self, job: CoordinatorJob, names: Iterable[str]) -> None:
+        """Queue the groups' first unread records for a separate job, so that no poll waits for a fetch."""
+        self._pending_records.setdefault(job, set()).update(names)
 
     async def _poll_first_unread(self, leader: int, names: Collection[str]) -> None:
         """Fetch and store the groups' first unread records from one leader."""
@@ -563,9 +566,7 @@ class GroupPoller:
         )
         leader_positions = await offsets_in_partitions(parts, positions)
         if leader_positions:
-            found = await read_first_records(
-                KafkaClient(self._pool, timeout_s=RESPONSE_TIMEOUT_S), topics, leader_positions
-            )
+            found = await self._records.read(topics, leader, leader_positions)
             await self._store.write(self._store.records_in_steps(names, found))
 
     async def _search_consumers(self, broker: int, search: TopicConsumerSearch) -> None:

@@ -44,7 +44,9 @@ KAFKA_DEFAULTS: Final = {
 @pytest.fixture
 def sandbox(tmp_path: Path) -> Iterator[Sandbox]:
     """Start one combined node, so that the controller's work counts too."""
-    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", 1, properties=KAFKA_DEFAULTS, is_combined=True)
+    spec = SandboxSpec(
+        SandboxMode.KRAFT, tmp_path / "cluster", 1, properties=KAFKA_DEFAULTS, is_combined=True
+    )
     made = Sandbox(spec, is_guarded=True)
     try:
         servers = made.up().bootstrap_servers
@@ -70,7 +72,9 @@ def idle_consumers(servers: str) -> Iterator[None]:
     with ExitStack() as stack:
         consumers = []
         for group, topic in map(group_and_topic, range(TEAM_SIZE)):
-            consumer = stack.enter_context(closing(Consumer({"bootstrap.servers": servers, "group.id": group})))
+            consumer = stack.enter_context(
+                closing(Consumer({"bootstrap.servers": servers, "group.id": group}))
+            )
             consumer.subscribe([topic])
             consumers.append(consumer)
         wait_until(

@@ -51,12 +51,17 @@ class WatchedCluster:
         self.without_z: Options = ("-b", sandbox.bootstrap_servers)
         self.with_z: Options = (*self.without_z, "-z", zookeeper)
         self._client_config = {"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0}
-        client, settings = Librdkafka(sandbox.bootstrap_servers), {"retention.ms": str(RETENTION_DAYS * 86_400_000)}
+        client, settings = (
+            Librdkafka(sandbox.bootstrap_servers),
+            {"retention.ms": str(RETENTION_DAYS * 86_400_000)},
+        )
         client.create(TOPIC, assignment=[[1, 2]], settings=settings)
         assert client.topic(TOPIC)[0].isr == {1}
         self.broker.enable_request_log()
         client.wait_for_settings(TOPIC, settings)
-        wait_until(lambda: self.topic_config_reads(client="rdkafka"), SERVER_PATIENCE_S, "the log shows a read")
+        wait_until(
+            lambda: self.topic_config_reads(client="rdkafka"), SERVER_PATIENCE_S, "the log shows a read"
+        )
 
     def topic_config_reads(self, *, client: str = "ktui", since: int = 0) -> int:
         return sum(
@@ -77,12 +82,16 @@ class WatchedCluster:
         """Prove that the outage is real, and that a thread dump shows a blocked handler."""
         admin = AdminClient(self._client_config)
         admin.describe_configs([ConfigResource(ResourceType.TOPIC, TOPIC)])
-        wait_until(lambda: self.broker.blocked_handlers(of=HANDLERS), SERVER_PATIENCE_S, "a handler is blocked")
+        wait_until(
+            lambda: self.broker.blocked_handlers(of=HANDLERS), SERVER_PATIENCE_S, "a handler is blocked"
+        )
 
 
 def new_sandbox(directory: Path, overrides: dict[str, str] | None = None) -> Sandbox:
     defaults = {"num.io.threads": str(HANDLERS), "zookeeper.session.timeout.ms": "18000"}
-    spec = SandboxSpec(SandboxMode.ZOOKEEPER, directory / "cluster", 1, properties=defaults | (overrides or {}))
+    spec = SandboxSpec(
+        SandboxMode.ZOOKEEPER, directory / "cluster", 1, properties=defaults | (overrides or {})
+    )
     return Sandbox(spec, is_guarded=True)
 
 
@@ -106,7 +115,9 @@ def firewalled(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Watc
             with connection, socket.create_connection((host, int(port))) as zookeeper:
                 pump_both(connection, zookeeper)
 
-    monkeypatch.setattr(properties, "MANAGED_PROPERTIES", properties.MANAGED_PROPERTIES - {"zookeeper.connect"})
+    monkeypatch.setattr(
+        properties, "MANAGED_PROPERTIES", properties.MANAGED_PROPERTIES - {"zookeeper.connect"}
+    )
     with LocalServer(admit_only_the_broker) as firewall:
         sandbox = new_sandbox(tmp_path, {"zookeeper.connect": firewall.address})
         with running(sandbox, firewall.address) as cluster:
@@ -114,7 +125,9 @@ def firewalled(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Watc
 
 
 def open_consoles(team: Team, variants: Sequence[Options], *, showing: str, count: int = TEAM_SIZE) -> None:
-    team.open_consoles(((*each, "--screen", "topics") for each in islice(cycle(variants), count)), showing=showing)
+    team.open_consoles(
+        ((*each, "--screen", "topics") for each in islice(cycle(variants), count)), showing=showing
+    )
 
 
 def assert_outage_is_harmless(cluster: WatchedCluster, team: Team, latecomers: Sequence[Options]) -> None:
@@ -154,7 +167,9 @@ def test_team_blocks_no_handler_when_a_firewalled_zookeeper_fails(
     with Team(tmp_path) as team:
         open_consoles(team, [firewalled.without_z], showing=RETENTION)
         wait_until(
-            lambda: firewalled.topic_config_reads() >= TEAM_SIZE, SERVER_PATIENCE_S, "each first pass is logged"
+            lambda: firewalled.topic_config_reads() >= TEAM_SIZE,
+            SERVER_PATIENCE_S,
+            "each first pass is logged",
         )
         assert firewalled.acknowledged_records() == RECORDS
         firewalled.sandbox.inject_fault(FaultAction.KILL, "zookeeper-1")
@@ -173,5 +188,5 @@ def test_console_opened_without_z_while_zookeeper_hangs_blocks_at_most_one_handl
         time.sleep(OBSERVED_S)
         blocked = cluster.broker.blocked_handlers(of=handlers)
         record_property("blocked handlers", blocked)
-        print(f"{TEAM_SIZE} new consoles blocked {blocked} of {handlers} handlers")
+        print(f"{TEAM_SIZE} new consoles blocked {blocked} of {handlers} handlers")  # noqa: T201
         assert blocked <= TEAM_SIZE

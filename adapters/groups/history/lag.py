@@ -12,6 +12,7 @@ from statistics import median
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections._gate.activity import current_activity
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import TopicMap
@@ -170,6 +171,9 @@ async def behind_since(pool: BrokerPool, topics: TopicMap, past: GroupLog) -> fl
     """
     if past.whole_from is None or not past.commits:
         return None
+    consumed = filter(None, map(topics.get, {name for name, _ in past.commits}))
+    if current_activity() is not None and any(topic.settings.is_tiered for topic in consumed):
+        return None  # Lookups by time and fetches at old commits would read tiered storage unasked.
     lags = _LagCalculator(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), GRACE_MS)
     await lags.points_at([past.read_at])
     lagging, lags.lookup_limit = lags.lagging_at(past.read_at), MAX_SEARCH_LOOKUPS

@@ -9,6 +9,7 @@ from heapq import nlargest
 from operator import attrgetter
 from typing import Final, TypeVar
 
+from ktui.adapters.client._tiering import local_start_offsets
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.reader import BRIEF_THROTTLE_S, PartitionReader
@@ -36,7 +37,9 @@ class RecentRecords:
     records: tuple[Record, ...] = ()
     """The records, newest first, excluding aborted and open transactions."""
     left_out: int = 0
-    """The number of unread partitions that may have newer records. They exceeded the limit, or their leaders failed.
+    """The number of unread partitions that may have newer records.
+
+    They exceeded the limit, their leaders failed, or their records are in tiered storage.
     """
     ends: Mapping[int, int] = field(default_factory=dict)
     """The end offsets of the partitions that were read."""
@@ -65,10 +68,21 @@ async def fetch_recent_records(
     if before is not None and (before.ends, before.left_out) == (ends, unknown - len(ends)):
         return before
     starts = _drop_errors(await reader.list_offsets(selected, OffsetSpec.EARLIEST))
+    local_starts = await local_start_offsets(
+        client, {topic.name: topic}, ((topic.name, index) for index in starts)
+    )
 
     async def read_last_or_error(index: int) -> Sequence[Record] | AdapterError:
+        if before is not None and before.ends.get(index) == ends[index]:
+            return [
+                each for each in before.records if each.partition == index and each.offset >= starts[index]
+            ]
+        if isinstance(local_start := local_starts.get((topic.name, index), 0), AdapterError):
+            return local_start
+        if starts[index] < ends[index] <= local_start:
+            return AdapterError("a preview does not read tiered storage")
         try:
-            return await _read_last_records(reader, index, starts[index], ends[index])
+            return await _read_last_records(reader, index, max(starts[index], local_start), ends[index])
         except AdapterError as error:
             return error
 

@@ -9,6 +9,7 @@ import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.reader import Fetcher
 from ktui.adapters.cluster.model import NO_BROKER, ReadFailure
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups import group_lists, lag, oneshot, schedule
@@ -339,3 +340,22 @@ async def test_background_poll_describes_a_stable_group_only_if_it_has_no_commit
         await watch._poll_background_groups(1, list(watch.view.listed), watch.rounds)
         assert watch.view.details["new"].parts is not None
         assert coordinator.described["committed"] == 0
+
+
+async def test_background_polls_continue_while_a_fetch_waits(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(schedule, "START_S", 0.0)
+    monkeypatch.setattr(lag, "MIN_WINDOW_S", 0.05)
+    for name in ("MIN_CYCLE_S", "PRIORITY_CYCLE_S", "IDLE_STEP_S"):
+        monkeypatch.setattr(watch_module, name, 0.1)
+    is_waiting = asyncio.Event()
+
+    async def wait_forever(*_: object) -> None:
+        is_waiting.set()
+        await asyncio.Event().wait()
+
+    monkeypatch.setattr(Fetcher, "fetch", wait_forever)
+    coordinator = Coordinator(["g"])
+    async with watching(coordinator):
+        await until(is_waiting.is_set)
+        polls = coordinator.fetched["g"]
+        await until(lambda: coordinator.fetched["g"] >= polls + 3)

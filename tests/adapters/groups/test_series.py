@@ -3,10 +3,10 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.groups import lag
+from ktui.adapters.groups._record_search import POSTPONED, FirstRecord
 from ktui.adapters.groups.lag import WINDOW_S, LagSeries, Sample
 from ktui.adapters.groups.model import NO_THROUGHPUT, GroupPartition, GroupThroughput, LagStatus
 from ktui.adapters.groups.ranges import END_HISTORY_S, EndTimes, OffsetRangeCache, WriteTimeEstimate
-from ktui.adapters.groups.unread import FirstRecord
 
 
 def shown(*samples: tuple[float, int, int]) -> GroupPartition:
@@ -85,34 +85,54 @@ def test_producer_timestamps_do_not_change_the_observed_age_of_an_unread_record(
     [(6, 6, LagStatus.OK), (5, 6, LagStatus.STALLED), (7, 7, LagStatus.STALLED)],
     ids=["maybe a marker", "it once reached the end", "more than a marker"],
 )
+@pytest.mark.parametrize("record", [FirstRecord(5, None, None), POSTPONED], ids=["denied", "postponed"])
 def test_unreadable_last_offset_is_not_reported_as_a_stall_if_it_may_be_a_transaction_marker(
-    first_end: int, end: int, status: LagStatus
+    first_end: int, end: int, status: LagStatus, record: FirstRecord
 ) -> None:
     series = LagSeries()
     series.add(Sample(0, 5, first_end, first_end - 5, 0))
     for at in range(20, 600, 20):
         series.add(Sample(at, 5, end, end - 5, 0))
     assert series.next_fetch_offset(None) == 5
-    series.set_first_record(FirstRecord(5, None, None))
+    series.set_first_record(record)
     part = series.part(("t", 0), None, OffsetRangeCache(), is_held=True)
     assert (part.status, part.lag) == (status, end - 5)
 
 
-def test_unread_record_is_refetched_less_often_after_the_fetch_is_denied(
-    monkeypatch: pytest.MonkeyPatch,
+def time_lag(series: LagSeries) -> tuple[int, bool]:
+    part = series.part(("t", 0), None, OffsetRangeCache(), is_held=True)
+    return round(part.behind_s), part.is_behind_at_least
+
+
+@pytest.mark.parametrize(
+    ("committed", "elapsed_s", "expected"),
+    [(5, 200, (3_800, False)), (7, 40, (3_640, False)), (7, 200, (200, True))],
+    ids=["same record", "recent record", "outdated record"],
+)
+def test_postponed_fetch_stays_due_and_turns_an_outdated_time_lag_into_a_lower_bound(
+    monkeypatch: pytest.MonkeyPatch, committed: int, elapsed_s: int, expected: tuple[int, bool]
 ) -> None:
-    now = 1_000.0
+    now, series = 10_000.0, LagSeries()
     monkeypatch.setattr(lag.time, "monotonic", lambda: now)
-    readable, denied = LagSeries(), LagSeries()
-    for series, stable in ((readable, 9), (denied, None)):
-        series.add(Sample(now, 5, 9, 4, 0))
-        assert series.next_fetch_offset(None) == 5
-        series.set_first_record(FirstRecord(5, None, stable))
-        assert series.next_fetch_offset(None) is None
-    now += lag.REFETCH_INTERVAL_S
-    assert (readable.next_fetch_offset(None), denied.next_fetch_offset(None)) == (5, None)
-    now += lag.DENIED_RETRY_INTERVAL_S
-    assert denied.next_fetch_offset(None) == 5
+    series.add(Sample(now, 5, 9, 4, 0))
+    assert series.next_fetch_offset(None) == 5
+    series.set_first_record(FirstRecord(5, round(1000 * (lag.time.time() - 3_600)), 9))
+    now += elapsed_s
+    series.add(Sample(now, committed, 9, 9 - committed, 0))
+    due = series.next_fetch_offset(None)
+    series.set_first_record(POSTPONED)
+    assert time_lag(series) == expected
+    assert series.next_fetch_offset(None) == due == (None if committed == 5 else committed)
+
+
+def test_timestamp_of_a_later_record_gives_a_lower_bound(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(lag.time, "monotonic", lambda: 10_000.0)
+    series = LagSeries()
+    series.add(Sample(10_000.0, 5, 9, 4, 0))
+    assert series.next_fetch_offset(None) == 5
+    series.set_first_record(FirstRecord(5, round(1000 * (lag.time.time() - 3_600)), None))
+    assert time_lag(series) == (3_600, True)
+    assert series.next_fetch_offset(None) is None
 
 
 @pytest.mark.parametrize("place", [6, 7])

@@ -173,3 +173,12 @@ async def test_timestamp_of_an_unread_record_is_unknown_if_the_fetch_fails(
     code: ErrorCode, expected: dict[tuple[int, int], None]
 ) -> None:
     assert await times(Leader({}, {0: code}), (0, 0)) == expected
+
+
+@pytest.mark.parametrize("stable", [[], None], ids=["cached", "not cached"])
+async def test_one_fetch_of_a_batch_serves_all_offsets_in_it(stable: list[dict[str, int]] | None) -> None:
+    leader = Leader({0: [batch_at(first, *range(first, first + 50), size=1_000) for first in (0, 50)]})
+    leader.aborted = stable
+    expected = {(0, offset): offset for offset in range(1, 100, 7)}
+    assert await times(leader, *expected) == expected
+    assert len(leader.fetch_requests) == 2

@@ -34,7 +34,9 @@ class BrokerProbe:
         start = self.log_position()
         os.kill(self.pid, signal.SIGQUIT)
         wait_until(
-            lambda: "JNI global ref" in self._read_log(start), SERVER_PATIENCE_S, "the thread dump is complete"
+            lambda: "JNI global ref" in self._read_log(start),
+            SERVER_PATIENCE_S,
+            "the thread dump is complete",
         )
         handlers = _HANDLER.findall(self._read_log(start))
         assert len(handlers) == of

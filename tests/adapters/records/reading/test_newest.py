@@ -38,3 +38,25 @@ async def test_record_preview_counts_a_partition_as_skipped_if_its_leader_is_unr
     cluster.unreachable = {1, 2}
     with pytest.raises(NoResponseError):
         await fetch_recent_records(cluster.pool, cluster.topic("t"))
+
+
+async def test_record_preview_fetches_again_only_from_partitions_with_new_records() -> None:
+    cluster = LogCluster()
+    logs = cluster.create("t", 3)
+    for index, log in enumerate(logs):
+        log.append_at(100 + index)
+    before = await fetch_recent_records(cluster.pool, cluster.topic("t"))
+    logs[1].append_at(200)
+    found = await fetch_recent_records(cluster.pool, cluster.topic("t"), before)
+    assert [one.timestamp for one in found.records] == [200, 102, 101, 100]
+    assert len(cluster.fetches) == 4
+
+
+async def test_record_preview_does_not_read_tiered_storage() -> None:
+    cluster = LogCluster()
+    for local_start, log in enumerate(cluster.create("t", 2), 1):
+        log.append_at(100)
+        log.append_at(200)
+        log.local_start, log.remote_read_s = local_start, 0
+    found = await fetch_recent_records(cluster.pool, cluster.topic("t"))
+    assert ([one.place for one in found.records], found.left_out, len(cluster.fetches)) == ([(0, 1)], 1, 1)
