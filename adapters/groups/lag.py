@@ -442,7 +442,7 @@ class LagSeries:
         if at is not None and at > seen_at + CLOCK_SKEW_S:
             at = None  # The record existed before its timestamp: its producer's clock is ahead.
         if at is not None and read is not None and read.record.is_denied:
-            at, seen_at = None, min(at, seen_at)  # A later record's time gives only a lower bound.
+            seen_at, at = min(at, seen_at), None  # A later record's time gives only a lower bound.
         is_exact = at is not None and read is not None and read.record.offset == offset
         if not is_exact and (written := ranges.written(key, offset)) is not None:
             at = written.at

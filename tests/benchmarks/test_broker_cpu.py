@@ -9,12 +9,12 @@ from pathlib import Path
 from typing import Final
 
 import pytest
-from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, TopicPartition
-from confluent_kafka.admin import AdminClient
+from confluent_kafka import Consumer
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.benchmarks.process_costs import core_share
+from tests.integration.offset_commits import commit
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.broker_probe import BrokerProbe
 from tests.support.figures import Report
@@ -49,14 +49,11 @@ def sandbox(tmp_path: Path) -> Iterator[Sandbox]:
     )
     made = Sandbox(spec, is_guarded=True)
     try:
-        servers = made.up().bootstrap_servers
-        client, admin = Librdkafka(servers), AdminClient({"bootstrap.servers": servers, "log_level": 0})
+        client = Librdkafka(made.up().bootstrap_servers)
         for topic in TOPICS:
             client.create(topic, PARTITIONS)
         for number in range(GROUPS):
-            group, topic = group_and_topic(number)
-            offsets = [TopicPartition(topic, index, 0) for index in range(PARTITIONS)]
-            admin.alter_consumer_group_offsets([ConsumerGroupTopicPartitions(group, offsets)])[group].result()
+            commit(made, *group_and_topic(number), dict.fromkeys(range(PARTITIONS), 0))
         yield made
     finally:
         made.down(deletes_data=True, at_once=True)
