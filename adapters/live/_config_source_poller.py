@@ -10,7 +10,6 @@ from math import inf
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.connections.blocking._policy import Reach, Role
-from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.cluster.events import SourceState
 from ktui.adapters.cluster.model import _DISCOVERED_ZOOKEEPER, _TOPIC_CONFIGS, Mode
 from ktui.adapters.common.errors import AdapterError, FailureKind
@@ -80,7 +79,7 @@ class ConfigSourcePoller(Poller):
         """Return what a discovered ensemble shows, or None if only a broker can tell."""
         reader = self._readers.get()
         with suppress(AdapterError):
-            if await reader.connect(self.state.any_broker(Lane.BULK)) is not None:
+            if await reader.connect(self.state.any_broker()) is not None:
                 return True
         return False if reader.suspects_outage and not self._policy.allows() else None
 
@@ -98,7 +97,7 @@ class ConfigSourcePoller(Poller):
             return
         self._end_finished_pass()
         with suppress(AdapterError):
-            await reader.connect(self.state.any_broker(Lane.BULK))
+            await reader.connect(self.state.any_broker())
         source = reader, reader.reach, reader.defaults
         if self._source not in (None, source):
             self._settings.refresh_all()

@@ -10,6 +10,7 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final, TypeVar
 
+from ktui.adapters.client._random_broker import RandomBroker, live_brokers
 from ktui.adapters.client.connections.blocking._policy import (
     PURPOSE,
     DeniedByPolicyError,
@@ -36,7 +37,6 @@ from ktui.adapters.zookeeper._configs.access import (
 )
 from ktui.adapters.zookeeper._configs.discovery import DISCOVERY_KEYS, discovered_ensemble, may_discover
 from ktui.adapters.zookeeper._configs.last_values import LastValues
-from ktui.adapters.zookeeper._configs.random_broker import RandomBroker, live_brokers
 from ktui.adapters.zookeeper._configs.stored import StoredDocument
 from ktui.adapters.zookeeper._configs.znodes import read_topic_configs
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
