@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import socket
+import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -12,7 +13,6 @@ from itertools import cycle, islice
 from pathlib import Path
 from typing import Final
 
-import psutil
 import pytest
 from confluent_kafka import KafkaError, Producer
 from confluent_kafka.admin import AdminClient, ConfigResource, ResourceType
@@ -104,23 +104,35 @@ def running(sandbox: Sandbox, zookeeper: str | None = None) -> Iterator[WatchedC
         sandbox.down(deletes_data=True, at_once=True)
 
 
-@pytest.fixture
-def firewalled(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[WatchedCluster]:
-    """Start a cluster whose `zookeeper.connect` responds only to the broker."""
+@contextmanager
+def dropping_new_connections(listener: socket.socket) -> Iterator[None]:
+    """Replace a listener with one whose backlog is full, so that the kernel ignores new connections."""
+    address = listener.getsockname()
+    listener.shutdown(socket.SHUT_RDWR)
+    with socket.create_server(address, backlog=0), socket.create_connection(address):
+        with pytest.raises(TimeoutError):
+            socket.create_connection(address, timeout=0.5).close()
+        yield
 
-    def admit_only_the_broker(connection: socket.socket) -> None:
-        sockets = psutil.Process(BrokerProbe(sandbox).pid).net_connections()
-        if connection.getpeername()[1] in {each.laddr.port for each in sockets}:
-            host, _, port = str(sandbox.zookeeper).rpartition(":")
-            with connection, socket.create_connection((host, int(port))) as zookeeper:
-                pump_both(connection, zookeeper)
 
-    monkeypatch.setattr(
-        properties, "MANAGED_PROPERTIES", properties.MANAGED_PROPERTIES - {"zookeeper.connect"}
-    )
-    with LocalServer(admit_only_the_broker) as firewall:
-        sandbox = new_sandbox(tmp_path, {"zookeeper.connect": firewall.address})
-        with running(sandbox, firewall.address) as cluster:
+@contextmanager
+def behind_firewall(directory: Path, handlers: int = HANDLERS) -> Iterator[WatchedCluster]:
+    """Start a cluster whose `zookeeper.connect` carries the broker's session, and drops any other connection."""
+    if sys.platform != "linux":
+        pytest.skip("relies on how Linux handles a full backlog")
+
+    def forward(connection: socket.socket) -> None:
+        host, _, port = str(sandbox.zookeeper).rpartition(":")
+        with connection, socket.create_connection((host, int(port))) as zookeeper:
+            pump_both(connection, zookeeper)
+
+    listener = socket.create_server(("127.0.0.1", 0))
+    with LocalServer(forward, listener) as proxy, pytest.MonkeyPatch.context() as patch:
+        patch.setattr(properties, "MANAGED_PROPERTIES", properties.MANAGED_PROPERTIES - {"zookeeper.connect"})
+        sandbox = new_sandbox(
+            directory, {"num.io.threads": str(handlers), "zookeeper.connect": proxy.address}
+        )
+        with running(sandbox, proxy.address) as cluster, dropping_new_connections(listener):
             yield cluster
 
 
@@ -156,15 +168,12 @@ def test_team_blocks_no_handler_when_a_readable_zookeeper_fails(tmp_path: Path, 
         both = [cluster.with_z, cluster.without_z]
         open_consoles(team, both, showing=RETENTION)
         cluster.sandbox.inject_fault(fault, "zookeeper-1")
-        # Without -z, a new console cannot tell a hung ZooKeeper from a firewall. The last test covers that.
-        assert_outage_is_harmless(cluster, team, both if fault is FaultAction.KILL else [cluster.with_z])
+        assert_outage_is_harmless(cluster, team, both)
         assert cluster.topic_config_reads() == 0
 
 
-def test_team_blocks_no_handler_when_a_firewalled_zookeeper_fails(
-    firewalled: WatchedCluster, tmp_path: Path
-) -> None:
-    with Team(tmp_path) as team:
+def test_team_blocks_no_handler_when_a_firewalled_zookeeper_fails(tmp_path: Path) -> None:
+    with behind_firewall(tmp_path) as firewalled, Team(tmp_path) as team:
         open_consoles(team, [firewalled.without_z], showing=RETENTION)
         wait_until(
             lambda: firewalled.topic_config_reads() >= TEAM_SIZE,
@@ -178,11 +187,12 @@ def test_team_blocks_no_handler_when_a_firewalled_zookeeper_fails(
         assert firewalled.topic_config_reads(since=outage_start) == 0
 
 
-def test_console_opened_without_z_while_zookeeper_hangs_blocks_at_most_one_handler(
+def test_console_opened_while_a_firewalled_zookeeper_hangs_blocks_at_most_one_handler(
     tmp_path: Path, record_property: Callable[[str, object], None]
 ) -> None:
+    """Without -z or saved configs, a console cannot tell this from a healthy cluster."""
     handlers = 3 * TEAM_SIZE  # A smaller pool would cap the count.
-    with running(new_sandbox(tmp_path, {"num.io.threads": str(handlers)})) as cluster, Team(tmp_path) as team:
+    with behind_firewall(tmp_path, handlers) as cluster, Team(tmp_path) as team:
         cluster.sandbox.inject_fault(FaultAction.HANG, "zookeeper-1")
         open_consoles(team, [cluster.without_z], showing=TOPIC)
         time.sleep(OBSERVED_S)
