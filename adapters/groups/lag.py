@@ -442,7 +442,9 @@ class LagSeries:
         if at is not None and at > seen_at + CLOCK_SKEW_S:
             at = None  # The record existed before its timestamp: its producer's clock is ahead.
         if at is not None and read is not None and read.record.is_denied:
-            seen_at, at = min(at, seen_at), None  # A later record's time gives only a lower bound.
+            # A later record's time is only a lower bound, and none at all once the group has passed that record.
+            may_precede = ranges.written(key, offset) is None and now - read.read_at < _OUTDATED_S
+            seen_at, at = min(at, seen_at) if read.record.offset == offset or may_precede else seen_at, None
         is_exact = at is not None and read is not None and read.record.offset == offset
         if not is_exact and (written := ranges.written(key, offset)) is not None:
             at = written.at

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import random
+import time
 
 import pytest
 
@@ -14,7 +15,9 @@ from ktui.adapters.cluster.topics import TopicMap, TopicSettings
 from ktui.adapters.groups import _automatic_records, _batch_times
 from ktui.adapters.groups._automatic_records import AutomaticRecords
 from ktui.adapters.groups._record_search import POSTPONED
+from ktui.adapters.groups.lag import LagSeries, Sample
 from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.ranges import OffsetRangeCache, WriteTimeEstimate
 from ktui.adapters.groups.unread import FirstRecord, read_first_records
 from tests.support.clusters.log_cluster import NOW_MS, LogCluster
 
@@ -154,3 +157,15 @@ async def test_topic_config_decides_if_the_broker_reports_no_local_start(
     polled.settings = TopicSettings(is_tiered=is_tiered)
     await polled.poll(5)
     assert polled.fetched_offsets == expected
+
+
+def test_lower_bound_from_tiered_storage_ends_when_the_group_catches_up(monkeypatch):
+    now, series, ranges = time.monotonic(), LagSeries(), OffsetRangeCache()
+    series.add(Sample(now - 1, 5, 9000, 8995, 0))
+    series.next_fetch_offset(None)
+    series.set_first_record(FirstRecord(5, int(1000 * (time.time() - 7200)), None))
+    assert series.part(("t", 0), None, ranges, is_held=True).behind_s >= 7199
+
+    series.add(Sample(now, 9080, 9100, 20, 0))
+    monkeypatch.setattr(OffsetRangeCache, "written", lambda *_: WriteTimeEstimate(now - 2, 1))
+    assert series.part(("t", 0), None, ranges, is_held=True).behind_s < 3600
