@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -20,6 +21,7 @@ class ConfigReaders:
         self._pool, self._target = pool, target
         self.source: ZooKeeperSource | None = None
         """The source whose session the reader shares."""
+        self.topic_ids: Mapping[str, bytes | None] = {}
         self.current: TopicConfigReader | None = None
         self._closing: list[asyncio.Task[None]] = []
         self.policy = pool.guard._policy
@@ -31,7 +33,7 @@ class ConfigReaders:
             from ktui.adapters.zookeeper._configs.reader import TopicConfigReader
 
             self._retire()
-            self.current = TopicConfigReader(self._pool, self._target, self.source)
+            self.current = TopicConfigReader(self._pool, self._target, self.source, self.topic_ids)
         return self.current
 
     def _retire(self) -> None:

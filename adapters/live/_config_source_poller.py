@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.connections.blocking._policy import Reach, Role
 from ktui.adapters.cluster.events import SourceState
-from ktui.adapters.cluster.model import _DISCOVERED_ZOOKEEPER, _TOPIC_CONFIGS, Mode
+from ktui.adapters.cluster.model import DISCOVERED_ZOOKEEPER, TOPIC_CONFIGS, Mode
 from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.live._config_readers import ConfigReaders
 from ktui.adapters.polling.poller import Poller, PollState
@@ -43,6 +43,7 @@ class ConfigSourcePoller(Poller):
         super().__init__(state)
         self._readers, self._settings, self._topics = readers, settings, topics
         self._policy = readers.policy
+        readers.topic_ids = topics._ids
         self._source: object = None
         self._pass_until = self._saved_at = -inf
         self._working_at = time.monotonic()
@@ -90,7 +91,7 @@ class ConfigSourcePoller(Poller):
             return
         reader = self._readers.get()
         if self.state.mode is Mode.KRAFT:  # The migration has finished.
-            self.state.clear_faults_except(_DISCOVERED_ZOOKEEPER, ())
+            self.state.clear_faults_except(DISCOVERED_ZOOKEEPER, ())
             self._note_age(None)
             await reader.close()
             self._readers.current = None
@@ -125,11 +126,11 @@ class ConfigSourcePoller(Poller):
         now = time.monotonic()
         if reader.last_values is None or not reader.suspects_outage:
             self._working_at = now
-            self.state.clear_fault(_DISCOVERED_ZOOKEEPER, self.where)
+            self.state.clear_fault(DISCOVERED_ZOOKEEPER, self.where)
         elif now - self._working_at >= _ELECTION_S:
-            reason = "down, or no longer reachable from this machine"
+            reason = "down or unreachable"
             self.state.set_fault(
-                _DISCOVERED_ZOOKEEPER, self.where, reason, kind=FailureKind.ZOOKEEPER_SUSPECTED
+                DISCOVERED_ZOOKEEPER, self.where, reason, kind=FailureKind.ZOOKEEPER_SUSPECTED
             )
 
     async def _maintain(self, values: LastValues, reach: Reach) -> None:
@@ -150,5 +151,5 @@ class ConfigSourcePoller(Poller):
             self._noted, (read_at, reason) = note, note or (None, None)
             stamp = replace(self.state.stamp(), happened_at=read_at)
             self.state.sink(
-                [SourceState(stamp, _TOPIC_CONFIGS, self.where, reason, kind=FailureKind.NOT_REFRESHED)]
+                [SourceState(stamp, TOPIC_CONFIGS, self.where, reason, kind=FailureKind.NOT_REFRESHED)]
             )

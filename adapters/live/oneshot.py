@@ -498,12 +498,10 @@ async def open_cluster(
 
     `scope` limits what is polled, except with the metadata log, which can only be read whole. Without
     `with_settings`, configs are read only for topics with problems.
-
     `counts_hidden` also counts the topics that the principal may not describe, where possible. In a large
     cluster this needs `at_any_size`, because every broker must list all its replicas.
 
     `for_change` leaves an address that leads to another cluster to the change executor, which audits its refusal.
-
     `with_timeline` tracks changes, including unclean leader elections, if the scope follows them.
     """
     changed = asyncio.Event()

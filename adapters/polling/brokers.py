@@ -22,7 +22,7 @@ from ktui.adapters.client.requests.describe_cluster import (
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified
 from ktui.adapters.cluster.model import (
-    _DISCOVERED_ZOOKEEPER,
+    DISCOVERED_ZOOKEEPER,
     MIN_ISR,
     OTHER_CLUSTER,
     Broker,
@@ -181,7 +181,7 @@ class BrokersPoller(Poller):
             return state.has_no_quorum
         is_unverified = state.target.zookeeper is None and self.where in state.fault_locations(MIN_ISR)
         snapshot = self._snapshot()
-        is_unverified |= bool(state.fault_locations(_DISCOVERED_ZOOKEEPER))
+        is_unverified |= bool(state.fault_locations(DISCOVERED_ZOOKEEPER))
         is_frozen = snapshot.has_no_controller or (
             snapshot.is_metadata_frozen and not state.may_zookeeper_work
         )

@@ -21,7 +21,7 @@ from ktui.adapters.client.requests.api_versions import api_versions, detect_mode
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, FailureKind, NotSupportedError
 from ktui.adapters.polling.hidden_topics import (
     classify_missing_in_batches,
     hidden_topics_message,
@@ -48,6 +48,7 @@ MAX_PROBED_TOPICS: Final = 20
 _PERMANENT_ERRORS: Final = (AuthorizationError, NotSupportedError)
 _CONFIRMATION_MAX_AGE_S: Final = 15.0
 """How long a broker's confirmation counts in a console, which asks only on request. A ZooKeeper session outlasts it."""
+_CONFIGS_MAX_AGE_S: Final = 600.0
 _USE_ZOOKEEPER: Final = "pass -z to check ZooKeeper directly"
 
 
@@ -81,26 +82,29 @@ class StopProbes:
             topics = await self.check_topics(answering, visible)
             if not uses_zookeeper(snapshot):
                 return ProbeResults(topics, unverified_blocks(MissingEvidence.ZOOKEEPER))
+            if outdated := _check_config_age(snapshot):
+                return ProbeResults(topics, outdated)
             if self._zookeeper is not None:
                 return ProbeResults(topics, await self._check_session(self._zookeeper))
             try:
-                link, is_migrating = await self._zookeeper_mode_broker(snapshot, answering)
+                broker, is_migrating = await self._zookeeper_mode_broker(snapshot, answering)
             except AdapterError as error:
                 return ProbeResults(
                     topics, unverified_blocks(MissingEvidence.ZOOKEEPER, f"{error}; {_USE_ZOOKEEPER}")
                 )
             return ProbeResults(
-                topics, await self._check_without_source(link, snapshot, visible), is_migrating
+                topics, await self._check_without_source(broker, snapshot, visible), is_migrating
             )
 
     async def _check_without_source(
-        self, link: Link, snapshot: ClusterSnapshot, visible: Collection[str]
+        self, broker: int, snapshot: ClusterSnapshot, visible: Collection[str]
     ) -> Blocks:
-        """Verify that ZooKeeper is up through a discovered ensemble that lists the controller, or else a broker."""
+        """Verify that ZooKeeper is up through a discovered ensemble that lists this broker, or else the broker."""
+        link = self._client.link(ApiKey.DESCRIBE_CONFIGS, broker)
         with suppress(AdapterError):
             reader = await config_reader_for(link)
             registered = None if reader is None else await reader.registered_brokers(link)
-            if registered and snapshot.controller is not None and snapshot.controller.id in registered:
+            if registered and broker in registered:
                 return VERIFIED
         try:
             blocks = await _check_topic_configs(link, _probed_topics(snapshot, visible))
@@ -162,8 +166,8 @@ class StopProbes:
 
     async def _zookeeper_mode_broker(
         self, snapshot: ClusterSnapshot, responsive: frozenset[int]
-    ) -> tuple[Link, bool]:
-        """Return a link to a broker that still uses ZooKeeper, and whether that broker is migrating.
+    ) -> tuple[int, bool]:
+        """Return a broker that still uses ZooKeeper, and whether that broker is migrating.
 
         The controller is preferred, because its session is the one that elects leaders.
         """
@@ -171,8 +175,18 @@ class StopProbes:
         for broker in sorted(responsive, key=lambda broker: (broker != controller, broker)):
             versions = await self._client.on_broker(ApiKey.API_VERSIONS, broker, api_versions)
             if detect_mode(versions) is Mode.ZOOKEEPER:
-                return self._client.link(ApiKey.DESCRIBE_CONFIGS, broker), versions.is_migrating
+                return broker, versions.is_migrating
         raise NotSupportedError("no responding broker runs in ZooKeeper mode")
+
+
+def _check_config_age(snapshot: ClusterSnapshot) -> Blocks:
+    """Return a block if a console's min ISR values are older than polled ones could be."""
+    for fault in snapshot.faults:
+        if fault.kind is FailureKind.NOT_REFRESHED and time.time() - fault.since > _CONFIGS_MAX_AGE_S:
+            return unverified_blocks(
+                MissingEvidence.ZOOKEEPER, f"the topic configs are outdated: {fault.reason}"
+            )
+    return VERIFIED
 
 
 async def _check_topic_configs(link: Link, names: Sequence[str]) -> Blocks:

@@ -13,6 +13,7 @@ from decimal import Decimal
 from typing import Final
 
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSynonym, ConfigType, ConfigValue
+from ktui.adapters.cluster.redaction import is_sensitive
 
 _SAME_NAME: Final = (
     "compression.type", "compression.gzip.level", "compression.lz4.level", "compression.zstd.level",
@@ -95,13 +96,14 @@ def topic_defaults(broker: Mapping[str, ConfigValue]) -> dict[str, ConfigValue]:
 def with_overrides(
     defaults: Mapping[str, ConfigValue], overrides: Mapping[str, str]
 ) -> dict[str, ConfigValue]:
-    """Return a topic's effective configs. Like Kafka, treat the value of an unknown key as sensitive."""
+    """Return a topic's effective configs. A key without a known default may be a vendor's."""
     configs = dict(defaults)
     for key, text in overrides.items():
         if key in defaults:
             configs[key] = replace(defaults[key], value=_canonical(key, text), source=ConfigSource.TOPIC)
         else:
-            configs[key] = ConfigValue(key, None, ConfigSource.TOPIC, True, False)
+            is_secret = is_sensitive("topic", key)
+            configs[key] = ConfigValue(key, None if is_secret else text, ConfigSource.TOPIC, is_secret, False)
     return configs
 
 

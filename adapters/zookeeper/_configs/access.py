@@ -124,9 +124,18 @@ class DiscoveredAccess:
             self._session = None
             await session.close()
 
-    def on_read_by_broker(self) -> None:
+    async def on_read_by_broker(self) -> None:
         """Record that ZooKeeper works although ktui cannot connect, so that this no longer suggests an outage."""
-        if self._outcome in (Reach.DOUBTFUL, Reach.OUT_OF_REACH) and not self._has_had_session:
+        if self._attempt is None or self._has_had_session or self.was_readable is False:
+            return
+        if self._outcome is Reach.DOWN:
+            return
+        if self._attempt.done():  # The broker may have responded because an outage has just ended.
+            self._attempt = asyncio.create_task(
+                self._try_to_connect(is_brief=True), name="discover ZooKeeper"
+            )
+        await shielded(self._attempt)
+        if self._outcome in (Reach.DOUBTFUL, Reach.OUT_OF_REACH):
             self._remember(is_readable=False)
 
     async def close(self) -> None:
@@ -136,8 +145,8 @@ class DiscoveredAccess:
         if self._session is not None:
             await self.discard(self._session)
 
-    async def _try_to_connect(self) -> None:
-        is_brief = self._outcome is None and self.was_readable is False
+    async def _try_to_connect(self, *, is_brief: bool = False) -> None:
+        is_brief |= self._outcome is None and self.was_readable is False
         connect_s = (_BRIEF_CONNECT_S if is_brief else _CONNECT_S) + self._allowance_s()
         found = await find_server(self._ensemble, self._config, connect_s)
         self._outcome = (

@@ -18,13 +18,15 @@ class LastValue(NamedTuple):
 
     configs: Configs | RequestError
     read_at: float
+    topic_id: str | None
 
 
 class LastValues:
     """The last value of each topic."""
 
-    def __init__(self, stored: StoredDocument) -> None:
+    def __init__(self, stored: StoredDocument, topic_ids: Mapping[str, bytes | None]) -> None:
         self._stored = stored
+        self._topic_ids = topic_ids
         try:
             self.by_topic = _decode(stored.load())
         except (LookupError, TypeError, ValueError, AttributeError):
@@ -38,14 +40,28 @@ class LastValues:
             last = self.by_topic.get(name)
             if isinstance(result, RequestError):
                 if isinstance(result, AuthorizationError):
-                    self.by_topic[name] = LastValue(result, now)
+                    self.by_topic[name] = LastValue(result, now, self._id_of(name))
                 continue
             if is_complete:
-                self.by_topic[name] = LastValue(result, now)
+                self.by_topic[name] = LastValue(result, now, self._id_of(name))
             elif last is not None and not isinstance(last.configs, RequestError):
-                self.by_topic[name] = LastValue({**last.configs, **result}, last.read_at)
+                self.by_topic[name] = last._replace(configs={**last.configs, **result})
             if not self.has_unsaved_changes:
                 self.has_unsaved_changes = last is None or last.configs != self.by_topic[name].configs
+
+    def drop_recreated(self, names: Collection[str]) -> None:
+        """Drop the values that belong to an earlier topic of the same name. Topics have IDs from Kafka 2.8."""
+        for name in names:
+            if (
+                (last := self.by_topic.get(name))
+                and last.topic_id
+                and self._id_of(name) not in (None, last.topic_id)
+            ):
+                del self.by_topic[name]
+
+    def _id_of(self, name: str) -> str | None:
+        topic_id = self._topic_ids.get(name)
+        return topic_id.hex() if topic_id else None
 
     def keep_only(self, names: Collection[str]) -> None:
         for name in self.by_topic.keys() - names:
@@ -66,7 +82,7 @@ def _encode(values: Mapping[str, LastValue]) -> dict[str, object]:
     sets: dict[tuple[int, ...], int] = {}
     by_identity: dict[int, int] = {}
     topics = {}
-    for name, (configs, read_at) in values.items():
+    for name, (configs, read_at, topic_id) in values.items():
         if isinstance(configs, RequestError):
             continue
         if id(configs) not in by_identity:
@@ -75,7 +91,7 @@ def _encode(values: Mapping[str, LastValue]) -> dict[str, object]:
             )
             members = tuple(entries.setdefault(row, len(entries)) for row in rows)
             by_identity[id(configs)] = sets.setdefault(members, len(sets))
-        topics[name] = by_identity[id(configs)], int(read_at)
+        topics[name] = by_identity[id(configs)], int(read_at), topic_id
     return {"values": list(entries), "sets": list(sets), "topics": topics}
 
 
@@ -93,4 +109,7 @@ def _decode(document: Mapping[str, Any]) -> dict[str, LastValue]:
     ]
     sets = [{values[index].name: values[index] for index in members} for members in document["sets"]]
     now = time.time()
-    return {name: LastValue(sets[index], min(now, at)) for name, (index, at) in document["topics"].items()}
+    return {
+        name: LastValue(sets[index], min(now, at), topic_id)
+        for name, (index, at, topic_id) in document["topics"].items()
+    }

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from math import inf
@@ -49,6 +49,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
+_SEARCH_RETRY_S: Final = 15.0
 _HIDDEN_RETRY_S: Final = 600.0
 
 
@@ -61,7 +62,13 @@ class _NotReadError(RequestError):
 class TopicConfigReader:
     """A `ConfigReader` that prefers the znodes, then a broker if the policy allows, then a console's last values."""
 
-    def __init__(self, pool: BrokerPool, target: ConnectionConfig, source: ZooKeeperSource | None) -> None:
+    def __init__(
+        self,
+        pool: BrokerPool,
+        target: ConnectionConfig,
+        source: ZooKeeperSource | None,
+        topic_ids: Mapping[str, bytes | None],
+    ) -> None:
         self.identity = pool.identity
         self._pool, self._target, self._policy = pool, target, pool.guard._policy
         self._cluster_id = cluster_id = pool.identity.cluster_id if pool.identity else None
@@ -71,6 +78,7 @@ class TopicConfigReader:
         self.discovered: DiscoveredAccess | None = None
         self.defaults: Configs | None = None
         """The configs of a topic without overrides, as last read. They are empty if the brokers do not report them."""
+        self._next_search_at = -inf
         self._hidden_at = -inf
         """When a ZooKeeper ACL last hid a topic's configs."""
         self.last_values: LastValues | None = None
@@ -78,7 +86,7 @@ class TopicConfigReader:
         """The time before which a last value is read again, if the policy allows."""
         self._policy.reach = lambda: self.reach
         if self._policy.role is Role.CONSOLE and not self._policy.is_overridden:
-            self.last_values = LastValues(StoredDocument(cluster_id, "configs"))
+            self.last_values = LastValues(StoredDocument(cluster_id, "configs"), topic_ids)
             self._policy.pass_allowed_in = () if self.last_values.by_topic else (Reach.OUT_OF_REACH,)
 
     @property
@@ -95,8 +103,10 @@ class TopicConfigReader:
 
     @property
     def suspects_outage(self) -> bool:
-        """Whether a discovered ensemble has no quorum, or has stopped responding since this user last read it."""
-        access = self.discovered
+        """Whether a discovered ensemble has no quorum or has stopped responding, or a broker's response is overdue."""
+        access, now = self.discovered, time.time()
+        if any(permit.request.overdue_at <= now for permit in self._pool.guard._pending_reads):
+            return True
         if access is None or not access.has_tried:
             return False
         return access.reach is Reach.DOWN or (access.reach is Reach.DOUBTFUL and bool(access.was_readable))
@@ -132,14 +142,14 @@ class TopicConfigReader:
         if self.discovered is not None and not all(
             isinstance(each, RequestError) for each in results.values()
         ):
-            self.discovered.on_read_by_broker()
+            await self.discovered.on_read_by_broker()
         if self.last_values is not None:
             self.last_values.update(results, is_complete=keys is None)
         return results
 
     async def blocking_link(self, link: Link) -> Link:
         if self._policy.is_restricted:
-            await self.connect(link)
+            await self.registered_brokers(link)  # The session of a hung server stays connected for seconds.
         # A change reads its result back from the broker that knows of it.
         is_spread = self._policy.allows() and PURPOSE.get() is not Purpose.ESSENTIAL
         chosen = await self._broker.choose() if is_spread and len(live_brokers(self._pool)) > 1 else None
@@ -203,15 +213,18 @@ class TopicConfigReader:
         broker = next(
             (i for i, address in brokers.items() if address == link.address or len(brokers) == 1), None
         )
-        if broker is None and (chosen := await self._broker.choose()) is not None:
+        if broker is None:
+            if time.monotonic() < self._next_search_at:
+                return
+            if (chosen := await self._broker.choose()) is None:
+                # Only the bootstrap address responds, which says nothing about ZooKeeper.
+                self._next_search_at = time.monotonic() + _SEARCH_RETRY_S
+                return
             broker, link = chosen[0], _redirect(link, chosen[1])
         configs: Configs = {}
-        if broker is not None:
-            with suppress(RequestError):
-                keys = (*BROKER_KEYS, *DISCOVERY_KEYS)
-                configs = config_values(
-                    await describe_broker_config_entries(link, broker, keys, synonyms=True)
-                )
+        with suppress(RequestError):
+            keys = (*BROKER_KEYS, *DISCOVERY_KEYS)
+            configs = config_values(await describe_broker_config_entries(link, broker, keys, synonyms=True))
         if (defaults := topic_defaults(configs) if MIN_ISR in configs else {}) != self.defaults:
             self.defaults = defaults
         if self._access is None and defaults:
@@ -238,8 +251,10 @@ class TopicConfigReader:
 
     async def _recall(self, values: LastValues, link: Link, names: Sequence[str]) -> ConfigsByTopic:
         """Return the last values. During a pass, first read all configs of the topics that need it, for any screen."""
+        values.drop_recreated(names)
         last = values.by_topic
-        due = [name for name in names if name not in last or last[name].read_at < self.outdated_before]
+        before = inf if PURPOSE.get() is Purpose.REQUESTED else self.outdated_before
+        due = [name for name in names if name not in last or last[name].read_at < before]
         results = await self._describe_if_allowed(link, due, None) if due else {}
         return {**results, **{name: last[name].configs for name in names if name in last}}
 

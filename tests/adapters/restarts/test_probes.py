@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
@@ -14,9 +16,15 @@ from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.requests.api_versions import ApiVersions
 from ktui.adapters.client.requests.metadata.missing import MissingNames
 from ktui.adapters.client.requests.topic_settings import TopicSettingsResponse
-from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode, ReadFailure
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupportedError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    FailureKind,
+    NoResponseError,
+    NotSupportedError,
+)
 from ktui.adapters.restarts import probes, stop_check
 from ktui.adapters.restarts.model import StopVerdict
 from ktui.adapters.restarts.stop_check import StopCheck
@@ -165,3 +173,33 @@ async def test_safe_to_stop_check_verifies_zookeeper_only_through_brokers_not_ye
     configs.migrated = (1, 2)
     assert (await verdict_of(check(brokers, 1, known=replace(snapshot(), mode=Mode.MIGRATING)))).may_stop
     assert set(configs.received) == {3}
+
+
+@pytest.mark.parametrize(("age_s", "is_blocked"), [(90, False), (86_400, True)])
+async def test_working_session_does_not_vouch_for_a_consoles_outdated_configs(brokers, age_s, is_blocked):
+    note = ReadFailure(
+        "topic configs", "cluster", "saved", time.time() - age_s, kind=FailureKind.NOT_REFRESHED
+    )
+    probing = probes.StopProbes(
+        brokers, Mock(registrations=AsyncMock(), last_error=lambda: None), timeout_s=1
+    )
+    probing.check_topics = AsyncMock()
+
+    found = await probing.collect(replace(on_zookeeper(), faults=(note,)), frozenset({1}), ["orders"])
+
+    assert bool(found.zookeeper) is is_blocked
+
+
+async def test_discovered_ensemble_is_verified_during_a_migration_without_asking_a_broker(
+    brokers, configs, monkeypatch
+):
+    reader = Mock(registered_brokers=AsyncMock(return_value={2, 3}))
+    monkeypatch.setattr(probes, "config_reader_for", AsyncMock(return_value=reader))
+    configs.migrated, cluster = (1,), on_zookeeper()
+    probing = probes.StopProbes(brokers, timeout_s=1)
+    probing.check_topics = AsyncMock()
+    cluster = replace(cluster, controller=replace(cluster.controller, id=3000))
+
+    found = await probing.collect(cluster, frozenset({1, 2, 3}), ["orders"])
+
+    assert (found.zookeeper, configs.received) == ((), [])

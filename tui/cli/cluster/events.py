@@ -33,11 +33,12 @@ def events(target: ConnectionConfig, *, connect: str | None, as_json: bool) -> N
 
 async def _stream_events(target: ConnectionConfig, *, as_json: bool) -> int:
     """Print cluster events until the command is interrupted or standard output is closed."""
+    from ktui.adapters.client.connections.blocking._policy import Role
     from ktui.adapters.live.oneshot import open_cluster
     from ktui.tui.cli.cluster.event_lines import GroupedEventPrinter, JsonEventPrinter
 
     async with open_cluster(
-        target, with_settings=True, with_connectors=True, follows_replacement=True
+        target, with_settings=True, with_connectors=True, follows_replacement=True, _role=Role.STATUS
     ) as cluster:
         output = AsyncStdout()
         printer = JsonEventPrinter(cluster.timeline) if as_json else GroupedEventPrinter(cluster.timeline)

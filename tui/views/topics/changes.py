@@ -16,6 +16,7 @@ from ktui.adapters.changes.topic_spec import CreateTopic, to_broker_value
 from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.changes.topics.definition import newest_backup, newest_definition
+from ktui.adapters.client.connections.blocking._policy import Purpose
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigValue
 from ktui.adapters.common.errors import AdapterError, NotSupportedError
 from ktui.tui.actions.page_stack import Location, ScreenName
@@ -201,7 +202,9 @@ async def _fetch_or_default(
 ) -> T:
     """Run a request on the feed, and return `default` if it fails or times out, so that a form can open anyway."""
     try:
-        return await asyncio.wait_for(run_on_feed(state.feed, request), PREFETCH_TIMEOUT_S)
+        return await asyncio.wait_for(
+            run_on_feed(state.feed, request, _purpose=Purpose.REQUESTED), PREFETCH_TIMEOUT_S
+        )
     except (AdapterError, TimeoutError):
         return default
 
@@ -216,7 +219,9 @@ async def _fetch_configs(state: ConsoleState, owner: ConfigOwner | None = None) 
     if owner is None:
         return {}
     reading = run_on_feed(
-        state.feed, lambda cluster: read_configs(cluster.operator.admin, owner, with_documentation=True)
+        state.feed,
+        lambda cluster: read_configs(cluster.operator.admin, owner, with_documentation=True),
+        _purpose=Purpose.REQUESTED,
     )
     try:
         return await asyncio.wait_for(reading, PREFETCH_TIMEOUT_S)
@@ -243,6 +248,7 @@ async def _fetch_source_topic(state: ConsoleState, like: str | None) -> SourceTo
             run_on_feed(
                 state.feed,
                 lambda cluster: fetch_topic_details(cluster.pool, topic, timeout_s=PREFETCH_TIMEOUT_S),
+                _purpose=Purpose.REQUESTED,
             ),
             PREFETCH_TIMEOUT_S + 0.5,
         )

@@ -23,6 +23,7 @@ class Role(Enum):
 
     CONSOLE = auto()
     STATUS = auto()
+    """`status` and `events`, which poll unattended."""
     WATCH = auto()
     COMMAND = auto()
 
@@ -113,4 +114,4 @@ class BlockingPolicy:
             return "press r to refresh"
         if reach is Reach.DOWN:
             return "ZooKeeper is down or unreachable"
-        return "if ZooKeeper is up, ctrl+g asks a broker"
+        return "if ZooKeeper is up, press ctrl+g to ask a broker"

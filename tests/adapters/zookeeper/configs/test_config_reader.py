@@ -9,14 +9,21 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from ktui.adapters.client.connections.blocking._policy import Reach, Role
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.blocking._policy import (
+    DeniedByPolicyError,
+    Purpose,
+    Reach,
+    Role,
+    sending_as,
+)
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.live.broker_lookup import create_broker_lookup
-from ktui.adapters.zookeeper._configs import access
+from ktui.adapters.zookeeper._configs import access, reader
 from ktui.adapters.zookeeper._configs.discovery import discovered_ensemble
 from ktui.adapters.zookeeper._configs.stored import StoredDocument
 from ktui.adapters.zookeeper.connection import _srvr, attempts
@@ -191,7 +198,7 @@ async def test_processes_with_one_bootstrap_address_each_keep_to_a_random_broker
 
 FORMAT_1 = (
     '{"format": 1, "values": [["min.insync.replicas", "5", "topic", false, false, "int"]], "sets": [[0]], '
-    '"topics": {"orders": [0, 1700000000]}}'
+    '"topics": {"orders": [0, 1700000000, "01"]}}'
 )
 
 
@@ -230,3 +237,41 @@ def test_discovery_skips_tls_and_the_loopback_address_of_a_remote_broker(connect
     }
 
     assert str(discovered_ensemble(configs, [host])) == expected
+
+
+async def test_recreated_topic_does_not_get_the_saved_values_of_its_predecessor(lab, monkeypatch):
+    inject("off", lab, monkeypatch)
+    for topic_id, expected in ((b"1", FROM_BROKER), (b"1", FROM_BROKER), (b"2", WITHHELD)):
+        async with lab.process(Role.CONSOLE) as lookup:
+            lookup._config_readers.topic_ids = {"orders": topic_id}
+            assert await min_isr(lookup) == expected
+
+
+async def test_response_at_the_end_of_an_outage_is_not_taken_for_a_firewall(lab, monkeypatch):
+    async with lab.process(Role.WATCH) as lookup:
+        with monkeypatch.context() as outage:
+            inject("firewall", lab, outage)
+            link = lookup.pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
+            await link.versions()
+            await lookup._config_readers.get().connect(link)
+        assert [await min_isr(lookup), await min_isr(lookup)] == [FROM_BROKER, FROM_ZNODES]
+
+
+async def test_requested_read_is_denied_if_the_connected_session_hangs(lab, monkeypatch):
+    async with lab.process(Role.CONSOLE) as lookup:
+        await min_isr(lookup)
+        inject("hung", lab, monkeypatch)
+        monkeypatch.setattr(reader, "RESPONSE_TIMEOUT_S", 0.1)
+        with sending_as(Purpose.REQUESTED), pytest.raises(DeniedByPolicyError):
+            await KafkaClient(lookup.pool, timeout_s=PROCESS_PATIENCE_S).topic_configs("orders")
+
+
+async def test_vendors_override_keeps_its_value_unless_it_is_a_secret(lab):
+    overrides = {"remote.storage.enable": "true", "vendor.password": "secret"}
+    lab.zookeeper.tree.put("/config/topics/orders", {"version": 1, "config": overrides})
+    async with lab.process(Role.COMMAND) as lookup:
+        found = await KafkaClient(lookup.pool, timeout_s=PROCESS_PATIENCE_S).configs_of_topics(
+            ["orders"], [*overrides]
+        )
+
+    assert [config.value for config in found["orders"].values()] == ["true", None]
