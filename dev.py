@@ -258,6 +258,11 @@ def command_run(arguments: list[str]) -> None:
         exec_command([VENV / "bin" / "ktui", "sandbox", *arguments])
 
 
+def command_workload(arguments: list[str]) -> None:
+    """Start a local cluster with production-like topics, traffic and groups"""
+    exec_module("tests.tools.workload", *arguments)
+
+
 def command_test(arguments: list[str]) -> None:
     """Run the tests, including those on a KRaft and a ZooKeeper cluster"""
     markers = "not thorough and not matrix and not bench"
