@@ -60,6 +60,14 @@ def partition_state(topic: Topic, partition: Partition, stalls: Stalls | None) -
     return State.REASSIGNING if partition.index in topic.moving else State.OK
 
 
+def are_all_ok(snapshot: ClusterSnapshot) -> bool:
+    """Return whether no partition is unhealthy, stalled, still loading, or being reassigned or deleted."""
+    health = snapshot.topics.health
+    return health.worst is PartitionClass.OK and not (
+        health.moving or health.not_loaded or snapshot.topics.deleting or Stalls.from_snapshot(snapshot)
+    )
+
+
 def described_partitions(topic: Topic, snapshot: ClusterSnapshot) -> Iterator[Partition]:
     """Yield a topic's partitions, with the replicas on missing brokers offline even if no controller says so."""
     missing = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING}

@@ -18,7 +18,7 @@ _IDENTIFIERS: Final = frozenset({"id", "partition", "leader", "broker", "produce
 
 
 def is_measurement(column: ColumnSpec) -> bool:
-    return column.align is Align.RIGHT and column.key not in _IDENTIFIERS
+    return (column.align is Align.RIGHT or column.spark_width > 0) and column.key not in _IDENTIFIERS
 
 
 def displayed_states(cell: Cell) -> tuple[str, ...]:

@@ -16,7 +16,9 @@ _MIN_TOP_MS: Final = 3 * SLOW_MS
 
 def response_column(spark_width: int) -> ColumnSpec:
     """Return the column for `response_cell`."""
-    return ColumnSpec("response", "RESPONSE", _NUMBER_WIDTH + 1 + spark_width, unit="ms")
+    return ColumnSpec(
+        "response", "RESPONSE", _NUMBER_WIDTH + 1 + spark_width, unit="ms", spark_width=spark_width
+    )
 
 
 def response_cell(latency: BrokerLatency | None, spark_width: int) -> Line:

@@ -1,4 +1,4 @@
-"""Widens the columns whose names do not fit, at the expense of sparklines and then of optional columns."""
+"""Widens the columns whose names do not fit, at the expense of optional columns. Sparklines go last."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class _Claim(NamedTuple):
     needed: int
     """The width that tells the names apart, for which optional columns are dropped."""
     wanted: int
-    """The width that shows the names whole, for which only sparklines are dropped."""
+    """The width that shows most names whole, for which the other columns only shrink."""
     is_exact: bool = False
 
 
@@ -35,10 +35,11 @@ def lay_out_names(
     claims: dict[int, _Claim] = {}
     for column in placed:
         if column.spec.holds_names and (labels := names.labels(column)).index.longest > column.width:
-            readable = min(labels.full_width, _READABLE_WIDTH) if labels.index.longest > _LONG_NAME else 0
+            usual = min(labels.full_width, labels.index.usual_length)
+            readable = min(usual, _READABLE_WIDTH) if labels.index.usual_length > _LONG_NAME else 0
             needed = min(max(labels.needed_width, readable), int(width * _MAX_NEEDED_SHARE))
-            wanted = min(labels.full_width, int(width * _MAX_WANTED_SHARE))
-            claims[column.index] = _Claim(needed, max(needed, wanted, column.width))
+            wanted = min(usual, max(column.width, int(width * _MAX_WANTED_SHARE)))
+            claims[column.index] = _Claim(needed, max(needed, wanted))
     if not claims:
         return lay_out_with(columns, width, sorted_by)
     placed = _grant(claims, {column.index: column.spec for column in placed}, width, None)
@@ -58,19 +59,9 @@ def _grant(
     claims: Mapping[int, _Claim], columns: Mapping[int, ColumnSpec], width: int, sorted_by: str | None
 ) -> tuple[PlacedColumn, ...]:
     """Lay out the columns, by index, with as much of each claim as the others can give up."""
-    specs = dict(columns)
     needed = {index: claim.needed for index, claim in claims.items()}
     wanted = {index: claim.wanted for index, claim in claims.items()}
-    if _spare(specs, wanted, width) < 0:
-        specs = _without_sparklines(specs, sorted_by)
-    optional = [
-        index
-        for index, spec in specs.items()
-        if (spec.rank or spec.yields_to_names) and spec.key != sorted_by
-    ]
-    optional.sort(key=lambda index: columns[index].rank)
-    while optional and _spare(specs, needed, width) < 0:
-        del specs[optional.pop()]
+    specs = _make_room(columns, needed, width, sorted_by)
     granted = {index: specs[index].narrowest_width for index in claims if index in specs}
     for goals in (needed, wanted):
         for index in granted:
@@ -79,11 +70,31 @@ def _grant(
         spec = specs[index]
         if claims[index].is_exact:
             spec = replace(spec, width=cells, grow=False)
+        elif not spec.grow:
+            # The few longer names only share what the other columns leave.
+            spec = replace(spec, width=cells, grow=True, max_width=spec.width)
         specs[index] = replace(spec, width=max(cells, spec.width), min_width=cells)
     placed = lay_out([replace(spec, rank=0, leaves=0) for spec in specs.values()], width)
     return tuple(
         replace(each, index=index, spec=columns[index]) for index, each in zip(specs, placed, strict=True)
     )
+
+
+def _make_room(
+    columns: Mapping[int, ColumnSpec], needed: Mapping[int, int], width: int, sorted_by: str | None
+) -> dict[int, ColumnSpec]:
+    """Drop optional columns until the names fit, and sparklines only if the names would be unreadable."""
+    specs = dict(columns)
+    optional = [
+        index
+        for index, spec in specs.items()
+        if (spec.rank or spec.yields_to_names) and not spec.spark_width and spec.key != sorted_by
+    ]
+    optional.sort(key=lambda index: columns[index].rank)
+    while optional and _spare(specs, needed, width) < 0:
+        del specs[optional.pop()]
+    readable = {index: min(cells, _READABLE_WIDTH) for index, cells in needed.items()}
+    return specs if _spare(specs, readable, width) >= 0 else _without_sparklines(specs, sorted_by)
 
 
 def _spare(specs: Mapping[int, ColumnSpec], widths: Mapping[int, int], width: int) -> int:

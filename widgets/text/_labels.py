@@ -1,7 +1,7 @@
 """Shortens the names of a list to labels that show the words in which they differ.
 
-A label gets its cells in this order: the characters at which other names branch off, the words around them, the
-rarest of the other words, and the words that all names share.
+A label gets its cells in this order: the characters at which other names branch off, the first and last words,
+the words around the branches, the rarest of the other words, and the words that all names share.
 """
 
 from __future__ import annotations
@@ -19,6 +19,10 @@ _WORD_WIDTH: Final = 12
 """The number of characters by which a word is recognised."""
 _SHORT_WORD_WIDTH: Final = 4
 """The width up to which a word only qualifies a name, as `eu`, `v2` and `dlq` do."""
+_MAX_END_WIDTH: Final = 16
+"""The width beyond which a first or last word is not worth its cells."""
+_MIN_FRAGMENT_WIDTH: Final = 3
+"""The width to which a distinguishing word is cut for the sake of the first and last words."""
 _MIN_PREFIX_WIDTH: Final = 4
 _TITLE_WIDTH: Final = len("TOPIC")
 _TITLE_MARGIN: Final = len("↓ …")
@@ -145,7 +149,8 @@ def _cut_name(name: str, width: int) -> str:
     """Truncate a lone name to `width` cells. Most cells go to its end, because names tend to start alike."""
     if text_width(name) <= width:
         return name
-    start = head(name, width // 4)
+    first = WORD.search(name)
+    start = head(name, max(width // 4, first.end() if first and first.end() < width // 2 else 0))
     return start + cut_start(name, width - text_width(start))
 
 
@@ -254,10 +259,8 @@ class _Draft:
 
     def fill(self, width: int) -> bool:
         """Choose the characters for `width` cells, and return whether they tell the name from all others."""
-        if not self._add(self._all_forks(_WORD_WIDTH), width) and not self._add_later_forks(width):
-            if not self._add(self._all_forks(1), width):
-                return False
-            self._grow_forks(range(2, _WORD_WIDTH), width)
+        if not (self._add_ends_and_forks(width) or self._add_forks(1, width)):
+            return False
         for start, end in self._rare_words():
             if _bits(start, end) & ~self._kept:
                 self._add_word(start, end, width)
@@ -271,13 +274,36 @@ class _Draft:
                 self._add(word, width)
         return True
 
+    def _add_ends_and_forks(self, width: int) -> bool:
+        """Keep the first and last words, and return whether they leave enough room to tell the name apart."""
+        if not self._words:
+            return False
+        first_end, last_start = self._words[0][2], self._words[-1][1]
+        if not self._skipped and first_end <= _MAX_END_WIDTH:
+            self._kept |= _bits(0, first_end)
+        if len(self.name) - last_start <= _MAX_END_WIDTH:
+            self._kept |= _bits(last_start, len(self.name))
+        if self._kept and self._add_forks(_MIN_FRAGMENT_WIDTH, width):
+            return True
+        self._kept = 0
+        return False
+
+    def _add_forks(self, min_size: int, width: int) -> bool:
+        """Keep the words at the forks, cut to `min_size` characters if necessary. Return whether they fit."""
+        if self._add(self._all_forks(_WORD_WIDTH), width) or self._add_later_forks(width):
+            return True
+        if not self._add(self._all_forks(min_size), width):
+            return False
+        self._grow_forks(range(min_size + 1, _WORD_WIDTH), width)
+        return True
+
     def _add_later_forks(self, width: int) -> bool:
         """Keep whole words by omitting the first forks, if a later word implies them. Return whether that fits."""
         forks = self._forks
         for count in range(1, len(forks)):
             self._forks = forks[count:]
             kept = self._all_forks(_WORD_WIDTH)
-            if self._width(kept) > width:
+            if self._width(self._kept | kept) > width:
                 continue
             words = (
                 self.name[start:end][:_WORD_WIDTH]

@@ -47,6 +47,12 @@ class NameIndex:
         return self.names[:: len(self.names) // size + 1]
 
     @cached_property
+    def usual_length(self) -> int:
+        """Estimate the length that nine in ten names stay within. Of several names, the longest never counts."""
+        lengths = sorted(map(len, self.sample))
+        return lengths[(len(lengths) - 1) * 9 // 10] if lengths else 0
+
+    @cached_property
     def word_counts(self) -> Counter[str]:
         """Return the number of sampled names that contain each word."""
         return Counter(chain.from_iterable(set(WORD.findall(name)) for name in self.sample))

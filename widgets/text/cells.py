@@ -98,7 +98,7 @@ class ColumnSpec:
     unit: str = ""
     """The unit of the exact values, such as `bytes`, if the name does not imply it."""
     spark_width: int = 0
-    """The number of cells at the end that hold a sparkline, which gives way to long names."""
+    """The number of cells at the end that hold a sparkline, which is the last thing to give way to names."""
     yields_to_names: bool = False
     """Whether the column is dropped despite a rank of 0, if names cannot be told apart otherwise."""
     export_position: int = 0

@@ -102,7 +102,16 @@ def test_a_label_fits_only_one_known_name_whatever_is_listed_beside_it(width: in
 
 def test_a_narrow_label_omits_implied_words_to_keep_the_others_whole() -> None:
     name = "prod.eu-west-1.commerce.orders.checkout-abandoned-events.v2.dlq"
-    assert labels_of(CLUSTER, 24)[1][name] == "…orders…abandoned…v2.dlq"
+    assert labels_of(CLUSTER, 24)[1][name] == "prod.eu…abandoned…v2.dlq"
+
+
+@pytest.mark.parametrize("width", range(26, 70, 3))
+def test_labels_keep_their_first_and_last_words(width: int) -> None:
+    names = [*CLUSTER, "fraud-scoring-KSTREAM-AGGREGATE-STATE-STORE-0000000013-repartition"]
+    for name, label in labels_of(names, width)[1].items():
+        first, *_, last = re.split("[.-]", name)
+        assert label.startswith(first)
+        assert label.endswith(last)
 
 
 def test_only_a_prefix_that_the_heading_can_show_is_moved() -> None:

@@ -33,11 +33,13 @@ from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 SIZE: Final = "size"
 
 
-def columns(spark_width: int, name_width: int = 60) -> tuple[ColumnSpec, ...]:
+def columns(spark_width: int, name_width: int = 60, *, is_healthy: bool = False) -> tuple[ColumnSpec, ...]:
     """Return the columns of the partition table.
 
-    The topic column is `name_width` cells wide, and takes space from the epoch column if necessary.
+    The topic column is `name_width` cells wide, and takes space from the epoch column if necessary. While
+    the cluster `is_healthy`, long names also take the space that the health column does not need.
     """
+    health_width = 8 if is_healthy and name_width > 24 else 16
     return (
         ColumnSpec("topic", "TOPIC", name_width, min_width=min(16, name_width), holds_names=True),
         ColumnSpec("partition", "PART", 5, Align.RIGHT),
@@ -48,7 +50,7 @@ def columns(spark_width: int, name_width: int = 60) -> tuple[ColumnSpec, ...]:
         ColumnSpec("epoch", "EPOCH", 6, Align.RIGHT, rank=1, leaves=min(7, max(0, name_width - 16))),
         replace(rates.message_rate_column(spark_width), yields_to_names=True),
         ColumnSpec(SIZE, "SIZE", 6, Align.RIGHT, min_width=5, unit="bytes", yields_to_names=True),
-        ColumnSpec("health", "HEALTH", 16, holds_status=True),
+        ColumnSpec("health", "HEALTH", 16, min_width=health_width, holds_status=True),
     )
 
 

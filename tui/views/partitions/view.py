@@ -10,7 +10,7 @@ from typing import ClassVar, Final
 from textual import on
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
-from ktui.adapters.cluster._partition_states import lasting_stalls
+from ktui.adapters.cluster._partition_states import are_all_ok, lasting_stalls
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.formats import counted
@@ -189,7 +189,7 @@ class PartitionTableView(TableView):
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         longest = max([8, *(chunk.longest_name for chunk in self.state.snapshot.topics.chunks)])
-        return partitions.columns(spark_width, longest)
+        return partitions.columns(spark_width, longest, is_healthy=are_all_ok(self.state.snapshot))
 
     def show_model(self, model: RowModel) -> None:
         self._fit_columns()  # A topic with a longer name may have appeared.

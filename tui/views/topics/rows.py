@@ -7,7 +7,7 @@ from dataclasses import field
 from functools import lru_cache
 from typing import Final, NamedTuple, Protocol
 
-from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster._partition_states import are_all_ok
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
@@ -59,11 +59,7 @@ class TopicColumnWidths(NamedTuple):
     @staticmethod
     def from_snapshot(snapshot: ClusterSnapshot) -> TopicColumnWidths:
         """Compute the column widths for the topics in a snapshot."""
-        topics = snapshot.topics
-        health = topics.health
-        is_healthy = health.worst is PartitionClass.OK and not (
-            health.moving or health.not_loaded or topics.deleting or Stalls.from_snapshot(snapshot)
-        )
+        topics, is_healthy = snapshot.topics, are_all_ok(snapshot)
         size_width = max(6, len(missing_value_text(snapshot, LOG_DIRECTORIES)))
         return TopicColumnWidths(
             max([8, *(chunk.longest_name for chunk in topics.chunks)]), 8 if is_healthy else 18, size_width

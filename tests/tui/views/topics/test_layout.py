@@ -1,0 +1,44 @@
+"""What long topic names may take from the other columns."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+from ktui.tui.cells.rates import message_rate_column
+from ktui.tui.cells.response_times import response_column
+from ktui.tui.cells.row_order import starts_descending
+from tests.support.naming import LONG_NAMINGS, changelog
+from tests.tui.builders import kraft, topic, without_broker_2
+from tests.tui.harness import console
+from tests.tui.rate_builders import rates
+
+STEMS = ("orders", "payments", "invoices", "refunds")
+
+
+@pytest.mark.parametrize(("width", "cells"), [(80, 8), (100, 8), (160, 20)])
+async def test_topics_keep_their_sparklines_beside_long_names(width: int, cells: int) -> None:
+    names = [naming(stem) for naming in LONG_NAMINGS for stem in STEMS]
+    healthy = kraft([topic(name, 3) for name in names])
+    async with console(healthy, size=(width, 24)) as ui:
+        await ui.command("topics")
+        for snapshot, health in ((healthy, "ok"), (without_broker_2(healthy), "at min ISR")):
+            ui.feed.publish(snapshot, rates=rates({names[0]: (20.0,) * 30}))
+            row = re.compile(f"{health} +20 █{{{cells}}}")
+            await ui.until(lambda row=row: row.search(ui.text))
+
+
+@pytest.mark.parametrize("width", [80, 120, 160])
+async def test_one_long_name_displaces_no_column(width: int) -> None:
+    shown = []
+    for name in ("fraud-scoring-results", changelog("orders")):
+        async with console(kraft([topic(each, 3) for each in (*STEMS, name)]), size=(width, 24)) as ui:
+            await ui.command("topics")
+            shown.append(ui.app.pages.view.table.shown_columns)
+    assert shown[0] == shown[1]
+
+
+def test_columns_with_a_sparkline_sort_the_highest_value_first() -> None:
+    assert starts_descending(message_rate_column(12))
+    assert starts_descending(response_column(6))
