@@ -597,9 +597,12 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     @on(FilterBar.FilterClosed)
     def _handle_filter_closed(self, event: FilterBar.FilterClosed) -> None:
-        """Apply the filter if the user accepted it, or clear it otherwise."""
+        """Apply the filter if the user accepted it, or cancel it otherwise."""
         if self._filtered_view.is_shown and self._has_filter:
-            self._filtered_view.submit_filter(event.bar.text if event.kept else "")
+            if event.kept:
+                self._filtered_view.submit_filter(event.bar.text)
+            else:
+                self._filtered_view._cancel_filter()
         self.show_keys()
 
     # Notifications

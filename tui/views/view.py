@@ -361,6 +361,9 @@ class View(Vertical):
         """Apply the text of the filter bar, which is empty if the user cancelled it."""
         self.set_filter(text)
 
+    def _cancel_filter(self) -> None:
+        self.submit_filter("")
+
     def retain_filter(self, text: str) -> None:
         """Keep a partly typed filter when the user leaves the screen."""
         self.set_filter(text)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import ClassVar
 
 from textual import on
+from textual.binding import Binding, BindingType
 from textual.message import Message
 
 from ktui.widgets.bars.prompt_bar import PromptBar
@@ -15,6 +16,8 @@ class FilterBar(PromptBar):
     """A filter prompt that reports every edit. Enter keeps the filter and escape discards it."""
 
     PROMPT: ClassVar[str] = "/"
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("up", "recall", "Edit the filter", show=False)]
+    _opened_with = ""
 
     class BarMessage(Message):
         """The base class of messages posted by a `FilterBar`."""
@@ -44,7 +47,14 @@ class FilterBar(PromptBar):
     def open(self, text: str = "") -> None:
         """Show the bar with the previous filter selected, so that typing replaces it."""
         super().open(text)
+        self._opened_with = text
         self._input.select_all()
+
+    def _action_recall(self) -> None:
+        """Restore the previous filter with the cursor at its end, as a shell recalls a command."""
+        if self._opened_with:
+            self._input.put(self._opened_with)
+            self.post_message(self.FilterChanged(self, self._opened_with))
 
     def close(self, *, kept: bool) -> None:
         """Hide the bar and post `FilterClosed`, unless the bar is already closed."""

@@ -1,4 +1,4 @@
-"""The filters that the user has added to the Records screen, one after another."""
+"""The filters of the Records screen: the typed one, and the key to which the user has narrowed it."""
 
 from __future__ import annotations
 

@@ -84,7 +84,7 @@ class TailView(View):
 
     ABOUT = tail_lines.ABOUT
     FILTER_HINTS = RECORD_FILTER_KEY_HINTS
-    BORROWED_KEYS: ClassVar[Mapping[str, str]] = {"scale": "only-key"}
+    BORROWED_KEYS: ClassVar[Mapping[str, str]] = {"scale": "only-key", "mark": "follow"}
     KEYS: ClassVar[Mapping[str, str]] = {
         "filter": "search", "from": "from", "follow": "follow", "open": "open", "pin-tail": "pin",
         "schema-here": "schema", "tail": "topics", "produce": "produce", "command": "cmd", "count": "count",
@@ -430,10 +430,12 @@ class TailView(View):
             case "follow":
                 self._toggle_following()
             case "remove-filter" if self._filters.filters:
-                self._filter_draft, self._filter_error = self._filters.filters[-1].text, ""
-                self._apply_filters(FilterStack(self._filters.filters[:-1]))
+                *kept, removed = self._filters.filters
+                self._filter_error = ""
+                self._apply_filters(FilterStack(tuple(kept)), draft="" if kept else removed.text)
             case "only-key" if (record := self._selected_record()) is not None:
-                self.submit_filter(key_filter(record, self.decoder))
+                only_key = self._parse_filter(key_filter(record, self.decoder))
+                self._apply_filters(self._filters.add(only_key or MATCH_ALL))
             case "latest-per-key" if self._run is not None:
                 self._toggle_latest_per_key(self._run.spec)
             case "stop-reading" if self._is_exporting:
@@ -578,7 +580,7 @@ class TailView(View):
         return self._filters.combined.text
 
     def filter_prompt(self) -> str:
-        return self._filter_draft
+        return self._filter_draft or self.filter_text
 
     def preview_filter(self, text: str) -> None:
         """Validate a filter while it is being typed and show any error, without applying it."""
@@ -594,15 +596,22 @@ class TailView(View):
         )
 
     def submit_filter(self, text: str) -> None:
-        """Add a filter to the others if it is valid, or else keep it for editing."""
+        """Replace the filters if the text is new and valid. Invalid text is kept for editing."""
         record_filter = self._parse_filter(text)
-        self._filter_draft = text if record_filter is None else ""
-        self._apply_filters(self._filters.add(record_filter or MATCH_ALL))
+        if record_filter is None or text == self.filter_text:
+            self._apply_filters(self._filters, draft=text)
+        else:
+            self._apply_filters(FilterStack().add(record_filter))
+
+    def _cancel_filter(self) -> None:
+        self._filter_error = ""
+        self._apply_filters(self._filters)
 
     def retain_filter(self, text: str) -> None:
         self.submit_filter(text)
 
-    def _apply_filters(self, filters: FilterStack) -> None:
+    def _apply_filters(self, filters: FilterStack, draft: str = "") -> None:
+        self._filter_draft = draft
         if filters.label != self._filters.label and self._run is not None:
             self._filters, self._is_changed_since = filters, True
             spec, wanted = self._run.spec, filters.combined

@@ -39,16 +39,37 @@ def listed(ui: Console) -> list[int]:
     return [each.offset for each in snapshot.window] if snapshot else []
 
 
-async def test_backspace_removes_only_the_last_of_several_tail_filters(tails: Tails) -> None:
-    async with tail_of(tails, "tail orders b") as ui:
-        await ui.press("slash", "n", "enter", "slash", "x", "escape")
-        assert "[key=b] [n]" in ui.lines[2]
+async def test_backspace_removes_the_key_filter_before_the_typed_one(tails: Tails) -> None:
+    async with tail_of(tails) as ui:
+        await ui.press("slash", "n", "enter")
         await publish_tail(ui, tails.last, RECORDS)
         await ui.press("equals_sign")
-        assert tails.last.spec.filter.text == "n key=a"
+        assert tails.last.spec.filter.text == screen_of(ui).filter_prompt() == "n key=a"
         await ui.press("backspace")
-        assert tails.last.spec.filter.text == "n"
-        assert screen_of(ui).filter_prompt() == "key=a"
+        assert tails.last.spec.filter.text == screen_of(ui).filter_prompt() == "n"
+        await ui.press("backspace")
+        assert (tails.last.spec.filter.text, screen_of(ui).filter_prompt()) == ("", "n")
+
+
+async def test_tail_filter_opens_selected_so_that_it_can_be_replaced_or_edited(tails: Tails) -> None:
+    async with tail_of(tails, "tail orders b") as ui:
+        for keys, expected in (
+            ("x escape", "key=b"),
+            ("n enter", "n"),
+            ("end space m enter", "n m"),
+            ("x up backspace o enter", "n o"),
+            ("backspace enter", ""),
+        ):
+            await ui.press("slash", *keys.split())
+            assert tails.last.spec.filter.text == expected
+
+
+async def test_space_pauses_and_resumes_a_tail(tails: Tails) -> None:
+    async with tail_of(tails) as ui:
+        await publish_tail(ui, tails.last, RECORDS)
+        for is_following in (False, True):
+            await ui.press("space")
+            assert screen_of(ui).lines.is_following is is_following
 
 
 async def test_enter_on_a_row_of_count_results_lists_the_records_with_that_value(
