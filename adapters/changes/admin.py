@@ -44,6 +44,8 @@ class TopicDefaults:
     is_auto_create_on: bool | None = None
     is_deletion_on: bool | None = None
     """The brokers' `delete.topic.enable`. It is only a hint, because in KRaft mode the controllers' config decides."""
+    retention_ms: int | None = None
+    """The retention time, which is -1 if it is unlimited."""
 
 
 class TopicWriter(Protocol):

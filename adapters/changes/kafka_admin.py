@@ -56,7 +56,14 @@ _MAX_BROKERS_CHECKED: Final = 8
 times.
 """
 _BROKER_CHECK_TIMEOUT_S: Final = 1.0
+_RETENTION_UNITS_MS: Final = {
+    "log.retention.ms": 1,
+    "log.retention.minutes": 60_000,
+    "log.retention.hours": 3_600_000,
+}
+"""The configs that can set the default retention. The first one that has a value applies."""
 _DEFAULT_KEYS: Final = (
+    *_RETENTION_UNITS_MS,
     "num.partitions",
     "default.replication.factor",
     "min.insync.replicas",
@@ -322,10 +329,19 @@ def _parse_defaults(values: Mapping[str, ConfigValue]) -> TopicDefaults:
     def is_on(key: str) -> bool | None:
         return {"true": True, "false": False}.get(text(key) or "")
 
+    def retention_ms() -> int | None:
+        for key, unit_ms in _RETENTION_UNITS_MS.items():
+            if (text(key) or "").startswith("-"):
+                return -1
+            if (count := number(key)) is not None:
+                return count * unit_ms
+        return None
+
     return TopicDefaults(
         partitions=number("num.partitions"),
         replication_factor=number("default.replication.factor"),
         min_isr=number("min.insync.replicas"),
         is_auto_create_on=is_on("auto.create.topics.enable"),
         is_deletion_on=is_on("delete.topic.enable"),
+        retention_ms=retention_ms(),
     )

@@ -111,7 +111,7 @@ def _common_prefix(words: Sequence[str]) -> str:
 
 
 class Choice(LineWidget, can_focus=True):
-    """A single-line selector that cycles through a few values with the left and right keys."""
+    """A single-line selector of a few values, which the user cycles through with the arrow keys or starts to type."""
 
     DEFAULT_CSS = "Choice { width: 1fr; background: $surface; }"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -134,6 +134,7 @@ class Choice(LineWidget, can_focus=True):
         super().__init__(id=id)
         self._choices = choices or (value,)
         self._index = self._choices.index(value) if value in self._choices else 0
+        self._typed = ""
 
     @property
     def value(self) -> str:
@@ -157,6 +158,23 @@ class Choice(LineWidget, can_focus=True):
 
     def on_click(self) -> None:
         self.action_choose(1)
+
+    async def _on_key(self, event: events.Key) -> None:
+        """Select the value that starts with the letters typed so far, or the next that starts with this one."""
+        typed, self._typed = self._typed, ""
+        if not (event.is_printable and event.character):
+            return
+        letter = event.character.lower()
+        # A key that cycles through the values can continue a word, but not start one.
+        attempts = [(typed + letter, 0)] if typed else []
+        attempts += [] if letter in "hl " else [(letter, self._index + 1 if typed == letter else 0)]
+        for start, first in attempts:
+            for index in (*range(first, len(self._choices)), *range(first)):
+                if self._choices[index].lower().startswith(start):
+                    event.stop()
+                    self._typed = start
+                    self.action_choose(index - self._index)
+                    return
 
     def action_choose(self, step: int) -> None:
         """Move the selection by `step`, wrapping around, and post `Changed`."""

@@ -328,3 +328,23 @@ async def test_topic_size_is_the_total_size_of_the_leader_replicas(
     assert (
         await BrokerAdmin(context.pool, known_size=lambda name: 7).bytes_on_disk(topic_with_leaders(1)) == 7
     )
+
+
+@pytest.mark.parametrize(
+    ("settings", "retention_ms"),
+    [
+        ({"hours": "168"}, 604_800_000),
+        ({"hours": "168", "minutes": "2"}, 120_000),
+        ({"hours": "168", "minutes": "2", "ms": "5"}, 5),
+        ({"hours": "-1"}, -1),
+    ],
+)
+async def test_default_retention_comes_from_the_config_with_the_finest_unit(
+    context: FakeResponses, monkeypatch: pytest.MonkeyPatch, settings: dict[str, str], retention_ms: int
+) -> None:
+    async def configs(link: Any, broker_id: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
+        texts = {f"log.retention.{unit}": text for unit, text in settings.items()}
+        return {name: value(name, text) for name, text in texts.items() if name in keys}
+
+    monkeypatch.setattr(kafka_admin, "describe_broker_configs", configs)
+    assert (await BrokerAdmin(context.pool).defaults()).retention_ms == retention_ms

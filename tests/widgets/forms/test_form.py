@@ -286,6 +286,24 @@ async def test_enter_moves_past_a_choice_field_without_changing_it() -> None:
         assert rows[2].value == "delete"
 
 
+@pytest.mark.parametrize(
+    ("typed", "chosen"),
+    [
+        ("c", "compact"),
+        ("compact", "compact"),
+        ("cc", "compact,delete"),
+        ("cdelete", "delete"),
+        ("l", "delete"),
+    ],
+)
+async def test_typing_selects_a_choice(typed: str, chosen: str) -> None:
+    policy = replace(FIELDS[2], value="", choices=("", "delete", "compact", "compact,delete"))
+    app = FormApp(fields=(FIELDS[0], policy))
+    async with app.run_test(size=SIZE) as pilot:
+        await pilot.press("tab", *typed)
+        assert app.form.values()["policy"] == chosen
+
+
 async def test_long_form_error_is_wrapped_rather_than_truncated() -> None:
     message = "this name and orders.eu differ only in . and _, which are the same in the names of metrics"
     app = FormApp(FormOutcome(ok=False, sentence="No.", errors={"name": message}))

@@ -71,7 +71,7 @@ _LAYOUT: Final[Mapping[str, Mapping[str, Any]]] = {
     "replication_factor": {"width": _NUMBER_WIDTH},
     "min_isr": {"width": _NUMBER_WIDTH},
     "cleanup": {"section": "Data retention", "width": _CHOICE_WIDTH},
-    "retention": {"width": _CHOICE_WIDTH, "placeholder": _DEFAULT, "hint": "e.g. 7d, 36h or forever"},
+    "retention": {"width": _CHOICE_WIDTH, "hint": "e.g. 7d, 36h or forever"},
     "configs": {"is_advanced": True},
     "assignment": {
         "is_advanced": True,
@@ -268,6 +268,10 @@ def _field_specs(
     texts["configs"] = "\n".join(f"{key}={value}" for key, value in sorted(other_configs.items()))
     specs = {field.name: input_spec(field, texts.get(field.name, "")) for field in CREATE_FIELDS}
     specs["configs"] = replace(specs["configs"], suggestions=known)
+    retention = (
+        _DEFAULT if defaults.retention_ms is None else f"{duration_ms(defaults.retention_ms)} (default)"
+    )
+    specs["retention"] = replace(specs["retention"], placeholder=retention)
     replicas_origin = initial.why_so_many or initial.origin
     for key, number, origin in (
         ("partitions", initial.partitions, initial.origin),
