@@ -24,7 +24,8 @@ def submit_form(terminal: Terminal, form: str, *keys: str) -> None:
 def confirm_plan(terminal: Terminal, plan: str, typed: str, end: str) -> None:
     """Wait for the plan, type the confirmation, and wait for the dialog to close."""
     # The screen behind the dialog may contain the same text. The hint appears only with the plan.
-    terminal.wait_for(has(plan, "ctrl+y copies the command"), PATIENCE_S)
+    hints = ("ctrl+y copies the command", "^y copy command")
+    terminal.wait_for(lambda lines: any(has(plan, hint)(lines) for hint in hints), PATIENCE_S)
     terminal.type(typed)
     terminal.wait_for(f"> {typed}", PATIENCE_S)
     terminal.press("enter")

@@ -64,7 +64,7 @@ def clone_and_use(shell: Terminal) -> tuple[float, float]:
     assert not shell.shows("not this one")
 
     shell.send(f":delete {TOPIC}\r".encode())
-    shell.wait_for("definition will be saved", 15)
+    shell.wait_for("records will be lost", 15)
     shell.send(TOPIC.encode())
     shell.press("enter")
     whole = shell.wait_for(f"Deleted {TOPIC}", 60, since=began)

@@ -58,7 +58,7 @@ def test_topic_can_be_modified_and_then_deleted_in_the_console_by_keyboard(real:
         # The Reassignments screen opens unless the reassignment was over at the first check.
         go(terminal, f"topic {name}", "[partitions]")
         terminal.press("ctrl+d")
-        terminal.wait_for("definition will be saved", PATIENCE_S)
+        terminal.wait_for("records will be lost", PATIENCE_S)
         terminal.type("keye")
         terminal.press("enter")
         terminal.wait_for("Type the full name to confirm", PATIENCE_S)

@@ -211,7 +211,7 @@ def change_topics(hands: KeyCounter, real: Real) -> None:
     hands.confirm("Type yes", "Changed fresh")
 
     hands.begin("delete it")
-    hands.press("ctrl+d", until="definition will be saved")
+    hands.press("ctrl+d", until="records will be lost")
     hands.name("fresh")
     hands.press("enter", until="Deleted fresh")
     wait_until(lambda: not real.client.topic("fresh"), SERVER_PATIENCE_S, "it is gone")

@@ -145,7 +145,7 @@ def test_console_verifies_a_topic_deletion_before_reporting_success_if_the_respo
         terminal.wait_for("[partitions]", 60)
         terminal.wait_for("● OK", 60)
         terminal.press("ctrl+d")
-        terminal.wait_for("definition will be saved", 30)
+        terminal.wait_for("records will be lost", 30)
         cut.proxy.cut(DELETE_TOPICS, stays_dark=True)
         terminal.type(cut.kept)
         terminal.wait_for(f"> {cut.kept}", 30)

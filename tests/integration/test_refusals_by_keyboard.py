@@ -168,7 +168,7 @@ def test_topic_recreated_while_the_delete_dialog_is_open_is_not_deleted(filled: 
     with filled.console() as terminal:
         wait_until_ready(terminal)
         terminal.press("ctrl+d")
-        terminal.wait_for("definition will be saved", PATIENCE_S)
+        terminal.wait_for("records will be lost", PATIENCE_S)
         client.delete(filled.topic)
         wait_until(lambda: try_create_topic(client, filled.topic, 2), WITHIN_S, "made anew")
         terminal.type(filled.topic)

@@ -140,7 +140,7 @@ def open_dialog(terminal: Terminal, name: str) -> None:
     terminal.wait_for(lambda lines: lines[2].startswith("Topics  1 of ") and name in lines[4], 15)
     terminal.press("ctrl+d")
     terminal.wait_for(DIALOG, 15)
-    terminal.wait_for("definition will be saved", 15)
+    terminal.wait_for("records will be lost", 15)
 
 
 @pytest.mark.both_kinds
@@ -163,7 +163,7 @@ def test_console_creates_and_deletes_a_topic_with_the_keyboard_alone(
 
     console.press("ctrl+d")
     console.wait_for(DIALOG, 15)
-    console.wait_for("partitions   RF 2", 15)
+    console.wait_for("partitions, RF 2", 15)
     type_name(console, name[:-1])
     console.wait_for("Type the full name to confirm", 5)
     assert len(watched.client.topic(name)) == 4

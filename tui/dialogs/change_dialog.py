@@ -185,6 +185,9 @@ class ChangeDialog(ConfirmName):
         settings = self._state.settings
         return plan_lines(plan, settings.name, settings.environment, self.text_width)
 
+    def _key_hints(self, plan: ChangePlan) -> str:
+        return "ctrl+y copies the command"
+
     async def _show_plan(self, planning: asyncio.Task[ChangePlan]) -> None:
         """Wait for the plan and display it, or display the error that prevented planning."""
         settings = self._state.settings
@@ -196,7 +199,7 @@ class ChangeDialog(ConfirmName):
             self.refuse()
             return
         self._command = safe(plan.command)
-        self.query_one("#box").border_subtitle = "ctrl+y copies the command"
+        self.query_one("#box").border_subtitle = self._key_hints(plan)
         self.set_body(self.format_plan(plan))
         if plan.refusals:
             self.refuse()

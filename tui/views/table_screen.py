@@ -64,6 +64,8 @@ class TableScreen(View):
         self._parsed = Query(self.name_filter)
         self._arrangers: dict[BigTable, TableArranger] = {}
         self._changes_done = state.changes_done
+        self._matched_filter = ""
+        """The last filter that listed rows. If they disappear, the filter is not to blame."""
         self._listed_marks: tuple[object, frozenset[Hashable]] = (None, frozenset())
         """The marks that are among the listed rows, after the rows and marks that they were computed from."""
 
@@ -242,6 +244,8 @@ class TableScreen(View):
         """Add what was searched and what to try, if the text says that the filter matches nothing."""
         if self._active_filter.is_empty or empty_text != self._active_filter.no_match_message:
             return empty_text
+        if self._active_filter.text == self._matched_filter:
+            return f"No matches are left. Press {self.state.key('back')} to clear the filter."
         if any(term.qualifier for term in self._query.terms):  # A leading ~ would swallow the qualifiers.
             empty_text = self._active_filter._no_match_summary
         searched = "all columns except measurements" if self._searches_cells else self._SEARCHED

@@ -114,6 +114,8 @@ class TableView(TableScreen):
         previous_key = self.table.cursor_key
         self.table.show(model)
         self._displayed_filter = self.name_filter.text
+        if self.table.listed_rows.count:
+            self._matched_filter = self._displayed_filter
         if self._has_new_filter:
             self._has_new_filter = False
             # If the user typed a full name, prefer that row to rows that only contain the name.

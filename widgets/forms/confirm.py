@@ -53,6 +53,9 @@ class ConfirmName(Dialog[bool]):
         Binding("pagedown", "scroll_body(1)", show=False),
     ]
 
+    _IS_COMPACT: ClassVar[bool] = False
+    """Whether the body shows the expected text, and the buttons appear only once there is nothing left to type."""
+
     class Confirmed(Message):
         """Posted when the user confirms a dialog that was created with `keep_open`."""
 
@@ -90,17 +93,19 @@ class ConfirmName(Dialog[bool]):
         self._was_confirmed = False
         self.is_refused = False
         self._body = LinesPanel(body, wrap=True, focusable=True, id="body")
-        self._prompt = LinesPanel(_prompt_lines(prompt, expected, wanted), wrap=True, id="prompt")
+        prompt_lines = (line(prompt),) if self._IS_COMPACT else _prompt_lines(prompt, expected, wanted)
+        self._prompt = LinesPanel(prompt_lines, wrap=True, id="prompt")
         self._typed_name = LineInput(id="name")
         self._entry = Horizontal(Note(line(TextRun("> ", Tone.KEY))), self._typed_name, id="entry")
         self._status = LinesPanel(wrap=True, id="status")
         self._cancel = PushButton(back_label or "Cancel", id="cancel")
         self._act = PushButton(action, tone=Tone.BAD, id="act")
         self._act.block(self._locked_reason)
+        self._buttons = Horizontal(self._cancel, self._act, id="buttons")
+        self._buttons.display = not self._IS_COMPACT
 
     def compose_boxes(self) -> ComposeResult:
-        buttons = Horizontal(self._cancel, self._act, id="buttons")
-        yield self.make_box(self._title, self._body, self._prompt, self._entry, self._status, buttons)
+        yield self.make_box(self._title, self._body, self._prompt, self._entry, self._status, self._buttons)
 
     def on_mount(self) -> None:
         self._typed_name.focus()
@@ -147,8 +152,12 @@ class ConfirmName(Dialog[bool]):
         """Show the final status and turn the cancel button into a close button."""
         self.set_status(lines)
         if self.is_attached:
-            self._cancel.set_label("Close")
-            self._cancel.focus()
+            self._offer_to_leave("Close")
+
+    def _offer_to_leave(self, label: str) -> None:
+        self._buttons.display = True
+        self._cancel.set_label(label)
+        self._cancel.focus()
 
     def refuse(self) -> None:
         """Block the action for the reason given in the body, so that the dialog can only be closed."""
@@ -159,8 +168,7 @@ class ConfirmName(Dialog[bool]):
         self.set_status(())
         self._prompt.display = self._entry.display = False
         self._act.block("refused")
-        self._cancel.set_label(self._back_label or "Close")
-        self._cancel.focus()
+        self._offer_to_leave(self._back_label or "Close")
         self.call_after_refresh(self.fit_scrolling_part)
 
     def handle_confirmation(self) -> None:
@@ -211,8 +219,7 @@ class ConfirmName(Dialog[bool]):
         self._was_confirmed = True
         self._typed_name.disabled = True
         self._act.block("confirmed")
-        self._cancel.set_label("Continue in background")
-        self._cancel.focus()
+        self._offer_to_leave("Continue in background")
         self.handle_confirmation()
 
     @on(LineInput.Changed)

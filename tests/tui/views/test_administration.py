@@ -128,7 +128,7 @@ async def test_console_responds_to_keystrokes_while_a_config_change_is_being_app
         await ui.until(lambda: "→ 5s" in ui.text)
         for key in ("y", "e", "s", "enter", "/", "o", "r", "d", "enter", "ctrl+d"):
             ui.app.post_message(events.Key("slash" if key == "/" else key, key if len(key) == 1 else None))
-        await ui.until(lambda: "definition will be saved" in ui.text)
+        await ui.until(lambda: "records will be lost" in ui.text)
         assert "Delete orders" in ui.text or "orders   in  local" in ui.text
         may_apply.set()
         await ui.until(lambda: stage.little.topics["payments"]["retention.ms"] == "5000")
@@ -454,7 +454,7 @@ async def test_recreate_form_is_prefilled_with_the_deleted_topics_definition(
     async with console(snapshot, cluster=stage.cluster) as ui:
         await ui.press("3")
         await opened(ui, "G", "ctrl+d")
-        await ui.until(lambda: "definition will be saved" in ui.text)
+        await ui.until(lambda: "records will be lost" in ui.text)
         await ui.type("payments")
         await ui.press("enter")
         await ui.until(lambda: "Deleted payments." in ui.text)

@@ -254,9 +254,9 @@ async def test_create_topic_form_does_not_open_without_a_connection(cluster: Any
 async def test_topic_is_deleted_only_after_its_name_is_typed(cluster: Any, admin: FakeAdmin) -> None:
     async with topics(cluster, environment="production") as ui:
         await opened(ui, "G", "ctrl+d")
-        await ui.until(lambda: "definition will be saved" in ui.text)
+        await ui.until(lambda: "records will be lost" in ui.text)
         assert "payments   in  local (production)" in ui.text
-        assert "12 partitions   RF 3   size 4.0 KiB" in ui.text
+        assert "12 partitions, RF 3, size 4.0 KiB" in ui.text
         await ui.type("payment")
         await ui.press("enter")
         assert "Nothing was changed. Type the full name to confirm." in ui.text
@@ -339,7 +339,7 @@ async def test_topic_deletion_needs_a_second_enter_if_confirmed_before_the_plan_
         await ui.press("enter")
         assert "Nothing has changed yet. Review the plan, then press enter again." in ui.text
         may_respond.set()
-        await ui.until(lambda: "definition will be saved" in ui.text)
+        await ui.until(lambda: "records will be lost" in ui.text)
         assert admin.sent == []
         await ui.press("enter")
         await ui.until(lambda: "Deleted payments." in ui.text)
@@ -353,7 +353,7 @@ async def test_confirmed_topic_deletion_is_sent_even_if_the_dialog_is_closed_at_
     cluster.operator._wait_policy = WaitPolicy(1.0, 0.01)
     async with topics(cluster) as ui:
         await opened(ui, "G", "ctrl+d")
-        await ui.until(lambda: "definition will be saved" in ui.text)
+        await ui.until(lambda: "records will be lost" in ui.text)
         await ui.type("payments")
         await ui.press("enter", "escape")
         await ui.until(lambda: "╭" not in ui.text)

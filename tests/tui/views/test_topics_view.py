@@ -285,3 +285,14 @@ async def test_marked_rows_are_copied_in_table_order_rather_than_marking_order()
     async with console(small()) as ui:
         await ui.press("3", "G", "space", "g", "space", "y")
         assert [row.split("\t")[0] for row in ui.app.clipboard.splitlines()] == ["audit.log", "payments"]
+
+
+async def test_filtered_list_gives_no_search_advice_after_its_last_match_is_deleted() -> None:
+    async with console(kraft([topic("kept", 1), topic("old", 1)])) as ui:
+        await ui.command("topics")
+        await ui.press("slash", *"old", "enter")
+        await ui.until(lambda: "kept" not in ui.text)
+        ui.feed.publish(kraft([topic("kept", 1)]))
+        await ui.until(lambda: "No matches are left" in ui.text)
+        await ui.press("slash", "x", "enter")
+        await ui.until(lambda: "Searched" in ui.text)

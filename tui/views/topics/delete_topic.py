@@ -15,7 +15,7 @@ from ktui.adapters.common.formats import counted
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.change_plan import refusal_lines, target_line, warning_lines
-from ktui.tui.text.formats import UNKNOWN, age, number, rate, size_with_unit, topic_id
+from ktui.tui.text.formats import UNKNOWN, age, number, rate, size_with_unit
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.terminal import is_served
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
@@ -38,6 +38,12 @@ class _DeletionDialog(ChangeDialog):
             self.wants_backup = True
             self.action_leave()
 
+    def _key_hints(self, plan: ChangePlan) -> str:
+        if _has_backup(plan):
+            return "esc cancel   ^s change backup directory   ^y copy command"
+        backup = "" if plan.refusals or is_served() else "^s back up first   "
+        return f"esc cancel   {backup}^y copy command"
+
 
 class DeleteTopicsDialog(_DeletionDialog):
     """A dialog that deletes several topics."""
@@ -46,15 +52,14 @@ class DeleteTopicsDialog(_DeletionDialog):
         change = DeleteTopics(tuple(DeleteTopic(name, backup_directory=backup_directory) for name in names))
         super().__init__(state, change, f"Delete {len(names)} topics", action="Delete all")
 
-    def format_plan(self, plan: ChangePlan) -> tuple[Line, ...]:
-        return (*super().format_plan(plan), *_backup_hint(plan))
-
 
 class DeleteTopicDialog(_DeletionDialog):
     """A dialog that shows the impact of deleting a topic, and requires its name as confirmation."""
 
+    _IS_COMPACT = True
+
     def __init__(self, state: ConsoleState, name: str, backup_directory: Path | None = None) -> None:
-        prompt = "Type the topic name to confirm:"
+        prompt = "Type the name to delete it:"
         change = DeleteTopic(name, backup_directory=backup_directory)
         super().__init__(state, change, "Delete a topic", action="Delete", prompt=prompt)
         self._topic_name = name
@@ -88,34 +93,23 @@ def _iter_deletion_lines(
     facts = [f"RF {number(impact.replication_factor)}", f"size {size_with_unit(impact.size_bytes)}"]
     if impact.partitions is not None:
         facts.insert(0, counted(impact.partitions, "partition"))
-    yield line("   ".join(facts))
-    yield line(f"{rate(per_s)} msg/s now   {_describe_records(impact, now)}")
-    if impact.topic_id is not None:
-        yield line(TextRun(f"The deletion targets topic ID {topic_id(impact.topic_id)}", Tone.MUTED))
+    loss = "" if plan.refusals or _has_backup(plan) else ". The records will be lost."
+    yield line(", ".join(facts) + loss)
+    if per_s:
+        yield (TextRun(f"▲ Written now: {rate(per_s)} msg/s", Tone.BAD),)
+    elif _has_recent_write(impact, now):
+        yield (TextRun(f"▲ Written in the last minute: {_describe_records(impact, now)}", Tone.BAD),)
+    else:
+        yield line(f"{rate(per_s)} msg/s now   {_describe_records(impact, now)}")
     if impact.is_internal:
         yield (TextRun("▲ This is an internal topic: Kafka stores its own state in it.", Tone.BAD),)
-    if per_s:
-        yield (TextRun("▲ This topic is being written to right now.", Tone.BAD),)
-    elif _has_recent_write(impact, now):
-        yield (TextRun("▲ This topic was written to within the last minute.", Tone.BAD),)
     yield from warning_lines(plan)
     if _has_backup(plan) and not plan.refusals:
         yield from (line(safe(fact)) for fact in plan.facts)
-    elif not plan.refusals:
-        yield line("The topic's definition will be saved, but its data will be lost.")
-    yield from _backup_hint(plan)
 
 
 def _has_backup(plan: ChangePlan) -> bool:
     return any(definition.backup is not None for definition in plan.definitions)
-
-
-def _backup_hint(plan: ChangePlan) -> Iterator[Line]:
-    """Yield the line that names the key for a backup, where that key is of use."""
-    if _has_backup(plan):
-        yield line("Press ", TextRun("ctrl+s", Tone.KEY), " to change the backup directory.")
-    elif not plan.refusals and not is_served():
-        yield line("Press ", TextRun("ctrl+s", Tone.KEY), " to back up the records first.")
 
 
 def _describe_records(impact: TopicImpact, now: float) -> str:

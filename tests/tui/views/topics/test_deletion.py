@@ -40,22 +40,18 @@ def plan(**fields: Any) -> ChangePlan:
 def test_topic_deletion_plan_shows_what_will_be_lost() -> None:
     assert card(plan(), environment="production") == [
         "invoices   in  prod-eu (production)",
-        "6 partitions   RF 3   size 4.0 KiB",
+        "6 partitions, RF 3, size 4.0 KiB. The records will be lost.",
         "? msg/s now   newest record ?",
-        "The deletion targets topic ID AAAAAAAAAAAAAAAAAAAAAA",
         "▲ It is\\x1b read.",
-        "The topic's definition will be saved, but its data will be lost.",
-        "Press ctrl+s to back up the records first.",
     ]
 
 
 def test_topic_deletion_plan_warns_about_recent_writes() -> None:
     written = plan(impact=TopicImpact(1, 1, last_write_ms=int((NOW - 3) * 1000)), warnings=())
-    assert "0 msg/s now   newest record 3s ago" in card(written, 0.0)
-    assert "▲ This topic was written to within the last minute." in card(written, 0.0)
+    assert "▲ Written in the last minute: newest record 3s ago" in card(written, 0.0)
     long_ago = plan(impact=TopicImpact(1, 1, last_write_ms=int((NOW - 7200) * 1000)), warnings=())
-    assert not any("written to" in text for text in card(long_ago, 0.0))
-    assert "▲ This topic is being written to right now." in card(long_ago, 12.0)
+    assert not any("▲ Written" in text for text in card(long_ago, 0.0))
+    assert "▲ Written now: 12 msg/s" in card(long_ago, 12.0)
 
 
 def test_topic_deletion_plan_says_no_records_only_for_an_empty_topic() -> None:
@@ -67,7 +63,7 @@ def test_topic_deletion_plan_says_no_records_only_for_an_empty_topic() -> None:
     assert impact_text(TopicImpact(1, 1)) == "newest record ?"
     dated = TopicImpact(1, 1, last_write_ms=int((NOW + 7200) * 1000), offsets=1)
     assert impact_text(dated) == "newest record dated in the future   1 offset"
-    assert not any("written to" in text for text in card(plan(impact=dated)))
+    assert not any("▲ Written" in text for text in card(plan(impact=dated)))
 
 
 def test_topic_deletion_plan_shows_the_refusal_reason_first_if_the_topic_is_protected() -> None:
@@ -78,7 +74,7 @@ def test_topic_deletion_plan_shows_the_refusal_reason_first_if_the_topic_is_prot
     )
     assert card(refused)[1:] == [
         "✕ That is protected.",
-        "RF ?   size ?",
+        "RF ?, size ?",
         "? msg/s now   newest record ?",
         "▲ This is an internal topic: Kafka stores its own state in it.",
     ]
