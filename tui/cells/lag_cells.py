@@ -35,7 +35,7 @@ STATUS_TONE: Final = {
     LagStatus.REWIND: Tone.WARN,
     LagStatus.OPEN_TRANSACTION: Tone.WARN,
     LagStatus.STALLED: Tone.BAD,
-    LagStatus.STOPPED: Tone.BAD,
+    LagStatus.STOPPED: Tone.WARN,
     LagStatus.BEYOND_END: Tone.BAD,
 }
 STATUS_WORDS: Final = {
@@ -51,6 +51,7 @@ CATCHES_UP: Final = "catching up"
 _DEFAULT_COMMIT_INTERVAL_S: Final = 5.0
 LATE: Final = "lagging"
 NO_MEMBERS: Final = "no members"
+"""Kafka's `Empty`. Unlike a group with no consumers, it may still be read by a client that never joins."""
 
 
 def lag_cell(detail: GroupDetail | None) -> TextRun:

@@ -66,10 +66,13 @@ def header_segments(
         parts.append(StatusSegment((lock,), grow_right=True))
     if snapshot.brokers_loaded or snapshot.is_loaded:
         parts.append(StatusSegment(_broker_count(snapshot), rank=1, grow_right=True))
+    if snapshot.controller is not None and not snapshot.is_unanswered:
+        controller = _muted_line(f"controller {snapshot.controller.id}")
+        parts.append(StatusSegment(controller, rank=5, grow_right=True))
     if snapshot.knows_topics:
         topics, partitions = len(snapshot.topics), snapshot.topics.partition_count
-        parts.append(StatusSegment(_muted_line(counted(topics, "topic")), rank=5, grow_right=True))
-        parts.append(StatusSegment(_muted_line(counted(partitions, "partition")), rank=6, grow_right=True))
+        parts.append(StatusSegment(_muted_line(counted(topics, "topic")), rank=6, grow_right=True))
+        parts.append(StatusSegment(_muted_line(counted(partitions, "partition")), rank=7, grow_right=True))
     if around.rates is not EMPTY_RATES and not snapshot.sees_no_topic:
         total = f"{spaced_rate(split_produce_rate(around.rates).by_applications)} msg/s"
         parts.append(StatusSegment((TextRun(total, Tone.TITLE),), rank=4, grow_right=True))

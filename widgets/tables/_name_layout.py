@@ -91,10 +91,14 @@ def _make_room(
         if (spec.rank or spec.yields_to_names) and not spec.spark_width and spec.key != sorted_by
     ]
     optional.sort(key=lambda index: columns[index].rank)
-    while optional and _spare(specs, needed, width) < 0:
+
+    def fits(limit: int) -> bool:
+        return _spare(specs, {index: min(cells, limit) for index, cells in needed.items()}, width) >= 0
+
+    # A column of rank 0 is worth more than the last letters of a long label.
+    while optional and not fits(width if columns[optional[-1]].rank else _LONG_NAME):
         del specs[optional.pop()]
-    readable = {index: min(cells, _READABLE_WIDTH) for index, cells in needed.items()}
-    return specs if _spare(specs, readable, width) >= 0 else _without_sparklines(specs, sorted_by)
+    return specs if fits(_READABLE_WIDTH) else _without_sparklines(specs, sorted_by)
 
 
 def _spare(specs: Mapping[int, ColumnSpec], widths: Mapping[int, int], width: int) -> int:

@@ -35,6 +35,7 @@ def test_header_reports_all_brokers_unreachable_if_only_the_controllers_respond(
     line = shown(unanswered)
     assert "✕ All 3 brokers unreachable since 14:00:00" in line
     assert "?/3 brokers" in line
+    assert "controller" not in shown(unanswered, 160).partition("?/3")[2]
     around = HeaderContext("local", age=age_line(0.1, 1.0))
     assert Tone.GOOD not in {run.tone for part in header_segments(unanswered, around) for run in part.runs}
     seen = OverviewFacts(unanswered, NOW)
@@ -45,9 +46,10 @@ def test_header_reports_all_brokers_unreachable_if_only_the_controllers_respond(
 
 
 def test_header_shows_the_status_and_size_of_a_healthy_cluster() -> None:
-    assert shown(small()) == (
-        "local  ● OK                         3/3 brokers  5 topics  30 partitions  ● live"
-    )
+    named = f"controller {small().controller.id}"
+    assert shown(small(), 100).endswith(f"3/3 brokers  {named}  5 topics  30 partitions  ● live")
+    assert shown(small(), 52).split() == f"local ● OK 3/3 brokers {named} ● live".split()
+    assert "controller" not in shown(replace(small(), controller=None), 160).partition("3/3")[2]
 
 
 def test_the_header_shows_a_dead_broker_and_its_impact() -> None:
@@ -88,7 +90,7 @@ def test_header_keeps_the_cluster_the_badge_the_lock_and_the_fact_with_long_name
 
 def test_narrow_header_drops_its_least_important_details_first() -> None:
     wide = shown(small(), 120, environment="production", is_read_only=True)
-    whole = "local production ● OK read-only 3/3 brokers 5 topics 30 partitions ● live"
+    whole = "local production ● OK read-only 3/3 brokers controller 101 5 topics 30 partitions ● live"
     assert " ".join(wide.split()) == whole
     assert "partitions" not in shown(small(), 78, environment="production", is_read_only=True)
     assert "topics" not in shown(small(), 64, environment="production", is_read_only=True)

@@ -28,7 +28,7 @@ async def test_each_group_has_a_row_with_its_lag_and_status() -> None:
         assert ui.lines[2].startswith("Groups  3 of 3")
         assert ui.line_with("billing").split() == ["billing", "catching", "up", "40s", "100", "-2.0/s", "2"]
         archiver = ui.line_with("archiver").split()
-        assert archiver[:6] == ["archiver", "NO", "CONSUMERS", "2h", "5,000", "+12/s"]
+        assert archiver[:6] == ["archiver", "no", "consumers", "2h", "5,000", "+12/s"]
         assert archiver[6:] == ["▂▃▄▅▆▇▇█", "0"]
         assert ui.line_with("connect-x").split() == ["connect-x", "Stable", "…", "…"]
 

@@ -14,6 +14,8 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.steps import Steps, sorted_in_steps
 from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
 from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cells._group_attention import problem_tones, toned_status
 from ktui.tui.cells._offline_lag import (
     NONE_OFFLINE,
     OFFLINE_SYMBOL,
@@ -84,6 +86,7 @@ class GroupRows(NamedRows):
         self._snapshot = view
         self._topics = topics
         self._spark_width = spark_width
+        self._problems: ProblemsSnapshot | None = None
         self._index_by_name: dict[str, int] | None = None
         self._names: list[str] | None = None
 
@@ -94,7 +97,9 @@ class GroupRows(NamedRows):
     def row(self, index: int) -> Row:
         group = self.groups[index]
         detail = self._snapshot.details.get(group.name)
-        return group_row(group, detail, self._snapshot, self._spark_width, offline_in(detail, self._topics))
+        return group_row(
+            group, detail, self._snapshot, self._spark_width, offline_in(detail, self._topics), self._problems
+        )
 
     def column_names(self, key: str) -> NameParts:
         if key != "name":
@@ -110,9 +115,16 @@ class GroupRows(NamedRows):
             self._index_by_name = {group.name: row for row, group in enumerate(self.groups)}
         return self._index_by_name.get(key) if isinstance(key, str) else None
 
-    def over(self, view: GroupsSnapshot, spark_width: int, topics: TopicMap | None = None) -> GroupRows:
+    def over(
+        self,
+        view: GroupsSnapshot,
+        spark_width: int,
+        topics: TopicMap | None = None,
+        problems: ProblemsSnapshot | None = None,
+    ) -> GroupRows:
         """Return a model with the same groups in the same order, but with details from a newer snapshot."""
         rows = GroupRows(self.groups, view, spark_width, topics)
+        rows._problems = problems
         rows._index_by_name, rows._names = self._index_by_name, self._names
         return rows
 
@@ -123,11 +135,14 @@ def group_row(
     view: GroupsSnapshot,
     spark_width: int,
     offline: Offline = NONE_OFFLINE,
+    problems: ProblemsSnapshot | None = None,
 ) -> Row:
     """Return the table row for a group. `detail` is None until the group has been polled."""
     is_stale = view.is_stale(group)
     lag = None if detail is None or not detail.parts else detail.lag
     status = offline_count_cell(offline) if offline else group_status_cell(group, detail)
+    if problems is not None and status.tone is not Tone.MUTED and not offline:
+        status = toned_status(status, problem_tones(problems).get(group.name))
     cells = (
         TextRun(safe(quote_if_padded(group.name)), Tone.MUTED if is_stale else Tone.NORMAL, value=group.name),
         TextRun("unknown", Tone.WARN) if is_stale else status,
@@ -150,12 +165,14 @@ def group_status_cell(group: GroupListing, detail: GroupDetail | None) -> TextRu
     Kafka's own group state is shown instead during a rebalance, and when there is no lag status to report.
     """
     state = state_cell(group_state(group, detail))
+    if state.text == "Empty":
+        state = TextRun(NO_MEMBERS, state.tone)
     if state.tone is not Tone.MUTED or detail is None or not detail.parts:
         return state
     if all(part.committed is None for part in detail.parts):
         return state if detail.is_partial else TextRun("no commits", Tone.MUTED)
     status = status_cell(detail)
-    return state if status.text in ("", READING, NO_MEMBERS) else status
+    return state if status.text in ("", READING) else status
 
 
 def group_sort_value(detail: GroupDetail, column: str) -> tuple[float, float] | None:

@@ -118,7 +118,9 @@ class GroupListView(DetailedTableView):
                 rows.GroupRows(groups, snapshot),
                 now,
             )
-        return self._cached_rows.over(snapshot, self.spark_width, self.state.snapshot.topics)
+        return self._cached_rows.over(
+            snapshot, self.spark_width, self.state.snapshot.topics, self.state.problems
+        )
 
     def _blocked_first(self, groups: Sequence[GroupListing]) -> Steps[Sequence[GroupListing]]:
         """Put the groups that read an offline partition first. Their unknown time lag would put them last."""

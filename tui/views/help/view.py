@@ -65,7 +65,8 @@ _GROUP_HELP: Final = (
     "REWOUND (REWIND): the committed offset moved backwards.",
     "STUCK (STALLED): the partition is assigned, but its committed offset has not moved for much longer than usual.",
     "lagging: the group may be stuck or slow, but it is too early to tell.",
-    "NO CONSUMERS (STOPPED): the partition is not assigned, and its committed offset is not moving.",
+    "NO CONSUMERS (STOPPED): the partition is not assigned, and its committed offset is not moving. "
+    "Lists show it in grey unless it is a problem.",
     "OPEN TRANSACTION: the next record is part of an open transaction, which blocks read_committed consumers.",
     "BEYOND END: the committed offset is past the end offset, because the topic was recreated or lost records. "
     "The lag is undefined, and auto.offset.reset determines where consumers resume.",

@@ -20,12 +20,15 @@ from ktui.tui.text.names import short_name
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
 from ktui.tui.views.overview.traffic import recent_activity_changes
 from ktui.widgets.panels.panel import Panel, PanelRow
+from ktui.widgets.text._names_in_text import shorten_names
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
 _MAX_TITLE_WIDTH: Final = 26
 _MIN_NAME_WIDTH: Final = 16
 _ACTIVITY_WIDTH: Final = len(" 12:00:00   went idle  was 1,000 msg/s")
+_RECENT_S: Final = 300.0
+_MAX_SCANNED_GROUPS: Final = 50
 EVENTS: Final = Location(ScreenName.EVENTS)
 
 
@@ -39,18 +42,24 @@ class _PanelEvent(NamedTuple):
     sort_at: float
     """The time that orders the event. It differs from `at` if the clock has since been set back."""
     is_observed: bool = False
+    priority: int = 0
+    """The claim to a row: 2 for an ongoing outage, 1 for another recent change to the cluster, and otherwise 0."""
 
 
 def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
-    """Build the Events panel from the `rows` most recent events."""
-    events = sorted(_recent_events(facts, rows, width), key=lambda event: -int(event.sort_at))[:rows]
+    """Build the Events panel from the `rows` most important events, newest first."""
+    ranked = sorted(
+        _recent_events(facts, rows, width), key=lambda event: (-event.priority, -int(event.sort_at))
+    )
+    events = sorted(ranked[:rows], key=lambda event: -int(event.sort_at))
     since = facts.timeline.since
     if since is not None and events and isinstance(facts.timeline, TimelineWithHistory):
         since = min(since, events[-1].at)
     notes = () if since is None else (TextRun(f"since {facts.times.short(since, facts.now)}", Tone.MUTED),)
     longest = max((text_width(event.what.text) for event in events if event.then), default=0)
     shown = [
-        PanelRow(_event_line(facts, event, min(_MAX_TITLE_WIDTH, longest)), event.opens) for event in events
+        PanelRow(shorten_names(_event_line(facts, event, min(_MAX_TITLE_WIDTH, longest)), width), event.opens)
+        for event in events
     ]
     if not shown:
         shown = [PanelRow((TextRun("No events yet.", Tone.MUTED),), RowLink(EVENTS))]
@@ -60,17 +69,23 @@ def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 def _recent_events(facts: OverviewFacts, limit: int, width: int) -> Iterator[_PanelEvent]:
     """Yield the latest event groups, then the topics that recently went idle or became active.
 
-    Each of the three categories contributes at most `limit` events.
+    Each of the three categories contributes at most `limit` events, besides older outages that have not ended.
     """
     sort_at = facts.now
-    for group in reversed(with_milestones(facts.timeline)[-limit:] if limit else ()):
+    for position, group in enumerate(
+        reversed(with_milestones(facts.timeline)[-max(limit, _MAX_SCANNED_GROUPS) :])
+    ):
         sort_at = min(sort_at, group.started_at)
+        is_outage = group.is_open and event_group_tone(group) is not Tone.NORMAL
+        if position >= limit and not is_outage:
+            continue
+        priority = 2 if is_outage else int(facts.now - sort_at < _RECENT_S)
         effects = ", ".join(
             part for part in (describe_consequences(group), describe_outcome(group, facts.now)) if part
         )
         label = TextRun(event_group_title(group), event_group_tone(group))
         yield _PanelEvent(
-            group.started_at, label, effects, RowLink(EVENTS, group.id), sort_at, group.is_observed
+            group.started_at, label, effects, RowLink(EVENTS, group.id), sort_at, group.is_observed, priority
         )
     for direction, phrase in (("stopped", "went idle"), ("began", "became active")):
         changes = recent_activity_changes(facts.rates, direction, facts.now)[:limit]

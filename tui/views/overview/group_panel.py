@@ -1,4 +1,4 @@
-"""The Consumer groups panel of the overview: lagging groups first, then the others, by row if there is room."""
+"""The Consumer groups panel of the overview: groups with problems first, then running ones, then the rest."""
 
 from __future__ import annotations
 
@@ -13,7 +13,9 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells._group_attention import is_running, problem_tones, toned_status
 from ktui.tui.cells.lag_cells import (
     CATCHES_UP,
     NO_MEMBERS,
@@ -41,7 +43,7 @@ _MIN_NAME_WIDTH: Final = 8
 GROUPS: Final = Location(ScreenName.GROUPS)
 _STATUS_LABELS: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
     LagStatus.BEYOND_END: ("offset beyond log end", Tone.BAD),
-    LagStatus.STOPPED: ("no consumers", Tone.BAD),
+    LagStatus.STOPPED: ("no consumers", Tone.WARN),
     LagStatus.STALLED: ("stuck: no commits", Tone.BAD),
     LagStatus.OPEN_TRANSACTION: ("open transaction", Tone.WARN),
     LagStatus.REWIND: ("rewound", Tone.WARN),
@@ -60,11 +62,12 @@ class _GroupRow(NamedTuple):
 
 @lru_cache(maxsize=1)
 def lagging_groups(view: GroupsSnapshot) -> tuple[GroupDetail, ...]:
-    """Return the lagging groups: stalled ones first, then those with an unknown time lag, then by time lag."""
+    """Return the lagging groups: stalled ones first, then running ones, each by time lag with unknown ones first."""
     known = (detail for name, detail in view.details.items() if name in view.by_name)
     lagging = [detail for detail in known if is_behind(detail)]
     lagging.sort(
         key=lambda detail: (
+            not is_running(detail),
             detail.behind_s is not None,
             -(detail.behind_s or 0),
             -(detail.lag or 0),
@@ -72,6 +75,14 @@ def lagging_groups(view: GroupsSnapshot) -> tuple[GroupDetail, ...]:
         )
     )
     return tuple(sorted(lagging, key=lambda detail: detail.status is not LagStatus.STALLED))
+
+
+@lru_cache(maxsize=1)
+def _urgent_groups(view: GroupsSnapshot, problems: ProblemsSnapshot) -> tuple[GroupDetail, ...]:
+    """Return the lagging groups that have a problem, worst first, and then those that are running."""
+    tones, order = problem_tones(problems), (Tone.BAD, Tone.WARN, None)
+    urgent = (detail for detail in lagging_groups(view) if detail.name in tones or is_running(detail))
+    return tuple(sorted(urgent, key=lambda detail: order.index(tones.get(detail.name))))
 
 
 def groups_to_poll(view: GroupsSnapshot) -> GroupInterest:
@@ -92,7 +103,7 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         return Panel(
             (title,), rows=(PanelRow((TextRun(_no_groups_message(facts), Tone.MUTED),), RowLink(GROUPS)),)
         )
-    lagging = lagging_groups(groups)
+    lagging = _urgent_groups(groups, facts.problems)
     shown = _panel_rows(_ranked_rows(facts, rows), len(groups.listed), len(lagging), width, rows)
     has_columns = bool(shown)
     if not shown:
@@ -101,8 +112,9 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     count = number(len(groups.listed))
     counts: Line = (TextRun(f"  {count}", Tone.MUTED),)
     if lagging:
+        state = "falling behind" if all(each.status is LagStatus.WARNING for each in lagging) else "lagging"
         counts = (
-            TextRun(f"  {number(len(lagging))} lagging", Tone.WARN),
+            TextRun(f"  {number(len(lagging))} {state}", Tone.WARN),
             TextRun(f" of {count}", Tone.MUTED),
         )
     headings = TextRun(f"lag{fit('time', _TIME_LAG_WIDTH + 1, Align.RIGHT)}", Tone.MUTED)
@@ -110,26 +122,34 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 
 
 def _ranked_rows(facts: OverviewFacts, limit: int) -> list[_GroupRow]:
-    """Return up to `limit` lagging groups, then those whose lag is unknown, then the other polled groups.
+    """Return up to `limit` urgent groups, then those whose lag is unknown, the running ones and the rest.
 
     The list is empty if nothing is known about any group, because one sentence can then give the reason.
     """
-    groups = facts.groups
-    rows = {detail.name: _lagging_row(detail) for detail in lagging_groups(groups)[:limit]}
+    groups, tones = facts.groups, problem_tones(facts.problems)
+    rows = {detail.name: _lagging_row(detail) for detail in _urgent_groups(groups, facts.problems)[:limit]}
     polled = groups.listed[:MAX_POLLED_GROUPS]
     details = {group.name: groups.details.get(group.name) for group in polled if not groups.is_stale(group)}
     unmeasured = [name for name in _unmeasured_groups(facts) if not _is_known_to_keep_up(details.get(name))]
     has_lag = any(
         detail is not None and detail.lag is not None and not detail.is_partial for detail in details.values()
     )
-    if not (rows or has_lag or (unmeasured and not groups.stale_coordinators)):
+    if not (lagging_groups(groups) or has_lag or (unmeasured and not groups.stale_coordinators)):
         return []
     unknown = TextRun(UNKNOWN, Tone.MUTED)
     for name in unmeasured:
-        rows.setdefault(name, _GroupRow(name, TextRun("lag unknown", Tone.WARN), unknown, unknown))
-    for name, detail in details.items():
-        rows.setdefault(name, _other_row(name, detail))
-    return list(rows.values())
+        if (detail := details.get(name)) is None or is_running(detail):
+            rows.setdefault(name, _GroupRow(name, TextRun("lag unknown", Tone.WARN), unknown, unknown))
+    for name in sorted(details.keys() - rows.keys(), key=lambda name: (_calm_rank(details[name]), name)):
+        rows[name] = _other_row(name, details[name])
+    return [row._replace(status=toned_status(row.status, tones.get(name))) for name, row in rows.items()]
+
+
+def _calm_rank(detail: GroupDetail | None) -> tuple[int, float]:
+    """Rank running groups first, then those that are not loaded, then the rest, most recently stopped first."""
+    if detail is None:
+        return 1, 0
+    return (0, 0) if is_running(detail) else (2, -(detail.manned_at or detail.stopped_at or 0))
 
 
 def _panel_rows(
@@ -204,7 +224,7 @@ def _no_lag_reason(groups: GroupsSnapshot) -> str:
         part.committed is not None for detail in details if detail for part in detail.parts or ()
     )
     if has_committed and not any(has_members(detail) for detail in details if detail):
-        return "no members"
+        return NO_MEMBERS
     if has_committed and any(detail.uncommitted for detail in details if detail):
         return "lag unknown: missing offsets"
     return "loading…" if has_committed else "no committed offsets"
@@ -233,8 +253,11 @@ def _lagging_row(detail: GroupDetail) -> _GroupRow:
 
 
 def _other_row(name: str, detail: GroupDetail | None) -> _GroupRow:
-    """Format a group that is not known to lag. An empty group says so without waiting for a lag status."""
-    status = status_cell(detail)
-    if status.text == READING and detail is not None and not has_members(detail):
+    """Format a group that is not urgent. An empty group says so without waiting for a lag status."""
+    status, lag, time_lag = status_cell(detail), lag_cell(detail), time_lag_cell(detail)
+    if detail is None or is_running(detail):
+        return _GroupRow(name, status, lag, time_lag)
+    if status.text == READING or (detail.status is None and status.text):
         status = TextRun(NO_MEMBERS, Tone.MUTED)
-    return _GroupRow(name, status, lag_cell(detail), time_lag_cell(detail))
+    lag, time_lag = TextRun(lag.text, Tone.MUTED), TextRun(time_lag.text, Tone.MUTED)
+    return _GroupRow(name, status, lag, time_lag)

@@ -20,7 +20,7 @@ from ktui.adapters.problems.model import (
     Severity,
     SuggestedAction,
 )
-from ktui.adapters.problems.tracker import ProblemTracker
+from ktui.adapters.problems.tracker import ProblemsSnapshot, ProblemTracker
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
 from ktui.adapters.rates.keys import CLUSTER
@@ -29,6 +29,7 @@ from ktui.lower_bound import LowerBound
 from ktui.tui.lists.impact import ImpactLevel, ImpactScanner
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.groups.rows import group_row
 from ktui.tui.views.overview.broker_panel import broker_panel
 from ktui.tui.views.overview.event_panel import event_panel
 from ktui.tui.views.overview.facts import OverviewFacts
@@ -43,10 +44,11 @@ from ktui.tui.views.overview.traffic import (
 )
 from ktui.tui.views.overview.view import find_largest_topics
 from ktui.widgets.panels.panel import Panel, PlacedPanel, inner_width, top_border
-from ktui.widgets.text.cells import plain
+from ktui.widgets.text.cells import Tone, plain
 from ktui.widgets.text.fitting import cell_width
 from tests.adapters.rates import samples
 from tests.adapters.timeline import scripted_cluster
+from tests.support.naming import changelog
 from tests.tui.builders import (
     GIB,
     NOW,
@@ -289,11 +291,11 @@ def test_group_is_shown_as_keeping_up_only_if_it_has_members_and_a_reachable_coo
     groups = view(*names, details=details, stale_coordinators=frozenset({2}))
     assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == [
         "stale lag unknown ? ?",
-        "dead no members 4 1s",
         "live keeping up 4 1s",
+        "dead no members 4 1s",
     ]
     assert (
-        lines(group_panel(facts(small(), groups=groups), 70, 2))[1] == "and 2 more: 1 no members 1 keeping up"
+        lines(group_panel(facts(small(), groups=groups), 70, 2))[1] == "and 2 more: 1 keeping up 1 no members"
     )
 
 
@@ -310,24 +312,53 @@ def test_group_panel_lists_lagging_groups_before_those_that_are_caught_up() -> N
         details={
             "billing": detail("billing", part(0, 0, 50, status=LagStatus.WARNING, trend=12.0, behind_s=90)),
             "calm": detail("calm", part(0, 9, 9, status=LagStatus.OK)),
-            "report": detail("report", part(0, 0, 4_000, status=LagStatus.STOPPED, behind_s=7_200)),
+            "report": detail("report", part(0, 0, 4_000, status=LagStatus.STOPPED, behind_s=7_200), members=()),
         },
     )  # fmt: skip
     panel = group_panel(facts(small(), groups=groups), 70, 8)
-    assert plain(panel.title) == "Consumer groups  2 lagging of 4"
+    assert plain(panel.title) == "Consumer groups  1 falling behind of 4"
     assert lines(panel) == [
-        "report no consumers 4,000 2h",
         "billing falling behind, +12/s 50 1m",
         "calm keeping up 0 0s",
         "unread …",
+        "report no consumers 4,000 2h",
     ]
     narrow = group_panel(facts(small(), groups=groups), 38, 8)
-    assert [plain(row.line).split()[-2:] for row in narrow.rows[:2]] == [["4,000", "2h"], ["50", "1m"]]
+    assert [plain(row.line).split()[-2:] for row in narrow.rows[::3]] == [["50", "1m"], ["4,000", "2h"]]
     assert all(cell_width(row.line) <= 38 for row in narrow.rows)
     assert groups_to_poll(groups).groups == {"billing", "calm", "report", "unread"}
     many = view(*(listed(f"g{at:04}") for at in range(1_000)))
     assert len(groups_to_poll(many).groups) == MAX_POLLED_GROUPS
     assert plain(group_panel(facts(small(), groups=many), 70, 8).title) == "Consumer groups  1,000"
+
+
+@pytest.mark.parametrize(
+    ("severity", "first", "tone"),
+    [
+        (Severity.RED, "export", Tone.BAD),
+        (Severity.AMBER, "export", Tone.WARN),
+        (Severity.NOTE, "slow", Tone.MUTED),
+    ],
+)
+def test_stopped_group_is_ranked_and_colored_like_its_problem(
+    severity: Severity, first: str, tone: Tone
+) -> None:
+    details = {
+        "export": detail("export", part(0, 0, 4_000, status=LagStatus.STOPPED, behind_s=7_200), members=()),
+        "slow": detail("slow", part(0, 0, 50, status=LagStatus.WARNING, behind_s=90)),
+    }
+    groups = view(listed("export", "Empty"), listed("slow"), details=details)
+    problems = ProblemsSnapshot(
+        (Problem(ProblemKind.GROUP_BEHIND, ProblemSubject(group="export"), severity),)
+    )
+    panel = group_panel(replace(facts(small(), groups=groups), problems=problems), 70, 8)
+    tones = {row.line[0].text.strip(): row.line[1].tone for row in panel.rows}
+    assert next(iter(tones)) == first
+    assert tones == {"export": tone, "slow": Tone.WARN}
+    assert (
+        group_row(groups.by_name["export"], details["export"], groups, 0, problems=problems).cells[1].tone
+        is tone
+    )
 
 
 def test_largest_topics_are_ranked_by_size_and_exclude_empty_topics() -> None:
@@ -480,6 +511,21 @@ def test_overview_chart_shows_an_unknown_rate_for_the_period_when_ktui_was_suspe
 def test_broker_panel_title_says_controller_unknown_and_omits_the_reason() -> None:
     snapshot = replace(small(), controller=None, quorum=None, controller_reason="ktui cannot authenticate")
     assert plain(broker_panel(facts(snapshot), 80, 3).title).endswith("controller unknown")
+
+
+def test_ongoing_outage_outranks_newer_events_and_a_long_name_leaves_the_verb() -> None:
+    scripted, orders = scripted_cluster.ScriptedCluster(), scripted_cluster.topic("orders")
+    scripted.load(orders)
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(scripted_cluster.without(orders, 2)))
+    scripted.wait(600)
+    scripted.apply(scripted.topics(scripted_cluster.without(scripted_cluster.topic(changelog("a")), 2)))
+    scripted.wait(20)
+    active = busy(began=(ActivityChange("payments", scripted.now, 0.0),))
+    shown = replace(facts(small(), rates=active), timeline=scripted.reducer.timeline.view, now=scripted.now)
+    assert "broker 2" in lines(event_panel(shown, 76, 1))[0]
+    created, outage = (plain(row.line)[:76] for row in event_panel(shown, 76, 2).rows)
+    assert "created" in created
+    assert "broker 2" in outage
 
 
 def test_overview_events_keep_their_order_when_the_clock_is_set_back() -> None:

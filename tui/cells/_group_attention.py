@@ -1,0 +1,38 @@
+"""Decides how much attention a consumer group gets, so that lists agree with the Problems screen."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import lru_cache
+
+from ktui.adapters.groups.health import has_members
+from ktui.adapters.groups.model import GroupDetail, LagStatus
+from ktui.adapters.problems.model import Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cells.lag_cells import STATUS_WORDS, is_late
+from ktui.widgets.text.cells import TextRun, Tone
+
+
+@lru_cache(maxsize=1)
+def problem_tones(problems: ProblemsSnapshot) -> Mapping[str, Tone]:
+    """Return the tone of the worst problem of each group that has one."""
+    tones: dict[str, Tone] = {}
+    for problem in problems.problems:
+        group = problem.about.group
+        if group is not None and problem.affects_health and tones.get(group) is not Tone.BAD:
+            tones[group] = Tone.BAD if problem.severity is Severity.RED else Tone.WARN
+    return tones
+
+
+def is_running(detail: GroupDetail) -> bool:
+    """Return whether a group has members, or lags while it commits without joining."""
+    return has_members(detail) or (detail.status in (LagStatus.OK, LagStatus.WARNING) and is_late(detail))
+
+
+def toned_status(status: TextRun, problem_tone: Tone | None) -> TextRun:
+    """Color a group's status like its problem. Without one, it is never red, and a stopped group is muted."""
+    if problem_tone is not None:
+        return status if status.tone is Tone.MUTED else TextRun(status.text, problem_tone)
+    if status.text.upper() == STATUS_WORDS[LagStatus.STOPPED]:
+        return TextRun(status.text.lower(), Tone.MUTED)
+    return TextRun(status.text, Tone.WARN) if status.tone is Tone.BAD else status
