@@ -23,9 +23,9 @@ SHARDS: Final = {
     # Everything outside `tests/integration`.
     # Of `benchmarks/`, `test-all` selects only the tests of the harness: the rest is marked `bench`.
     "unit": ("test_*", "adapters/*", "benchmarks/*", "tui/*", "widgets/*"),
-    # Changes to topics, configs, users and quotas; lost responses; crossed cluster addresses.
+    # The acceptance test; changes to topics, configs, users and quotas; lost responses; crossed cluster addresses.
     "changes": integration(
-        "administration* application_acls wrong_cluster topics_by_keyboard lost_responses quotas"
+        "administration* application_acls core wrong_cluster topics_by_keyboard lost_responses quotas"
         " uncommon_changes refusals_by_keyboard topic_changes users"
     ),
     # Authentication, permissions and tunnels.

@@ -9,41 +9,19 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode
+from tests.support.production.cluster import connection_options, production_cluster
 from tests.support.production.workload import Workload
 
 MAX_MINUTES: Final = 24 * 60
-DEFAULT_TIMEOUTS: Final = {
-    "broker.heartbeat.interval.ms": "2000",
-    "broker.session.timeout.ms": "9000",
-    "controller.quorum.election.backoff.max.ms": "1000",
-    "controller.quorum.election.timeout.ms": "1000",
-    "controller.quorum.fetch.timeout.ms": "2000",
-    "controller.quorum.request.timeout.ms": "2000",
-    "group.initial.rebalance.delay.ms": "3000",
-    "initial.broker.registration.timeout.ms": "60000",
-    "log.cleaner.backoff.ms": "15000",
-    "log.retention.check.interval.ms": "300000",
-    "replica.lag.time.max.ms": "30000",
-    "zookeeper.session.timeout.ms": "18000",  # The sandbox's ZooKeeper grants at most 10 seconds.
-}
-"""Kafka's defaults for the timeouts that the sandbox shortens."""
 
 
 def run(mode: SandboxMode, directory: Path, minutes: float, seed: int) -> None:
-    spec = SandboxSpec(mode, directory, properties=DEFAULT_TIMEOUTS, is_combined=mode is SandboxMode.KRAFT)
-    sandbox = Sandbox(spec, print, is_guarded=True)
-    try:
-        sandbox.up()
-        with Workload(sandbox, 60 * minutes, seed) as workload:
-            zookeeper = f" -z {sandbox.zookeeper}" if sandbox.zookeeper else ""
-            print(f"The workload runs for {minutes:g} minutes, or until Ctrl+C. In another terminal, try:")
-            print(f"  .venv/bin/ktui -b {sandbox.bootstrap_servers}{zookeeper}")
-            print(f"  .venv/bin/ktui sandbox fault kill broker-2 --data-dir {directory}", flush=True)
-            workload.wait()
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
+    with production_cluster(mode, directory) as sandbox, Workload(sandbox, 60 * minutes, seed) as workload:
+        print(f"The workload runs for {minutes:g} minutes, or until Ctrl+C. In another terminal, try:")
+        print("  .venv/bin/ktui", *connection_options(sandbox))
+        print("  .venv/bin/ktui sandbox fault kill broker-2 --data-dir", directory, flush=True)
+        workload.wait()
 
 
 def main() -> None:

@@ -75,18 +75,6 @@ class Workload:
         """Wait until the time is up or a client fails."""
         wait(self._clients, return_when=FIRST_EXCEPTION)
 
-    def delete(self) -> None:
-        """Delete the groups and topics, once the clients have stopped."""
-        admin, observer = AdminClient(self._settings({})), Librdkafka(self._servers)
-        wait(admin.delete_consumer_groups([group.name for group in GROUPS]).values())
-
-        def are_deleted() -> bool:
-            if left := observer.metadata().topics & {topic.name for topic in TOPICS}:
-                wait(admin.delete_topics(list(left)).values())
-            return not left
-
-        wait_until(are_deleted, SERVER_PATIENCE_S, "the workload's topics are deleted")
-
     def _settings(self, own: dict[str, Any]) -> dict[str, Any]:
         return {"bootstrap.servers": self._servers, "log_level": 0, **own}
 

@@ -1,0 +1,135 @@
+"""What ktui is for: the acceptance test of its core.
+
+An operator opens the console on an ordinary production cluster, with KRaft or ZooKeeper, in a small or a large
+terminal. Each test presses keys, reads the screen, and compares it with what an independent client sees.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator
+from uuid import uuid4
+
+import pytest
+
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import SandboxMode
+from tests.integration.command_bar import type_into_bar
+from tests.support.clients.independent import becomes_true
+from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.production.catalogue import CLICKS, ORDERS, TELEMETRY
+from tests.support.production.cluster import connection_options, production_cluster
+from tests.support.production.witness import Witness
+from tests.support.production.workload import Workload
+from tests.support.programs.terminal import Terminal, ktui
+
+pytestmark = [pytest.mark.integration, pytest.mark.both_kinds]
+
+
+def test_brokers_are_listed_and_the_controller_is_marked(console: Terminal, witness: Witness) -> None:
+    console.press("2")
+
+    def brokers() -> dict[int, str]:
+        return {int(broker): address for broker, address in find(console, r"(\d+) +(\S+:\d+) +up ")}
+
+    eventually(console, lambda: brokers() == witness.metadata().brokers)
+    eventually(console, lambda: find(console, r"◆ +(\d+) +\S+:\d+") == [str(witness.controller())])
+
+
+def test_each_partition_shows_its_leader_replicas_and_isr(console: Terminal, witness: Witness) -> None:
+    type_into_bar(console, ":", f"topic {TELEMETRY.name}")
+
+    def expected() -> list[tuple[str, ...]]:
+        return [
+            (str(index), str(each.leader), " ".join(map(str, each.replicas)), str(len(each.isr)))
+            for index, each in sorted(witness.topic(TELEMETRY.name).items())
+        ]
+
+    eventually(console, lambda: find(console, r"^▌? +(\d+) +(\d)\*? +(\d \d \d) +(\d)/3 ") == expected())
+
+
+def test_busy_topic_shows_its_rate_with_a_sparkline(console: Terminal, witness: Witness) -> None:
+    def is_right(row: str) -> bool:
+        shown = find(console, row)
+        return bool(shown) and float(shown[0]) == pytest.approx(witness.rate(CLICKS), rel=0.15)
+
+    sparkline = "[▁-█·]{7,}[▂-█]"
+    console.press("1")
+    eventually(console, lambda: is_right(rf"{CLICKS.name} +{sparkline} +(?:(?:new|×\d+) +)?(\d+)\b"))
+    console.press("3", "home")
+    eventually(console, lambda: is_right(rf"{CLICKS.name} .* ok +(\d+) +{sparkline}"))
+
+
+def test_tail_by_key_shows_the_newest_records_of_only_that_key(console: Terminal, witness: Witness) -> None:
+    key = "customer-1007"
+
+    def records() -> list[tuple[int, int, str]]:
+        rows = find(console, r"^▌? +[\d:.]{12} +(\d+) +([\d,]+) +(customer-\d+)")
+        return [(int(partition), int(offset.replace(",", "")), shown) for partition, offset, shown in rows]
+
+    def are_newest() -> bool:
+        written, shown = [(*position, key) for position in witness.positions(ORDERS, key)], records()
+        return shown == written[-max(5, len(shown)) :]
+
+    type_into_bar(console, ":", f"tail {ORDERS.name}")
+    eventually(console, records)
+    type_into_bar(console, "/", f"key={key}")
+    eventually(console, are_newest)
+
+
+def test_topic_is_created_and_deleted_by_keyboard(console: Terminal, witness: Witness) -> None:
+    name, others = f"prod.returns.{uuid4().hex[:8]}.v1", witness.metadata().topics
+    console.press("3", "n")
+    console.wait_for("Replication factor")
+    console.press(name, "tab", "4")
+    console.wait_for("> 4")
+    console.press("ctrl+s")
+    eventually(console, lambda: len(witness.topic(name)) == 4 and find(console, f"^{name}"))
+
+    console.press("ctrl+d")
+    console.wait_for("records will be lost")
+    console.type(name)
+    console.wait_for(f"> {name}")
+    console.press("enter")
+    console.wait_for(f"Deleted {name}")
+    eventually(console, lambda: not witness.topic(name))
+    assert others <= witness.metadata().topics
+
+
+def find(console: Terminal, pattern: str) -> list:
+    return re.findall(pattern, console.screen(), re.MULTILINE)
+
+
+def eventually(console: Terminal, condition: Callable[[], object]) -> None:
+    assert becomes_true(condition, SERVER_PATIENCE_S), console.screen()
+
+
+@pytest.fixture(
+    scope="module",
+    params=[
+        pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode
+    ],
+)
+def production(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
+    directory = tmp_path_factory.mktemp("production")
+    with production_cluster(request.param, directory) as sandbox, Workload(sandbox, seconds=1_800):
+        yield sandbox
+
+
+@pytest.fixture(scope="module")
+def witness(production: Sandbox) -> Witness:
+    return Witness(production)
+
+
+@pytest.fixture(scope="module")
+def consoles(production: Sandbox) -> Iterator[dict[str, Terminal]]:
+    """Open both terminals at once, so that their sparklines fill at the same time."""
+    command = ktui(*connection_options(production))
+    with Terminal(command, columns=80, rows=24) as small, Terminal(command, columns=160, rows=45) as large:
+        yield {"80x24": small, "160x45": large}
+
+
+@pytest.fixture(params=["80x24", "160x45"])
+def console(request: pytest.FixtureRequest, consoles: dict[str, Terminal]) -> Terminal:
+    consoles[request.param].wait_for("3/3 brokers")
+    return consoles[request.param]
