@@ -143,6 +143,8 @@ def _describe_reassignment(entry: TimelineEntry) -> str:
 def _describe_other_event(entry: TimelineEntry, detail: str) -> str:
     """Describe a controller, quorum, topic recreation, config, ACL, feature, data source or gap event."""
     match entry.kind:
+        case EventKind.CONTROLLER_MOVED if entry.before == entry.after:
+            return _append_detail(f"controller {_format_value(entry.after)} re-elected", detail)
         case EventKind.CONTROLLER_MOVED:
             return _append_detail(f"controller {_format_transition(entry)}", detail)
         case EventKind.QUORUM_LOST:

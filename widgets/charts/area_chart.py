@@ -12,7 +12,7 @@ from ktui.frozen import frozen
 from ktui.lower_bound import LowerBound
 from ktui.past_rate import PastEstimate, PastRate, of_same_kind
 from ktui.widgets.charts.chart_axes import _value_axis_labels, time_ticks, to_datetime, value_axis_ticks
-from ktui.widgets.charts.marks import ChartEvent, markers_between, overlay_markers, place_labels
+from ktui.widgets.charts.marks import ChartEvent, EventLabels, markers_between, overlay_markers, place_labels
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width
@@ -31,8 +31,11 @@ BRAILLE: Final = 0x2800
 _ZERO: Final = "_"
 _UNKNOWN: Final = {Glyphs.BLOCKS: "·", Glyphs.ASCII: "?"}
 _LOWER_BOUND: Final = {Glyphs.BLOCKS: "░", Glyphs.ASCII: "/"}
-_MAX_OUTLIERS: Final = 3
-_OUTLIER_FACTOR: Final = 4.0
+_SPIKE_SAMPLES: Final = 3
+"""The number of samples that may always be clipped. More may be, within both of the following limits."""
+_MAX_SPIKE_S: Final = 20.0
+_MAX_SPIKE_SHARE: Final = 0.2
+_OUTLIER_FACTOR: Final = 3.0
 _MIN_ORDINARY_SAMPLES: Final = 10
 
 
@@ -80,8 +83,6 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
         Tone.PAST if cell < cells - newest or isinstance(value, PastRate) else Tone.ACCENT
         for cell, value in enumerate(columns[::2])
     ]
-    marks = markers_between((*data.happened, *outliers), start, end, cells)
-    event_labels = place_labels(marks, cells, rows)
     first_at = start if data.is_fixed else next((at for at, value in data.points if value is not None), end)
     stacks = [
         " " * rows
@@ -89,12 +90,17 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
         else _stack(left, right, scale[-1], rows, glyphs)
         for cell, (left, right) in enumerate(zip(columns[::2], columns[1::2], strict=True))
     ]
+    drawn = list(map("".join, zip(*stacks, strict=True)))
+    marks, peaks = (markers_between(events, start, end, cells) for events in (data.happened, outliers))
+    # A label that would cover the curve goes on the time axis.
+    *event_labels, axis_labels = place_labels([*marks, *peaks], cells, height, [*drawn, ""])
     lines = []
-    for row, row_text in enumerate(map("".join, zip(*stacks, strict=True))):
+    for row, row_text in enumerate(drawn):
         label = TextRun(fit(labels.get(row, ""), label_width - 1, Align.RIGHT) + " ", Tone.MUTED)
         lines.append((label, *overlay_markers(row_text, tones, marks, event_labels[row])))
-    ticks = _time_axis(start, end, cells, data.zone)
-    return (*lines, (TextRun(" " * label_width + ticks, Tone.MUTED),))
+    ticks = _time_axis(start, end, cells, data.zone, axis_labels)
+    axis = overlay_markers(ticks, [Tone.MUTED] * cells, (), axis_labels)
+    return (*lines, (TextRun(" " * label_width, Tone.MUTED), *axis))
 
 
 def _clip_outliers(data: AreaData) -> tuple[float, tuple[ChartEvent, ...]]:
@@ -104,8 +110,12 @@ def _clip_outliers(data: AreaData) -> tuple[float, tuple[ChartEvent, ...]]:
     """
     ranked = sorted(((float(value), at) for at, value in data.points if value), reverse=True)
     peak, peak_at = ranked[0] if ranked else (0.0, 0.0)
-    if not data.is_fixed and len(ranked) >= _MAX_OUTLIERS + _MIN_ORDINARY_SAMPLES:
-        ordinary = ranked[_MAX_OUTLIERS][0]
+    if not data.is_fixed and len(ranked) >= _SPIKE_SAMPLES + _MIN_ORDINARY_SAMPLES:
+        step_s = max(1.0, (data.points[-1][0] - data.points[0][0]) / len(data.points))
+        clipped = max(_SPIKE_SAMPLES, int(min(_MAX_SPIKE_S / step_s, _MAX_SPIKE_SHARE * len(ranked))))
+        # A rise that still lasts may be the new level.
+        current = min(value or 0.0 for _, value in data.points[-_SPIKE_SAMPLES - 1 :])
+        ordinary = max(ranked[clipped][0], current)
         if peak > _OUTLIER_FACTOR * ordinary:
             return ordinary, (ChartEvent(peak_at - 0.5, f"▲{data.number(peak)}", Tone.KEY),)
     return peak, ()
@@ -175,12 +185,16 @@ def _cell_character(left: int, right: int, glyphs: Glyphs) -> str:
     return chr(BRAILLE + _LEFT[left] + _RIGHT[right]) if left or right else " "
 
 
-def _time_axis(start: float, end: float, cells: int, zone: tzinfo | None) -> str:
-    """Return the time axis: labels under their ticks, and the exact end time on the right."""
+def _time_axis(start: float, end: float, cells: int, zone: tzinfo | None, events: EventLabels) -> str:
+    """Return the time axis: labels under their ticks and the exact end time on the right, with room for `events`."""
+
+    def is_free(column: int, text: str) -> bool:
+        return all(column + len(text) < at or at + len(event.words) < column for at, event in events)
+
     last = f"{to_datetime(end, zone):%H:%M:%S}"
-    line = ""
+    line, last_column = "", cells - len(last)
     for tick in time_ticks(start, end, cells // CELLS_PER_TIME, zone=zone):
         column = int((tick.at - start) / (end - start) * cells)
-        if len(line) <= column and column + len(tick.label) + 2 <= cells - len(last):
+        if len(line) <= column <= last_column - len(tick.label) - 2 and is_free(column, tick.label):
             line = line.ljust(column) + tick.label
-    return line.ljust(cells - len(last)) + last
+    return line.ljust(last_column) + last if is_free(last_column, last) else line.ljust(cells)

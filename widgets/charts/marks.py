@@ -44,10 +44,13 @@ def markers_between(
     ]
 
 
-def place_labels(marks: Sequence[EventMarker], count: int, rows: int) -> list[EventLabels]:
+def place_labels(
+    marks: Sequence[EventMarker], count: int, rows: int, drawn: Sequence[str] = ()
+) -> list[EventLabels]:
     """Position event labels in `rows` rows of `count` cells, preferring the newest if not all fit.
 
-    Each label goes beside its marker, and covers another marker only if no other position is free.
+    Each label goes beside its marker, and covers another marker only if no other position is free. If the rows
+    are already `drawn`, labels go only where they are blank.
     """
     placed: list[EventLabels] = [[] for _ in range(rows)]
     for column, event in reversed(marks):
@@ -58,6 +61,7 @@ def place_labels(marks: Sequence[EventMarker], count: int, rows: int) -> list[Ev
             for row, labels in enumerate(placed)
             for start in starts
             if 0 <= start <= count - size
+            and not (drawn and drawn[row][start : start + size].strip())
             and all(
                 start > other_start + len(other.words) or other_start > start + size
                 for other_start, other in labels
