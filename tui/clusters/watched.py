@@ -9,7 +9,6 @@ import time
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
-from itertools import islice
 from typing import Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -20,9 +19,10 @@ from ktui.adapters.common.errors import (
     PromptRequiredError,
     WrongClusterError,
 )
+from ktui.adapters.groups._first_read import unread_groups
 from ktui.adapters.groups.poller import IDLE_STEP_S
 from ktui.adapters.groups.schedule import MAX_CYCLE_S, MIN_CYCLE_S
-from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
+from ktui.adapters.groups.snapshot import NO_INTEREST
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.feed import Feed
@@ -54,8 +54,6 @@ PERIOD_S: Final = 10.0
 CONNECTORS_PACE: Final = 5.0
 GROUP_CYCLE_PER_CLUSTER_S: Final = 3.0
 """The length of a group poll cycle for each cluster in the list. Reading groups is most of the list's cost."""
-INITIAL_GROUPS: Final = 200
-"""The number of groups that are read during the initial poll. The others are read in rotation."""
 FIRST_RESPONSE_TIMEOUT_S: Final = 3.0
 """The time after which a cluster is shown as not responding, long before its requests time out."""
 HISTORY_MINUTES: Final = 60
@@ -267,7 +265,7 @@ class WatchedCluster:
             return
         self._first_response_at = self._first_response_at or now
         is_over = not summary.is_answering or now - self._first_response_at > INITIAL_POLL_S
-        wanted = NO_INTEREST if is_over else _pending_groups(state.groups)
+        wanted = NO_INTEREST if is_over else unread_groups(state.groups)
         if wanted != self._wanted:
             self._wanted = wanted
             feed.look_at_groups(wanted)
@@ -351,14 +349,6 @@ def _set_group_cycle(cluster: LiveCluster, cycle_s: float) -> None:
     """Set the minimum duration of one poll cycle over the cluster's groups."""
     cluster.groups.rounds.least_s = cycle_s
     cluster.groups.idle_step_s = IDLE_STEP_S * cycle_s / MIN_CYCLE_S
-
-
-def _pending_groups(groups: GroupsSnapshot) -> GroupInterest:
-    """Return what the initial poll still needs: the group list, or any of the first groups not yet read."""
-    if not groups.is_listed:
-        return GroupInterest(has_list=True)
-    first = islice(groups.by_name, INITIAL_GROUPS)
-    return GroupInterest(groups=frozenset(name for name in first if name not in groups.details))
 
 
 def _evaluate_health(summary: ClusterSummary, feed: Feed) -> ClusterSummary:

@@ -1,0 +1,19 @@
+"""Reads the groups once for a screen that summarises them, instead of waiting for the background rotation."""
+
+from __future__ import annotations
+
+from itertools import islice
+from typing import Final
+
+from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
+
+_MAX_GROUPS: Final = 200
+"""The number of groups that are read at once. The others are read in rotation."""
+
+
+def unread_groups(groups: GroupsSnapshot) -> GroupInterest:
+    """Return what is still missing: the group list, or any of the first groups not yet read."""
+    if not groups.is_listed:
+        return GroupInterest(has_list=True)
+    first = islice(groups.by_name, _MAX_GROUPS)
+    return GroupInterest(groups=frozenset(name for name in first if name not in groups.details))
