@@ -1,20 +1,17 @@
-"""Rank topics by their mean rate over the last 30 seconds, so that one quiet second does not reorder them."""
+"""Rank topics by their current rate, and compare it with their earlier rate."""
 
 from __future__ import annotations
 
-from array import array
-from collections.abc import Generator, Iterator, Sequence
+from collections.abc import Generator, Sequence
 from heapq import nlargest
-from math import nan
 from typing import Final, NamedTuple
 
-from ktui.adapters.rates.frames import SLOTS_PER_STEP, RateFrame, packed_mean, unpack_rate
+from ktui.adapters.rates.frames import RateFrame, packed_mean, unpack_rate
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.lower_bound import LowerBound
 
 RECENT_S: Final = 30
-MAX_UNKNOWN_S: Final = 10
-"""The time without a known rate after which a topic, such as an offline one, is no longer ranked."""
+"""The time that the earlier rate leaves out, and for which a topic that has stopped is still listed."""
 _SAMPLE_STRIDE: Final = 10
 _TOPICS_PER_STEP: Final = 250
 
@@ -24,28 +21,30 @@ class BusyTopic(NamedTuple):
 
     name: str
     per_s: float
-    """The mean rate over the last 30 seconds, which determines the ranking. It may be a `LowerBound`."""
+    """The rate that every screen shows, which determines the ranking. It may be a `LowerBound`."""
     before: float | None
     """The mean rate over the preceding minutes, or None if unknown."""
 
 
 def busiest_topics(rates: RatesSnapshot, count: int) -> Generator[None, None, tuple[BusyTopic, ...]]:
     """Return up to `count` topics, busiest first, yielding to the event loop. Idle topics are omitted."""
+    current, slots = rates.with_lower_bounds, rates.topics.slots
     frames = rates.topics.tiers[0]
-    recent, earlier = frames[-RECENT_S:], frames[:-RECENT_S]
-    means = array("f")
-    for start in range(0, max((len(frame.values) for frame in recent), default=0), SLOTS_PER_STEP):
-        means.extend(_chunk_means(recent, start))
-        yield
-    ranked = (
-        (unpack_rate(means[slot]) or 0.0, name)
-        for name, slot in rates.topics.slots.items()
-        if slot < len(means)
+    names = dict.fromkeys(rates.busiest(count))
+    yield
+    # A topic that has just stopped is worth seeing, so it follows the active ones.
+    if len(names) < count:
+        recent = frames[-RECENT_S:]
+        for number, (name, slot) in enumerate(slots.items(), 1):
+            if rates.per_s(name) == 0 and _slot_mean(recent, slot):
+                names[name] = None
+            if number % _TOPICS_PER_STEP == 0:
+                yield
+    earlier = frames[:-RECENT_S]
+    return tuple(
+        BusyTopic(name, current.per_s(name) or 0.0, _slot_mean(earlier, slots[name]))
+        for name in list(names)[:count]
     )
-    candidates = nlargest(2 * count, (pair for pair in ranked if pair[0] > 0))
-    slots = rates.topics.slots
-    known = [pair for pair in candidates if _slot_mean(recent[-MAX_UNKNOWN_S:], slots[pair[1]]) is not None]
-    return tuple(BusyTopic(name, mean, _slot_mean(earlier, slots[name])) for mean, name in known[:count])
 
 
 def unmeasured_topics(rates: RatesSnapshot, count: int) -> Generator[None, None, tuple[BusyTopic, ...]]:
@@ -65,14 +64,6 @@ def unmeasured_topics(rates: RatesSnapshot, count: int) -> Generator[None, None,
         if number % _TOPICS_PER_STEP == 0:
             yield
     return tuple(BusyTopic(name, LowerBound(0), before) for before, name in nlargest(count, found))
-
-
-def _chunk_means(frames: Sequence[RateFrame], start: int) -> Iterator[float]:
-    """Return the mean across `frames` of each slot in the chunk that begins at `start`."""
-    columns = [frame.values[start : start + SLOTS_PER_STEP] for frame in frames]
-    size = max(map(len, columns))
-    padded = (column + array("f", [nan]) * (size - len(column)) for column in columns)
-    return map(packed_mean, zip(*padded, strict=True))
 
 
 def _slot_mean(frames: Sequence[RateFrame], slot: int) -> float | None:

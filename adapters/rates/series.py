@@ -63,6 +63,10 @@ class KeyedSeries(Generic[K]):
     def keys(self) -> Collection[K]:
         return self._slots.keys()
 
+    @property
+    def _shows_traffic(self) -> bool:
+        return any(map(unpack_rate, self._shown))
+
     def slot(self, key: K) -> int:
         """Return the slot of a key, allocating one if necessary."""
         slot = self._slots.get(key)

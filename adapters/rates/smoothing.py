@@ -1,29 +1,29 @@
-"""Smooth the rate shown beside a sparkline, so that it is stable but follows a sudden change immediately."""
+"""Smooth the rate shown beside a sparkline, so that it is steady while the traffic is, but follows a real change."""
 
 from __future__ import annotations
 
+from array import array
 from typing import Final
 
+from ktui.adapters.rates._level_shifts import ShiftDetector
 from ktui.adapters.rates.frames import pack_lower_bound
 from ktui.aliases import method_aliases
 
-WINDOW_S: Final = 5.0
-STEP_RATIO: Final = 0.5
-"""The fraction of the mean by which a sample must differ to restart the mean."""
-NOISE_RECORDS: Final = 2.0
-"""A difference of up to this many records is counting noise, unless the mean has just restarted."""
+WINDOW_S: Final = 60.0
 _SLACK_S: Final = 0.5
 
 
 @method_aliases(forget="reset")
 class SmoothedRate:
-    """A five-second moving average of a rate that restarts when a sample differs from it by more than half."""
+    """The mean of a rate over the last minute, or since the rate last shifted to another level."""
 
-    __slots__ = ("_is_partial", "_samples", "_seconds", "value")
+    __slots__ = ("_is_partial", "_records", "_shifts", "_times", "value")
 
     def __init__(self) -> None:
-        self._samples: list[tuple[float, float]] = []
-        self._seconds = 0.0
+        # Running totals at the start of the window and after each sample. Their differences are exactly zero when idle.
+        self._times = array("d", [0.0])
+        self._records = array("d", [0.0])
+        self._shifts: ShiftDetector | None = None
         self._is_partial = False
         self.value: float | None = None
 
@@ -40,21 +40,24 @@ class SmoothedRate:
         if is_partial != self._is_partial:  # Complete rates and lower bounds are never averaged together.
             self.reset()
             self._is_partial = is_partial
-        mean = self.value
+        times, records, mean = self._times, self._records, self.value
+        began = times[-1]
+        mean_s = began - times[0]
+        if mean == rate == 0 and mean_s >= WINDOW_S - seconds:  # Most topics are idle.
+            self._shifts = None
+            return 0.0
+        now, total = began + seconds, records[-1] + rate * seconds
+        if now <= began:
+            return rate if mean is None else mean
+        times.append(now)
+        records.append(total)
         if mean is not None:
-            difference = abs(rate - mean)
-            is_noise = difference * seconds <= NOISE_RECORDS and len(self._samples) > 1
-            if difference > mean * STEP_RATIO and not is_noise:
-                self._samples.clear()
-                self._seconds = 0.0
-        self._samples.append((rate, seconds))
-        self._seconds += seconds
-        while self._seconds > WINDOW_S + _SLACK_S and len(self._samples) > 1:
-            self._seconds -= self._samples.pop(0)[1]
-        total = 0.0
-        for sample, duration in self._samples:
-            total += sample * duration
-        self.value = total / self._seconds
+            self._shifts = self._shifts or ShiftDetector()
+            if kept := self._shifts.add(rate, seconds, now, mean, mean_s):
+                del times[: -kept - 1], records[: -kept - 1]
+        while now - times[0] > WINDOW_S + _SLACK_S and len(times) > 2:
+            del times[0], records[0]
+        self.value = (total - records[0]) / (now - times[0])
         return self.value
 
     def add_lower_bound(self, rate: float, seconds: float) -> None:
@@ -66,6 +69,6 @@ class SmoothedRate:
 
     def reset(self) -> None:
         """Discard all samples, so that the value is unknown."""
-        self._samples.clear()
-        self._seconds = 0.0
-        self.value = None
+        if self.value is not None:
+            del self._times[:-1], self._records[:-1]
+            self._shifts = self.value = None

@@ -11,6 +11,7 @@ from heapq import nlargest
 from math import inf
 from typing import Final, NamedTuple
 
+from ktui.adapters.rates._level_shifts import is_plainly_steady
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.exact import BrokerRates
 from ktui.adapters.rates.frames import TIERS, RateFrame, unpack_rate
@@ -19,11 +20,10 @@ from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.past.model import BACKFILL_MS, PastTraffic
 from ktui.adapters.rates.series import SeriesSnapshot
 from ktui.adapters.rates.sleep import MIN_DRIFT_S
-from ktui.adapters.rates.smoothing import SmoothedRate
+from ktui.adapters.rates.smoothing import WINDOW_S, SmoothedRate
 from ktui.lower_bound import derived_from
 
-SMOOTHING_FRAMES: Final = 10
-"""The frames read to smooth a partition's rate. The oldest lie outside the window and only reveal a sudden change."""
+SMOOTHING_FRAMES: Final = round(WINDOW_S / TIERS[0].step_s)
 CACHED_BUSIEST: Final = 100
 """The number of busiest topics that are cached after the first query."""
 
@@ -87,6 +87,11 @@ class RatesSnapshot:
     _has_lower_bounds: bool = field(default=False, init=False, repr=False)
 
     @cached_property
+    def _partition_rates(self) -> dict[tuple[str, int], float | None]:
+        """Return the cache of partition rates, which are smoothed only on demand."""
+        return {}
+
+    @cached_property
     def with_lower_bounds(self) -> RatesSnapshot:
         """Return a view in which a partly measured rate is a `LowerBound` instead of None.
 
@@ -109,10 +114,12 @@ class RatesSnapshot:
     def per_s(self, key: RateKey) -> float | None:
         """Return the message rate of a topic, partition, broker or the cluster, or None if it is unknown.
 
-        The rate is a five-second average that restarts on a sudden change.
+        The rate is the mean of the last minute, or since it last shifted to another level.
         """
         if isinstance(key, tuple):
-            return self._partition_rate(*key)
+            if key not in self._partition_rates:
+                self._partition_rates[key] = self._partition_rate(*key)
+            return self._partition_rates[key]
         if isinstance(key, str):
             rate = self.topics.measured_rate(key) if self._has_lower_bounds else self.topics.current_rate(key)
             return 0.0 if rate is None and key in self.quiet else rate
@@ -193,6 +200,7 @@ class RatesSnapshot:
             and self.partitions.keys() == other.partitions.keys()
             and not any(any(frame.values) for frame in self.topics.tiers[0][-frames:])
             and self.totals.shown.tobytes() == other.totals.shown.tobytes()
+            and self.topics.shown.tobytes() == other.topics.shown.tobytes()
             and self.unmeasured == other.unmeasured
             and self.past is other.past
             and (self.past is None or other.at - frames > self.past.end_ms / 1000)
@@ -264,14 +272,15 @@ class RatesSnapshot:
 
     def _partition_rate(self, topic: str, index: int) -> float | None:
         """Return a partition's smoothed message rate, or None if its latest rate is unknown."""
-        smoothed = SmoothedRate()
         frames = self.partitions.get(topic, ())[-SMOOTHING_FRAMES:]
         if not frames or frames[-1].value(index) is None:
             return None
-        for frame in frames:
-            value = frame.value(index)
-            if value is not None:
-                smoothed.add(value, 1.0)
+        rates = [rate for frame in frames if index < len(frame.values) and (rate := frame.values[index]) >= 0]
+        if is_plainly_steady(rates):
+            return sum(rates) / len(rates)
+        smoothed = SmoothedRate()
+        for rate in rates:
+            smoothed.add(rate, 1.0)
         return smoothed.value
 
     def _exact_bytes_in(self, key: str | int | ClusterKey) -> float | None:

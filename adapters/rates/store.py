@@ -113,6 +113,13 @@ class RateStore:
             if number % TOPICS_PER_STEP == 0:
                 yield
 
+    @property
+    def _shows_traffic(self) -> bool:
+        """Return whether any smoothed rate has yet to fall to zero."""
+        return any(
+            each._shows_traffic for each in (self.totals.slots, self._application_totals.slots, self.topics)
+        )
+
     def repeat(self, at: float, clock: float) -> Steps[None]:
         """Repeat the previous frame for a tick without traffic, yielding to the event loop.
 

@@ -35,7 +35,7 @@ RESPONSE_WAIT_S: Final = 0.7
 HOT_BUDGET_SHARE: Final = 0.8
 """The fraction of the traffic budget that visible and active topics may use."""
 SETTLED_TICKS: Final = 8
-"""The number of ticks without traffic after which all rates are zero, so that the last frame can be repeated."""
+"""The number of ticks without traffic after which the last frame is repeated, once all rates are zero."""
 CLEANUP_INTERVAL_S: Final = 10.0
 EARLY_SIZE_TICKS: Final = (3, 13)
 """The ticks at which log sizes are refreshed, so that mean record sizes are known soon after startup."""
@@ -323,8 +323,8 @@ class RatesPoller(Poller):
         self._responding, self._idle_ticks = brokers, self._idle_ticks + 1 if is_still else 0
         if self._idle_ticks <= SETTLED_TICKS:
             return False
-        return self._repeated_ticks > 0 or not any(
-            track.activity.moving for track in self.hot.tracks.values()
+        return self._repeated_ticks > 0 or not (
+            self.store._shows_traffic or any(track.activity.moving for track in self.hot.tracks.values())
         )
 
     def _catch_up_trackers(self, clock: float) -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from ktui.adapters.rates.busiest import RECENT_S, busiest_topics
 from ktui.tui.lists.slices import run_steps_sync
 from tests.adapters.rates.samples import Cluster, topic
@@ -17,7 +19,7 @@ def test_topic_ranks_as_the_busiest_within_ten_seconds_of_a_traffic_surge() -> N
         first = [each.name for each in run_steps_sync(busiest_topics(cluster.view, 1))]
         assert first == (["calm"] if second < 60 else ["busy"]) or second in (0, *range(60, 70))
     (most,) = run_steps_sync(busiest_topics(cluster.view, 1))
-    assert round(most.per_s) == 333
+    assert most.per_s == cluster.view.per_s("busy") == pytest.approx(333, rel=0.05)
     assert most.before is not None
     assert most.before < most.per_s / 2
 
@@ -37,4 +39,14 @@ def test_topic_is_dropped_from_the_busiest_topics_after_its_rate_becomes_unknown
     for second in range(1, 30):
         cluster.tick({"gone": [second * 500 if second < 15 else None], "here": [second * 5]})
         names = [each.name for each in run_steps_sync(busiest_topics(cluster.view, 5))]
-        assert second < 3 or names == (["gone", "here"] if second < 25 else ["here"]) or second in (24, 25)
+        assert second < 3 or names == (["gone", "here"] if second < 16 else ["here"])
+
+
+def test_topic_that_stops_is_listed_last_with_a_rate_of_zero_for_a_while() -> None:
+    cluster = Cluster(topic("stops"), topic("stays"))
+    listed = {}
+    for second in range(100):
+        cluster.tick({"stops": [500 * min(second, 60)], "stays": [5 * second]})
+        listed[second] = run_steps_sync(busiest_topics(cluster.view, 5))
+    assert listed[62] == listed[70] == (("stays", 5, 5), ("stops", 0, 500))
+    assert listed[99] == (("stays", 5, 5),)

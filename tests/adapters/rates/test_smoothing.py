@@ -12,9 +12,10 @@ def shown(*rates: float) -> SmoothedRate:
     return made
 
 
-def test_the_smoothed_rate_is_the_mean_of_the_last_five_seconds() -> None:
+def test_the_smoothed_rate_is_the_mean_of_the_last_minute() -> None:
     assert shown(100, 110, 90, 105, 95).value == 100
-    assert shown(70, 100, 100, 100, 100, 100).value == 100
+    assert shown(106, *[100] * 59).value == 100.1
+    assert shown(106, *[100] * 60).value == 100
 
 
 @pytest.mark.parametrize(
@@ -22,13 +23,13 @@ def test_the_smoothed_rate_is_the_mean_of_the_last_five_seconds() -> None:
     [(10, 0), (1000, 0), (1000, 2000), (1000, 400), (0, 10), (0, 20_000), (20_000, 9_000)],
 )
 def test_smoothed_rate_jumps_to_the_new_rate_after_a_large_change(before: float, after: float) -> None:
-    assert shown(*[before] * 9, after).value == after
+    assert shown(*[before] * 9, after, after).value == after
     between = before + 0.6 * (after - before)
-    assert shown(*[before] * 9, between, after).value == pytest.approx(after, rel=0.35, abs=0.1)
+    assert shown(*[before] * 9, between, after, after).value == after
 
 
-def test_small_rate_change_is_averaged_into_the_smoothed_rate() -> None:
-    assert shown(*[1000] * 9, 1400).value == 1080
+def test_one_unusual_sample_is_averaged_into_the_smoothed_rate() -> None:
+    assert shown(*[1000] * 9, 1400).value == 1040
 
 
 def test_smoothed_rate_stays_steady_if_samples_vary_by_a_record_or_two() -> None:
@@ -38,8 +39,27 @@ def test_smoothed_rate_stays_steady_if_samples_vary_by_a_record_or_two() -> None
 
 
 @pytest.mark.parametrize("last", [0.5, 1, 3, 5, 8])
-def test_smoothed_rate_drops_to_zero_after_the_first_full_second_without_records(last: float) -> None:
-    assert shown(*[10] * 9, last, 0).value == 0
+def test_smoothed_rate_drops_to_zero_after_two_full_seconds_without_records(last: float) -> None:
+    assert shown(*[10] * 30, last, 0, 0).value == 0
+
+
+def test_single_spike_neither_lingers_nor_hides_a_later_stop() -> None:
+    spiked = (*[100] * 60, 50_000, 100, 100)
+    assert shown(*spiked).value == 100
+    assert shown(*spiked, *[100] * 10, 0, 0).value == 0
+
+
+def test_one_stalled_second_does_not_restart_the_mean() -> None:
+    assert shown(*[100] * 58, 0, 200).value == 100
+
+
+def test_bursts_that_last_several_seconds_are_learnt() -> None:
+    rates = ([0] * 12 + [500] * 3) * 10
+    assert all(70 <= shown(*rates[:end]).value <= 130 for end in range(60, len(rates)))
+
+
+def test_old_bursts_are_forgotten() -> None:
+    assert shown(*([100] * 9 + [5_000]) * 5, *[100] * 220, 0, 0).value == 0
 
 
 def test_smoothed_rate_weights_samples_by_duration() -> None:

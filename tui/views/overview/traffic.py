@@ -168,7 +168,7 @@ def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     shown = tuple(PanelRow(line, RowLink(Location(ScreenName.TOPIC, name))) for name, line in lines.items())[
         :rows
     ]
-    notes = (TextRun(f"msg/s (30s){'before':>{_NUMBER_WIDTH}}", Tone.MUTED),)
+    notes = (TextRun(f"msg/s{'before':>{_NUMBER_WIDTH}}", Tone.MUTED),)
     return Panel((TextRun("Busiest topics", Tone.TITLE),), notes, shown)
 
 

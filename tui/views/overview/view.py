@@ -132,7 +132,8 @@ class OverviewView(View):
         busiest = yield from busiest_topics(rates, MAX_LISTED_TOPICS)
         unmeasured = yield from unmeasured_topics(rates, MAX_LISTED_TOPICS)
         by_name = {busy.name: busy for busy in (*busiest, *unmeasured)}
-        ranked = sorted(by_name.values(), key=lambda busy: -(busy.per_s or busy.before or 0.0))
+        usual = {busy.name: busy.before for busy in unmeasured}
+        ranked = sorted(by_name.values(), key=lambda busy: -(busy.per_s or usual.get(busy.name) or 0.0))
         self._busiest = tuple(busy for busy in ranked if not is_internal(snapshot.topics, busy.name))
         self._curve = message_rate_history(rates, self._curve)
 

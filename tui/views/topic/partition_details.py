@@ -10,6 +10,7 @@ from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates._long_means import partition_share
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
@@ -92,10 +93,11 @@ def _labelled(label: str, runs: Sequence[TextRun]) -> Line:
 
 def _describe_traffic(rates: RatesSnapshot, topic: str, index: int) -> str:
     """Describe the partition's rate, and its share if the rate of the whole topic is known."""
-    own, total = rates.per_s((topic, index)), rates.per_s(topic)
+    own = rates.per_s((topic, index))
     if own is None:
         return ""
-    share = f", {min(1.0, own / total):.0%} of the topic" if total else ""
+    fraction = None if rates.per_s(topic) is None else partition_share(rates, topic, index)
+    share = "" if fraction is None else f", {fraction:.0%} of the topic"
     return f"  {rate(own)} msg/s{share}"
 
 

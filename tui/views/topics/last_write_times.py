@@ -13,6 +13,8 @@ from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import TextRun, Tone
 
 NOW: Final = "now"
+_WITHIN_WINDOW: Final = "<1m ago"
+"""All that a rate below one record per second proves."""
 NO_RECORD: Final = "no records"
 
 
@@ -28,7 +30,7 @@ class LastWrites:
     def cell(self, topic: str, rate: float | None) -> TextRun:
         """Format a topic's last write time, or `now` if it currently has traffic."""
         if rate:
-            return time_cell(NOW, self.now, Tone.NORMAL)
+            return time_cell(NOW if rate >= 1 else _WITHIN_WINDOW, self.now, Tone.NORMAL)
         if topic not in self.at_ms:
             return TextRun(UNKNOWN, Tone.MUTED)
         at = self.at_ms[topic]

@@ -13,7 +13,7 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.problems.model import ProblemKind, ProblemSubject, problem_key
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui.adapters.rates.keys import BytesRate
+from ktui.adapters.rates._long_means import bytes_per_day
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -215,9 +215,10 @@ class TopicRows(NamedRows):
 
 def topic_row(topic: Topic, look: TopicRowContext) -> Row:
     """Build the table row for one topic."""
+    shown_rates = look.rates.ordered_by or look.rates.rates
     bytes_on_disk, bytes_in = (
         look.sizes.get(topic.name),
-        (look.rates.ordered_by or look.rates.rates).with_lower_bounds.bytes_per_s(topic.name),
+        shown_rates.with_lower_bounds.bytes_per_s(topic.name),
     )
     partitions, replication_factor, min_isr, retention_cell = _fixed_cells(topic)
     health = topic_state_text(topic, look.stalls)
@@ -234,7 +235,7 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
         look.rates.cell(topic.name),
         bytes_cell(bytes_in),
         TextRun(look.size_unknown, value=None) if bytes_on_disk is None else size_cell(bytes_on_disk),
-        _daily_growth_cell(bytes_in),
+        _daily_growth_cell(bytes_per_day(shown_rates, topic.name)),
         retention_cell,
         look.written.cell(topic.name, look.rates.rates.with_lower_bounds.per_s(topic.name)),
         look.readers.cell(topic),
@@ -242,12 +243,11 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
     return Row(topic.name, cells, marked=topic.name in look.marks)
 
 
-def _daily_growth_cell(bytes_in: BytesRate | None) -> TextRun:
-    """Format the bytes written per day at the current rate, before retention and compaction."""
-    if bytes_in is None or not bytes_in.per_s:
-        return TextRun(UNKNOWN if bytes_in is None else "0", Tone.MUTED)
-    per_day = round(bytes_in.per_s * 86_400)
-    return TextRun(f"+{size(per_day)}", value=per_day)
+def _daily_growth_cell(per_day: float | None) -> TextRun:
+    """Format the bytes written per day, before retention and compaction."""
+    if not per_day:
+        return TextRun(UNKNOWN if per_day is None else "0", Tone.MUTED)
+    return TextRun(f"+{size(round(per_day))}", value=round(per_day))
 
 
 @lru_cache(maxsize=1_024)
@@ -314,6 +314,10 @@ def sort_key(
         bytes_in = of_now.with_lower_bounds.bytes_per_s(topic.name)
         return None if bytes_in is None else -round(1_000 * bytes_in.per_s)
 
+    def by_growth(topic: Topic) -> int | None:
+        per_day = bytes_per_day(of_now, topic.name)
+        return None if per_day is None else -round(per_day)
+
     orders: dict[str, SortKey] = {
         "partitions": lambda topic: -topic.partition_count,
         "rf": lambda topic: topic.replication_factor,
@@ -321,7 +325,7 @@ def sort_key(
         "health": health_sort_key,
         "size": lambda topic: -sizes[topic.name] if topic.name in sizes else None,
         "bytes": by_bytes,
-        "day": by_bytes,
+        "day": by_growth,
         "kept": _longest_retention_key,
         LAST_WRITE_COLUMN: lambda topic: written.newest_first_rank(
             topic.name, of_now.with_lower_bounds.per_s(topic.name)

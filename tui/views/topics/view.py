@@ -11,6 +11,9 @@ from textual import on
 from ktui.adapters.cluster._partition_states import has_problem, lasting_stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import Steps
+from ktui.adapters.groups._first_read import unread_groups
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
+from ktui.adapters.rates._long_means import has_traffic_left_window
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui._subject import Kind, Subject, subject_of
@@ -162,8 +165,15 @@ class TopicsView(DetailedTableView):
         if self._update_preview_topic():
             self._newest.keep_fresh()
 
+    def wanted_groups(self) -> GroupInterest:
+        """Request each group once, after the topics have loaded. The background rotation keeps it up to date."""
+        groups = self.state.groups
+        return unread_groups(groups) if self.state.snapshot.is_loaded and not groups.faults else NO_INTEREST
+
     def _shows_same_rates(self, before: RatesSnapshot) -> bool:
         """Ignore traffic that has left the sparklines. `tick` moves the chart in the details."""
+        if "day" in self.table.shown_columns and has_traffic_left_window(before, self.state.rates):
+            return False
         return self.state.rates._is_like_within(before, self.spark_width + 1)
 
     def _update_preview_topic(self) -> bool:
@@ -269,7 +279,8 @@ class TopicsView(DetailedTableView):
             "day": rates.record_sizes,
             rows.LAST_WRITE_COLUMN: written.at_ms,
         }
-        cache_key = (self.sort, self._selector_key, rates.revision > 0, len(known.get(column, ())))
+        has_rates = (rates.revision > 0, bool(rates.topics.slots))  # The first rates take two samples.
+        cache_key = (self.sort, self._selector_key, has_rates, len(known.get(column, ())))
         return (yield from self._order.order(cache_key, topics, revision, sort))
 
     def show_location(self, place: Location) -> None:

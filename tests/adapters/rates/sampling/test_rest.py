@@ -9,6 +9,7 @@ from functools import partial
 import pytest
 
 from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates import smoothing
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.sampling import idle_poller as quiet
 from ktui.adapters.rates.sampling import offsets_channel
@@ -68,6 +69,9 @@ async def test_rate_calculation_pauses_on_an_idle_cluster_until_new_records_arri
         assert view.spark("a", 2) == (0, pytest.approx(10 / (reported[-1] - reported[-2]), rel=1e-3))
         assert view.spark("b", 2) == (0, 0)
         assert [change.topic for change in view.began] == []
+        assert view.per_s("a") > 0
+        monkeypatch.setattr(smoothing, "WINDOW_S", 0.0)  # These ticks take far less than a second.
+        monkeypatch.setattr(smoothing, "_SLACK_S", 0.0)
         for _ in range(20 * SETTLED_TICKS):
             await cluster.tick()
             if cluster.rates._repeated_ticks:
@@ -76,6 +80,14 @@ async def test_rate_calculation_pauses_on_an_idle_cluster_until_new_records_arri
         for _ in range(MAX_MISSED_SAMPLES):
             view = await cluster.tick()
         assert (view.per_s("a"), view.per_s("b")) == (0, None)
+
+
+async def test_rate_calculation_continues_until_the_last_record_has_left_the_mean() -> None:
+    async with watched(topic("a", (1,))) as cluster:
+        for tick in range(5 * SETTLED_TICKS):
+            cluster.leaders.offsets = {("a", 0): int(tick > 2)}
+            view = await cluster.tick()
+        assert (await cluster.tick()).per_s("a") < view.per_s("a")
 
 
 async def test_rate_sampling_backs_off_after_repeated_failures_to_reach_a_leader(
