@@ -35,6 +35,8 @@ from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.adapters.recordings.first_release import FIRST_RELEASE
 from tests.adapters.timeline import scripted_cluster
+from tests.support.production.catalogue import ORDERS
+from tests.tui import production_builders as simulated
 from tests.tui.builders import (
     NOW,
     SETTINGS,
@@ -169,6 +171,27 @@ def _recorded(file: Path, after_s: float) -> State:
         player.timeline(),
         now=player.at,
         sizes=((80, 24), (120, 40), (160, 45)),
+    )
+
+
+def production() -> State:
+    """Return the production-like workload on an ordinary day."""
+    places = (
+        *_without(ScreenName.EVENTS, ScreenName.QUORUM),
+        Location(ScreenName.TAIL),
+        Location(ScreenName.TOPIC, ORDERS.name),
+    )
+    return State(
+        simulated.snapshot(), places, simulated.rates(), simulated.groups(), sizes=((80, 24), (160, 45))
+    )
+
+
+def production_broker_down() -> State:
+    return replace(
+        production(),
+        snapshot=without_broker_2(simulated.snapshot()),
+        rates=simulated.rates(loses_broker_2=True),
+        places=_without(ScreenName.GROUPS, ScreenName.EVENTS, ScreenName.QUORUM),
     )
 
 
@@ -369,6 +392,8 @@ def connectors() -> State:
 
 
 ALL: Final[Iterable[Callable[[], State]]] = (
+    production,
+    production_broker_down,
     kraft_healthy,
     kraft_broker_missing,
     zookeeper_healthy,

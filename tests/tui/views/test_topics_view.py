@@ -7,8 +7,12 @@ import pytest
 
 from ktui.adapters.cluster.model import DiskSizes, ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.tui.lists.cached_order import RESORT_S
+from ktui.tui.text.formats import rate
 from ktui.widgets.text.cells import SELECTED_MARK
+from tests.support.production.catalogue import CLICKS, PUSH
+from tests.tui import production_builders
 from tests.tui.builders import GIB, NOW, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console
 from tests.tui.rate_builders import rates
@@ -229,6 +233,35 @@ async def test_rows_are_not_reordered_while_the_user_navigates() -> None:
             await ui.press(key)
         await ui.pass_time(RESORT_S)
         assert "orders" in ui.lines[4]
+
+
+async def test_topics_are_sorted_as_soon_as_their_first_rates_are_known() -> None:
+    async with console(small()) as ui:
+        await ui.move(rates({}))
+        await ui.press("3")
+        await ui.move(rates({"payments": (8.0,)}, revision=2))
+        assert "payments" in ui.lines[4]
+
+
+async def test_each_group_is_requested_only_until_it_has_been_read() -> None:
+    async with console(small()) as ui:
+        await ui.press("3")
+        assert ui.feed.wanted_groups.has_list
+        groups = production_builders.groups()
+        for details, wanted in (({}, frozenset(groups.by_name)), (groups.details, frozenset())):
+            ui.feed.publish(small(), groups=replace(groups, details=details))
+            await ui.pass_time(1)
+            assert ui.feed.wanted_groups == GroupInterest(groups=wanted)
+
+
+async def test_overview_and_topics_show_the_same_rate() -> None:
+    measured = production_builders.rates()
+    async with console(production_builders.snapshot(), size=(160, 45)) as ui:
+        await ui.move(measured)
+        for key in "13":
+            await ui.press(key)
+            for name in (CLICKS.name, PUSH.name):
+                assert any(rate(measured.per_s(name)) in line.split() for line in ui.lines if name in line)
 
 
 async def test_filter_bar_opens_when_its_shortcut_label_is_clicked() -> None:
