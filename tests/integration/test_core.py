@@ -14,7 +14,6 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode
-from tests.integration.command_bar import type_into_bar
 from tests.support.clients.independent import becomes_true
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.production.catalogue import CLICKS, ORDERS, TELEMETRY
@@ -37,7 +36,7 @@ def test_brokers_are_listed_and_the_controller_is_marked(console: Terminal, witn
 
 
 def test_each_partition_shows_its_leader_replicas_and_isr(console: Terminal, witness: Witness) -> None:
-    type_into_bar(console, ":", f"topic {TELEMETRY.name}")
+    enter(console, ":", f"topic {TELEMETRY.name}")
 
     def expected() -> list[tuple[str, ...]]:
         return [
@@ -71,9 +70,9 @@ def test_tail_by_key_shows_the_newest_records_of_only_that_key(console: Terminal
         written, shown = [(*position, key) for position in witness.positions(ORDERS, key)], records()
         return shown == written[-max(5, len(shown)) :]
 
-    type_into_bar(console, ":", f"tail {ORDERS.name}")
+    enter(console, ":", f"tail {ORDERS.name}")
     eventually(console, records)
-    type_into_bar(console, "/", f"key={key}")
+    enter(console, "/", f"key={key}")
     eventually(console, are_newest)
 
 
@@ -81,19 +80,29 @@ def test_topic_is_created_and_deleted_by_keyboard(console: Terminal, witness: Wi
     name, others = f"prod.returns.{uuid4().hex[:8]}.v1", witness.metadata().topics
     console.press("3", "n")
     console.wait_for("Replication factor")
-    console.press(name, "tab", "4")
+    console.paste(name)
+    console.wait_for(f"> {name}")
+    console.press("tab", "4")
     console.wait_for("> 4")
     console.press("ctrl+s")
     eventually(console, lambda: len(witness.topic(name)) == 4 and find(console, f"^{name}"))
 
     console.press("ctrl+d")
-    console.wait_for("records will be lost")
-    console.type(name)
+    console.wait_for("will be lost")
+    console.paste(name)
     console.wait_for(f"> {name}")
     console.press("enter")
     console.wait_for(f"Deleted {name}")
     eventually(console, lambda: not witness.topic(name))
     assert others <= witness.metadata().topics
+
+
+def enter(console: Terminal, bar: str, text: str) -> None:
+    """Open the command bar or the filter bar with its key, and submit the text."""
+    console.press_and_wait(bar, lambda lines: lines[-2].startswith(bar))
+    console.paste(text)
+    console.wait_for(bar + text[:20])
+    console.press("enter")
 
 
 def find(console: Terminal, pattern: str) -> list:

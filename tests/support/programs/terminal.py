@@ -111,6 +111,9 @@ class Terminal:
         """Type text literally, even if it is the name of a key."""
         self.send(text.encode())
 
+    def paste(self, text: str) -> None:
+        self.type(f"\x1b[200~{text}\x1b[201~")
+
     def send(self, data: bytes) -> None:
         with contextlib.suppress(OSError):
             os.write(self._master, data)
