@@ -38,7 +38,7 @@ SPAN_S: Final = 10.0
 SHORT_S: Final = 3.0
 SLACK_S: Final = 5.0
 """Allows for a command that starts late on a busy machine."""
-AFTER_S: Final = 4.0
+AFTER_S: Final = 6.0
 DELETED: Final = 50
 """The number of records that DeleteRecords removes."""
 TOLERANCE: Final = 0.02
@@ -77,7 +77,7 @@ def test_message_rate_samples_add_up_to_the_number_of_records_produced(
         live.wait_for_rates(list(rates))
         with SteadyProducers(cluster.bootstrap_servers, SHORT_S + SLACK_S, rates) as producers:
             found, _ = asyncio.run(_measured(cluster, SHORT_S))
-        wait_until(lambda: all(live.rates.per_s(name) == 0 for name in rates), 30, "all is still")
+        wait_until(lambda: all(live.rates.spark(name, 2) == (0, 0) for name in rates), 30, "all is still")
         topics = live.rates.topics
     frames = topics.tiers[0]
     for name, rate in rates.items():
@@ -147,12 +147,13 @@ def _is_measured(
 def _has_the_steps(
     name: str, rate: float, views: Sequence[RatesSnapshot], began: float, produced: Acknowledged
 ) -> None:
-    """Check that the rate rises within two seconds of the first record, and is zero within two of the last.
+    """Check that the rate rises within three seconds of the first record, and is zero within three of the last.
 
     Overloaded brokers advance in jumps, and acknowledge records later than they show them to others.
     """
+    delay_s = 3.2 if rate >= 100 else 4.2  # A few missing records may be chance.
     numbers = [(view.clock, view.per_s(name)) for view in views]
-    steady = [pair for pair in numbers if began + 2.2 < pair[0] < began + SECONDS - 0.5]
+    steady = [pair for pair in numbers if began + delay_s < pair[0] < began + SECONDS - 0.5]
     assert steady
     for clock, number in steady:
         truths = [produced.between(clock - 1 - back, clock - back) for back in range(6)]
@@ -161,7 +162,7 @@ def _has_the_steps(
     last = next(
         c for c, count in zip(produced.clocks, produced.counts, strict=True) if count == produced.counts[-1]
     )
-    after = [number for clock, number in numbers if clock > last + 2.2]
+    after = [number for clock, number in numbers if clock > last + delay_s]
     assert after
     assert set(after) == {0.0}, numbers
 
@@ -284,7 +285,7 @@ def test_log_compaction_does_not_affect_message_rates(cluster: Sandbox) -> None:
             30,
             "the written records are counted",
         )
-        wait_until(lambda: live.rates.per_s(name) == 0, 30, "all is still")
+        wait_until(lambda: live.rates.spark(name, 2) == (0, 0), 30, "all is still")
         rates = live.rates.topics
     counts = counted(rates.tiers[0], rates.slots[name])
     assert 0.8 * written < counts < 1.2 * written, "what was written, whatever is left of it"

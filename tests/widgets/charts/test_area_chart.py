@@ -43,11 +43,11 @@ def test_area_chart_draws_a_tiny_value_differently_from_zero() -> None:
 
 
 def test_event_label_moves_to_whichever_side_of_its_chart_marker_has_room() -> None:
-    data = steps(100, 100, 100)
+    data = steps(60, 60, 60)
     early = replace(data, happened=(ChartEvent(END - 50, "broker 2 left", Tone.BAD),))
     late = replace(data, happened=(ChartEvent(END - 5, "broker 2 left", Tone.BAD),))
-    assert "┊⣿broker 2 left⣿" in drawn(early)[0]
-    assert "⣿broker 2 left⣿┊" in drawn(late)[0]
+    assert "┊ broker 2 left " in drawn(early)[0]
+    assert " broker 2 left ┊" in drawn(late)[0]
     assert all("┊" in line for line in drawn(late)[:4])
     assert "broker" not in drawn(early, 20)[0]
 
@@ -72,9 +72,9 @@ def test_an_area_chart_with_too_little_space_is_empty() -> None:
 
 def test_overlapping_chart_marker_labels_are_stacked() -> None:
     marks = tuple(ChartEvent(END - ago, f"broker {ago} left", Tone.BAD) for ago in (12, 5))
-    lines = drawn(replace(steps(100, 100, 100), happened=marks))
-    assert "broker 5 left⣿┊" in lines[0]
-    assert "broker 12 left⣿┊" in lines[1]
+    lines = drawn(replace(steps(100, 10, 10), happened=marks))
+    assert "broker 5 left ┊" in lines[0]
+    assert "broker 12 left ┊" in lines[1]
 
 
 def test_area_chart_draws_uncertain_values_differently_from_exact_values() -> None:
