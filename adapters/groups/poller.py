@@ -21,6 +21,7 @@ from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUES
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups._automatic_records import AutomaticRecords
+from ktui.adapters.groups._first_read import LIST_THEN_UNREAD, unread_groups
 from ktui.adapters.groups._resting import RestingGroups
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.consumer_search import TopicConsumerSearch
@@ -207,6 +208,8 @@ class GroupPoller:
 
     def _start_due_jobs(self) -> None:
         """Start every polling job that is due."""
+        if self._interest is LIST_THEN_UNREAD and self.view.is_listed:
+            self.set_interest(unread_groups(self.view))
         is_idle, self._next_job_at = self._interest.is_nothing, inf
         if is_idle and not self._priority_groups and time.monotonic() < self.rounds.due_at:
             self._schedule_leader_requests()

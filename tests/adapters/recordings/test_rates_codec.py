@@ -105,7 +105,7 @@ def test_idle_topics_take_almost_no_space_in_a_recording() -> None:
         cluster.tick({f"t{number}": [second] for number in range(200)})
         recorded.take()
     busy = recorded.bytes[-1]
-    for _ in range(10):
+    for _ in range(65):  # So low a rate takes a minute to reach zero.
         cluster.tick({f"t{number}": [5] for number in range(200)})
         recorded.take()
     assert recorded.bytes[-1] < 1_000

@@ -65,7 +65,7 @@ async def test_only_the_groups_visible_on_screen_are_polled() -> None:
         await ui.press("G")
         assert "g09999" in ui.feed.wanted_groups.groups
         assert not ui.feed.wanted_groups.groups & seen
-        await ui.press("3")
+        await ui.press("2")
         assert ui.feed.wanted_groups is NO_INTEREST
 
 
