@@ -14,6 +14,7 @@ from ktui.adapters.cluster.model import NO_BROKER, ReadFailure
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups import group_lists, lag, oneshot, schedule
 from ktui.adapters.groups import poller as watch_module
+from ktui.adapters.groups._first_read import unread_groups
 from ktui.adapters.groups.jobs import CoordinatorJob, JobKind
 from ktui.adapters.groups.model import GroupListing, GroupType
 from ktui.adapters.groups.oneshot import GroupReader
@@ -42,6 +43,14 @@ from tests.support.patience import PATIENCE_S
 
 def names(first: int, count: int) -> list[str]:
     return [f"group-{number:05d}" for number in range(first, first + count)]
+
+
+async def test_first_read_continues_from_the_list_to_a_limited_number_of_groups() -> None:
+    one, two = Coordinator(names(0, 150)), Coordinator(names(150, 150))
+    async with watching(one, two) as watch:
+        watch.set_interest(unread_groups(watch.view))
+        await until(lambda: unread_groups(watch.view).is_nothing)
+        assert len({*one.fetched, *two.fetched}) == 200
 
 
 async def test_group_poller_describes_only_the_visible_groups() -> None:

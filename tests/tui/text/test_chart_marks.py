@@ -1,5 +1,7 @@
 from __future__ import annotations
 
+from ktui.adapters.cluster.events import ControllerChanged
+from ktui.adapters.cluster.model import Controller
 from ktui.tui.text.chart_data import SPANS, ChartQuery, chart_data
 from ktui.tui.text.chart_marks import timeline_markers
 from ktui.widgets.text.cells import Tone
@@ -15,6 +17,13 @@ def test_chart_marks_broker_outages_and_controller_changes_but_not_new_topics() 
         ("controller 101 → 102", Tone.MUTED),
         ("broker 2 left", Tone.WARN),
     ]
+
+
+def test_controller_that_wins_again_is_marked_as_re_elected() -> None:
+    def wins_again(scripted) -> None:
+        scripted.apply(ControllerChanged(scripted.stamp(), Controller(102, 9, "quorum")))
+
+    assert timeline_markers(_history(_controller_moves, wins_again))[-1].words == "controller 102 re-elected"
 
 
 def test_chart_keeps_the_outage_marker_after_the_broker_returns() -> None:
