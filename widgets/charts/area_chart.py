@@ -36,6 +36,8 @@ _SPIKE_SAMPLES: Final = 3
 _MAX_SPIKE_S: Final = 20.0
 _MAX_SPIKE_SHARE: Final = 0.2
 _OUTLIER_FACTOR: Final = 3.0
+_HEADROOM: Final = 1.5
+"""The factor by which a value may exceed the ordinary ones and still fit the scale beside a clipped spike."""
 _MIN_ORDINARY_SAMPLES: Final = 10
 
 
@@ -117,7 +119,8 @@ def _clip_outliers(data: AreaData) -> tuple[float, tuple[ChartEvent, ...]]:
         current = min(value or 0.0 for _, value in data.points[-_SPIKE_SAMPLES - 1 :])
         ordinary = max(ranked[clipped][0], current)
         if peak > _OUTLIER_FACTOR * ordinary:
-            return ordinary, (ChartEvent(peak_at - 0.5, f"▲{data.number(peak)}", Tone.KEY),)
+            highest = next(value for value, _ in ranked if value <= _HEADROOM * ordinary)
+            return highest, (ChartEvent(peak_at - 0.5, f"▲{data.number(peak)}", Tone.KEY),)
     return peak, ()
 
 

@@ -102,6 +102,8 @@ class TopicsView(DetailedTableView):
         self._problems_only = False
         self._has_user_sort = False
         """Whether the user has chosen a sort order."""
+        self._has_seen_traffic = False
+        """Whether the first rates, which take two samples, arrived before the user started to navigate."""
         self._activity_filter: str | None = None
         """The key in `ACTIVITY_FILTERS` that limits the list, or None to list all topics."""
         self._consumers = ConsumerIndexer()
@@ -279,7 +281,8 @@ class TopicsView(DetailedTableView):
             "day": rates.record_sizes,
             rows.LAST_WRITE_COLUMN: written.at_ms,
         }
-        has_rates = (rates.revision > 0, bool(rates.topics.slots))  # The first rates take two samples.
+        self._has_seen_traffic |= self.is_untouched and bool(rates.topics.slots)
+        has_rates = (rates.revision > 0, self._has_seen_traffic)
         cache_key = (self.sort, self._selector_key, has_rates, len(known.get(column, ())))
         return (yield from self._order.order(cache_key, topics, revision, sort))
 
