@@ -9,7 +9,7 @@ from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.problems.model import Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
-from ktui.tui.cells.lag_cells import STATUS_WORDS, is_late
+from ktui.tui.cells.lag_cells import CATCHES_UP, STATUS_WORDS, status_cell
 from ktui.widgets.text.cells import TextRun, Tone
 
 
@@ -25,8 +25,10 @@ def problem_tones(problems: ProblemsSnapshot) -> Mapping[str, Tone]:
 
 
 def is_running(detail: GroupDetail) -> bool:
-    """Return whether a group has members, or lags while it commits without joining."""
-    return has_members(detail) or (detail.status in (LagStatus.OK, LagStatus.WARNING) and is_late(detail))
+    """Return whether a group has members, or works through a backlog without joining."""
+    if has_members(detail) or detail.status is LagStatus.WARNING:
+        return True
+    return detail.status is LagStatus.OK and status_cell(detail).text == CATCHES_UP
 
 
 def toned_status(status: TextRun, problem_tone: Tone | None) -> TextRun:
