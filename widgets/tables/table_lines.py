@@ -80,8 +80,8 @@ def _gutter_symbol(row: Row) -> TextRun:
 
 def _fit_cell(runs: Line, width: int, column: PlacedColumn, clipped: ClippedNames, names: TableNames) -> Line:
     """Pad or truncate a cell to its column's width. Its names are shortened first."""
-    if column.spec.spark_width and column.width < column.spec.width:
-        runs = runs[:1]
+    if column.spec.spark_width:
+        runs = runs[:1] if column.width < column.spec.width else runs
     elif clipped and runs and (text := clipped.get((column.index, runs[0].text))):
         runs = (TextRun(text, runs[0].tone), *(runs[1:] if text_width(text) < width else ()))
     else:
