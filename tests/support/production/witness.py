@@ -18,6 +18,7 @@ class Witness(Librdkafka):
     def __init__(self, sandbox: Sandbox) -> None:
         super().__init__(sandbox.bootstrap_servers)
         self._sandbox = sandbox
+        self._first_samples: dict[TopicSpec, tuple[int, float]] = {}
 
     def controller(self) -> int | None:
         if not self._sandbox.zookeeper:
@@ -26,10 +27,12 @@ class Witness(Librdkafka):
             found = zookeeper.controller()
         return found and found[0]
 
-    def rate(self, topic: TopicSpec, seconds: float = 1.0) -> float:
-        """Measure a topic's messages per second."""
-        before, began = self._end_offset_sum(topic), time.monotonic()
-        time.sleep(seconds)
+    def rate(self, topic: TopicSpec) -> float:
+        """Return a topic's messages per second since the first call. On a busy machine, one second proves little."""
+        if topic not in self._first_samples:
+            self._first_samples[topic] = self._end_offset_sum(topic), time.monotonic()
+            time.sleep(1)
+        before, began = self._first_samples[topic]
         return (self._end_offset_sum(topic) - before) / (time.monotonic() - began)
 
     def positions(self, topic: TopicSpec, key: str) -> list[tuple[int, int]]:
