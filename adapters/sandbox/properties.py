@@ -95,6 +95,7 @@ def zookeeper_properties(data_dir: Path, state: SandboxState, node: Node) -> str
         "clientPort": node.port,
         "clientPortAddress": HOST,
         "tickTime": _ZOOKEEPER_TICK_MS,
+        "maxSessionTimeout": 40_000,  # As with the usual tick, so that brokers can have their default session.
         "initLimit": 40,
         "syncLimit": 10,
         "maxClientCnxns": 0,

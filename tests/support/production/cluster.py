@@ -22,7 +22,7 @@ DEFAULT_TIMEOUTS: Final = {
     "log.cleaner.backoff.ms": "15000",
     "log.retention.check.interval.ms": "300000",
     "replica.lag.time.max.ms": "30000",
-    "zookeeper.session.timeout.ms": "18000",  # The sandbox's ZooKeeper grants at most 10 seconds.
+    "zookeeper.session.timeout.ms": "18000",
 }
 """Kafka's defaults for the timeouts that the sandbox shortens."""
 
