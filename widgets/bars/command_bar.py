@@ -13,6 +13,7 @@ from textual.suggester import Suggester
 from ktui.widgets.bars.prompt_bar import PromptBar
 from ktui.widgets.forms.line_input import LineInput
 from ktui.widgets.text.cells import TextRun, Tone, line
+from ktui.widgets.text.fitting import text_width
 
 MAX_HISTORY_LENGTH = 100
 MAX_LISTED_COMPLETIONS = 8
@@ -117,6 +118,7 @@ class CommandBar(PromptBar):
         index = start if self._completion_index < 0 else self._completion_index
         self._completion_index = (index + step) % len(self._completions)
         self._input.put(self._completions[self._completion_index])
+        self._make_room_for_text()
 
     def action_recall(self, step: int) -> None:
         """Move `step` entries through the command history, preserving the unsubmitted text."""
@@ -136,6 +138,11 @@ class CommandBar(PromptBar):
         shown = self._completions[:MAX_LISTED_COMPLETIONS]
         more = " …" if len(self._completions) > len(shown) else ""
         self.set_note(line(TextRun("  ".join(shown) + more, Tone.MUTED)) if shown else ())
+        self._make_room_for_text()
+
+    def _make_room_for_text(self) -> None:
+        """Hide the list of completions once the text and its cursor need more than their half of the bar."""
+        self._note.display = text_width(self.PROMPT + self.text) + 2 <= self.screen.size.width // 2
 
     def _prepend_history(self, commands: Iterable[str]) -> None:
         """Insert commands, oldest first, before those that were entered here."""

@@ -1,5 +1,7 @@
 from __future__ import annotations
 
+import pytest
+
 from ktui.widgets.bars.command_bar import CommandBar
 from tests.widgets.doubles import COLUMNS, CountingTable, WidgetApp
 
@@ -88,3 +90,18 @@ async def test_browsing_the_command_history_does_not_discard_a_half_typed_comman
         assert app.bar.text == "brokers"
         await pilot.press("down", "down")
         assert app.bar.text == "q"
+
+
+@pytest.mark.parametrize(
+    "keys", [["tab"], list("prod.commerce.orders.order-created.v")], ids=["tab", "typed"]
+)
+async def test_completions_do_not_cover_a_long_command(keys: list[str]) -> None:
+    command = "topic prod.commerce.orders.order-created.v"
+    bar = CommandBar(lambda text: [f"{command}1", f"{command}2"])
+    app = WidgetApp(bar)
+    async with app.run_test(size=(80, 5)) as pilot:
+        bar.open("topic ")
+        await pilot.pause()
+        await pilot.press(*keys)
+        await pilot.pause()
+        assert app.screen._compositor.render_strips()[0].text.startswith(f":{command}")
