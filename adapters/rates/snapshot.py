@@ -8,7 +8,7 @@ from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from heapq import nlargest
-from math import inf
+from math import inf, isclose
 from typing import Final, NamedTuple
 
 from ktui.adapters.rates._level_shifts import is_plainly_steady
@@ -276,12 +276,21 @@ class RatesSnapshot:
         if not frames or frames[-1].value(index) is None:
             return None
         rates = [rate for frame in frames if index < len(frame.values) and (rate := frame.values[index]) >= 0]
-        if is_plainly_steady(rates):
+        if is_plainly_steady(rates) or self._has_regular_bursts(topic):
             return sum(rates) / len(rates)
         smoothed = SmoothedRate()
         for rate in rates:
             smoothed.add(rate, 1.0)
         return smoothed.value
+
+    def _has_regular_bursts(self, topic: str) -> bool:
+        """Return whether a topic's rate averages over bursts. One minute of a partition cannot show that they recur."""
+        shown = self.per_s(topic)
+        if not shown:
+            return False
+        rates = [rate for rate in self.spark(topic, SMOOTHING_FRAMES) if rate is not None]
+        is_mostly_quiet = sum(rate < shown / 2 for rate in rates) > len(rates) / 2
+        return is_mostly_quiet and isclose(shown, sum(rates) / len(rates), rel_tol=0.3)
 
     def _exact_bytes_in(self, key: str | int | ClusterKey) -> float | None:
         """Return the incoming byte rate according to broker metrics, or None if they are missing or incomplete."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from itertools import islice
+from itertools import accumulate, islice
 from random import Random
 
 import pytest
@@ -61,6 +61,13 @@ def test_change_of_a_steady_topic_shows_within_three_seconds(factor: int) -> Non
 def test_partition_follows_its_topic_after_a_single_spike() -> None:
     rates = watch([10 * second + 9_000 * (second > 50)] for second in range(60))[-1]
     assert rates.per_s("t") == rates.per_s(("t", 0)) == 10
+
+
+@pytest.mark.parametrize("period_s", [20, 30])
+def test_partition_is_as_steady_as_its_topic_between_regular_batches(period_s: int) -> None:
+    batches = accumulate(50 * period_s * (second % period_s < 2) for second in range(240))
+    for rates in watch([offset] for offset in batches)[180:]:
+        assert [rates.per_s(key) for key in KEYS] == pytest.approx([100] * len(KEYS))
 
 
 def test_share_of_a_partition_is_its_share_of_the_records_of_five_minutes() -> None:
