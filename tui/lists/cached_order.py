@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable
+from math import inf
 from typing import Final, Generic, Protocol, TypeVar
 
 from ktui.adapters.cluster.topics import TopicMap
@@ -34,10 +35,16 @@ class CachedOrder(Generic[Index]):
         self._topics = TopicMap()
         self._data: Hashable = None
         self._sorted_at = 0.0
+        self._held_at = -inf
 
     def hold(self) -> None:
         """Postpone the next re-sort, so that rows stay in place while the user selects them."""
-        self._sorted_at = self._monotonic()
+        self._sorted_at = self._held_at = self._monotonic()
+
+    def _expire(self) -> None:
+        """Bring the next re-sort forward, unless the user is selecting rows."""
+        if self._monotonic() - self._held_at >= RESORT_S:
+            self._sorted_at = -inf
 
     def order(
         self, wish: Hashable, topics: TopicMap, data: Hashable, sort: Callable[[], Steps[Index]]

@@ -235,6 +235,20 @@ async def test_rows_are_not_reordered_while_the_user_navigates() -> None:
         assert "orders" in ui.lines[4]
 
 
+@pytest.mark.parametrize("command", ["topics", "busiest"])
+async def test_topic_that_stops_moves_down_at_once_unless_the_user_navigates(command: str) -> None:
+    busy = {"payments": (100.0,) * 8, "orders": (20.0,) * 8}
+    async with console(small()) as ui:
+        await ui.move(rates(busy))
+        await ui.command(command)
+        await ui.move(rates(busy, revision=5), RESORT_S + 1)
+        await ui.move(rates(busy | {"payments": (0.0,) * 8}, revision=6), 1)
+        assert "orders" in ui.lines[4]
+        await ui.press("home", "down")
+        await ui.move(rates(busy, revision=7), 1)
+        assert "orders" in ui.lines[4]
+
+
 async def test_topics_are_sorted_as_soon_as_their_first_rates_are_known() -> None:
     async with console(small()) as ui:
         await ui.move(rates({}))

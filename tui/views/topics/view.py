@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from dataclasses import replace
+from math import isclose
 from typing import ClassVar, Final
 
 from textual import on
@@ -284,7 +285,17 @@ class TopicsView(DetailedTableView):
         self._has_seen_traffic |= self.is_untouched and bool(rates.topics.slots)
         has_rates = (rates.revision > 0, self._has_seen_traffic)
         cache_key = (self.sort, self._selector_key, has_rates, len(known.get(column, ())))
+        if column == RATE and self._has_rate_jumped():
+            self._order._expire()
         return (yield from self._order.order(cache_key, topics, revision, sort))
+
+    def _has_rate_jumped(self) -> bool:
+        """Return whether a visible topic's rate has changed so much since the last sort that it looks misplaced."""
+        before, now = self._ordered_by[0].with_lower_bounds, self.state.rates.with_lower_bounds
+        return not all(
+            isclose(before.per_s(name) or 0.0, now.per_s(name) or 0.0, rel_tol=0.3, abs_tol=2.0)
+            for name in self.visible_topics()
+        )
 
     def show_location(self, place: Location) -> None:
         """Show the screen with the activity filter or the busiest-first order that `place` asks for."""
