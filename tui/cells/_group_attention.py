@@ -1,4 +1,4 @@
-"""Decides how much attention a consumer group gets, so that lists agree with the Problems screen."""
+"""Ranks consumer groups and presents their states, so that all screens agree with each other and with Problems."""
 
 from __future__ import annotations
 
@@ -9,7 +9,8 @@ from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.problems.model import Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
-from ktui.tui.cells.lag_cells import CATCHES_UP, STATUS_WORDS, status_cell
+from ktui.tui.cells.group_cells import state_cell
+from ktui.tui.cells.lag_cells import CATCHES_UP, NO_MEMBERS, STATUS_WORDS, status_cell
 from ktui.widgets.text.cells import TextRun, Tone
 
 
@@ -31,10 +32,24 @@ def is_running(detail: GroupDetail) -> bool:
     return detail.status is LagStatus.OK and status_cell(detail).text == CATCHES_UP
 
 
+def attention_rank(detail: GroupDetail | None, problem_tone: Tone | None) -> int:
+    """Rank groups with a problem first, worst first, then running ones, those not yet read, and the rest."""
+    if problem_tone is not None:
+        return 0 if problem_tone is Tone.BAD else 1
+    if detail is None:
+        return 3
+    return 2 if is_running(detail) else 4
+
+
+def console_state_cell(state: str | None) -> TextRun:
+    """Format Kafka's group state in the console's words. Exports keep Kafka's name."""
+    return TextRun(NO_MEMBERS, Tone.MUTED, value=state) if state == "Empty" else state_cell(state)
+
+
 def toned_status(status: TextRun, problem_tone: Tone | None) -> TextRun:
     """Color a group's status like its problem. Without one, it is never red, and a stopped group is muted."""
     if problem_tone is not None:
         return status if status.tone is Tone.MUTED else TextRun(status.text, problem_tone)
     if status.text.upper() == STATUS_WORDS[LagStatus.STOPPED]:
-        return TextRun(status.text.lower(), Tone.MUTED)
+        return TextRun(status.text.lower(), Tone.MUTED, value=status.text)
     return TextRun(status.text, Tone.WARN) if status.tone is Tone.BAD else status

@@ -22,9 +22,10 @@ def is_measurement(column: ColumnSpec) -> bool:
 
 
 def displayed_states(cell: Cell) -> tuple[str, ...]:
-    """Return the states that a status cell shows."""
+    """Return the states that a status cell shows or exports."""
     is_problem = any(run.tone in (Tone.WARN, Tone.BAD) for run in as_line(cell))
-    return (plain(cell), PROBLEM) if is_problem else (plain(cell),)
+    states = (plain(cell), *(run.value for run in as_line(cell) if isinstance(run.value, str)))
+    return (*states, PROBLEM) if is_problem else states
 
 
 def passing_rows(

@@ -58,7 +58,7 @@ async def on_billing(stage: Stage, **settings: Any) -> AsyncIterator[Console]:
         await ui.press("6")
         ui.feed.publish(groups=view())
         await ui.settle()
-        await ui.press("j")
+        await ui.press("g")
         yield ui
 
 

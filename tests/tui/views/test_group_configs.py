@@ -36,7 +36,7 @@ async def on_billing(cluster: InMemoryCluster, directory: Path) -> AsyncIterator
         await ui.press("6")
         ui.feed.publish(groups=view())
         await ui.settle()
-        await ui.press("j")
+        await ui.press("g")
         yield ui
 
 

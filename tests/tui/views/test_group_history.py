@@ -28,7 +28,7 @@ async def open_history(ui: Console) -> None:
     ui.feed.publish(groups=view())
     await ui.settle()
     await ui.until(lambda: "billing" in ui.text)
-    await ui.pilot.click(ui.app.pages.view.table, offset=(5, 2))
+    await ui.pilot.click(ui.app.pages.view.table, offset=(5, 1))
     await ui.press("h")
 
 

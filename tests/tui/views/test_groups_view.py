@@ -7,9 +7,16 @@ import pytest
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, ReadFailure
 from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, NO_INTEREST, GroupInterest, GroupsSnapshot
+from ktui.adapters.problems.tracker import NOT_CHECKED
+from ktui.tui.cells._row_filter import displayed_states
+from ktui.tui.cells.values import cell_value
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.views.groups.group_rows import summary_lines
+from ktui.tui.views.groups.rows import COLUMNS, group_row
 from ktui.tui.views.topic.group_rows import row as topic_group_row
+from ktui.widgets.text.cells import plain
+from tests.tui import production_builders
 from tests.tui.builders import NOW, kraft, partition, small, topic
 from tests.tui.group_builders import BILLING, READER, detail, listed, part, topic_consumers, view
 from tests.tui.harness import Console, console
@@ -70,7 +77,9 @@ async def test_only_the_groups_visible_on_screen_are_polled() -> None:
 
 
 async def test_cursor_follows_the_group_with_the_highest_time_lag_until_the_user_presses_a_key() -> None:
-    groups = view()
+    groups = view(
+        details={"billing": BILLING, "archiver": detail("archiver", part(0, 0, 500, behind_s=50.0))}
+    )
     async with console(small()) as ui:
         await ui.press("6")
         await publish_groups(ui, replace(groups, revision=2, details={"billing": BILLING}))
@@ -116,6 +125,7 @@ async def test_groups_can_be_filtered_and_sorted() -> None:
         assert "archiver" not in ui.text
         assert "Groups  1 of 3" in ui.text
         await ui.press("escape")
+        await ui.command("sort time lag")
         assert "sort: time lag ↓" in ui.lines[2]
         assert ui.text.index("archiver") < ui.text.index("billing") < ui.text.index("connect-x")
         await ui.command("sort state")
@@ -155,7 +165,7 @@ async def test_group_page_lists_partitions_and_members() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await publish_groups(ui, view())
-        await ui.press("j", "enter")
+        await ui.press("enter")
         assert ui.lines[2].startswith("billing  classic")
         assert ui.lines[4] == "Stable   2 members   assignor range   coordinator: broker 1"
         assert ui.lines[5] == "time lag 40s   lag 100   trend -2.0/s   catch-up 50s   status catching up"
@@ -244,9 +254,9 @@ async def test_partitions_of_the_selected_group_are_shown_below_the_group_list()
     async with console(small()) as ui:
         await ui.press("6")
         await publish_groups(ui, view())
-        assert "─ archiver " in ui.text
-        await ui.press("j")
-        await ui.until(lambda: "─ billing " in ui.text)
+        assert "─ billing " in ui.text
+        await ui.press("G")
+        await ui.until(lambda: "─ archiver " in ui.text)
         assert "COMMITTED" in ui.text
 
 
@@ -276,3 +286,38 @@ async def test_an_offline_partition_shows_wherever_its_group_does() -> None:
     assert [
         bool(topic_group_row(name, "orders", groups, kraft([orders]).topics).sign) for name in details
     ] == [True, False]
+
+
+async def test_abandoned_groups_come_last_until_the_user_sorts_by_time_lag() -> None:
+    async with console(production_builders.snapshot()) as ui:
+        await ui.press("6")
+        await publish_groups(ui, production_builders.groups())
+        assert "FALLING BEHIND" in ui.lines[4]
+        assert ["no consumers" in line for line in ui.lines[4:13]] == [False] * 5 + [True] * 4
+        await ui.command("sort time lag")
+        assert "analytics" in ui.lines[4]
+        assert "86,400,000" in ui.lines[4]
+        await ui.command("sort state")
+        await ui.press("s")
+        assert "FALLING BEHIND" in ui.lines[4]
+
+
+def test_empty_group_has_one_name_on_all_screens() -> None:
+    group, idle = listed("idle", "Empty"), detail("idle", part(0, 5, 5), members=())
+    groups = view(group, details={"idle": idle})
+    for cells in (
+        group_row(group, idle, groups, 0).cells,
+        topic_group_row("idle", idle.parts[0].topic, groups).cells,
+        summary_lines(group, idle)[0],
+    ):
+        assert {"no members", "Empty"} & set(map(plain, cells)) == {"no members"}
+
+
+@pytest.mark.parametrize(
+    ("status", "exported"), [(LagStatus.OK, "Empty"), (LagStatus.STOPPED, "NO CONSUMERS")]
+)
+def test_exports_and_filters_keep_the_released_state_names(status: LagStatus, exported: str) -> None:
+    idle = detail("idle", part(0, 5, 5, status=status), members=())
+    row = group_row(listed("idle", "Empty"), idle, view(), 0, problems=NOT_CHECKED)
+    assert cell_value(row.cells[1], COLUMNS[1]) == exported
+    assert exported in displayed_states(row.cells[1])

@@ -10,6 +10,7 @@ from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.common.formats import counted
 from ktui.adapters.groups._topology import Topology
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, LagStatus, Member
+from ktui.tui.cells._group_attention import console_state_cell
 from ktui.tui.cells._names import names_or_count
 from ktui.tui.cells._offline_lag import (
     NONE_OFFLINE,
@@ -20,8 +21,9 @@ from ktui.tui.cells._offline_lag import (
     offline_count_cell,
     total_lag_cell,
 )
-from ktui.tui.cells.group_cells import group_state, group_type_label, state_cell
+from ktui.tui.cells.group_cells import group_state, group_type_label
 from ktui.tui.cells.lag_cells import (
+    NO_MEMBERS,
     NONE,
     catch_up_cell,
     committed_cell,
@@ -80,11 +82,13 @@ def summary_lines(
         if description is not None and description.assignor
         else ""
     )
-    members = UNKNOWN if description is None else counted(len(description.members), "member")
+    state = console_state_cell(group_state(group, detail))
+    count = UNKNOWN if description is None else counted(len(description.members), "member")
+    members = "" if state.text == NO_MEMBERS else f"   {count}"
     lines: list[Line] = [
         (
-            state_cell(group_state(group, detail)),
-            TextRun(f"   {members}{assignor}   coordinator: broker {group.coordinator}", Tone.MUTED),
+            state,
+            TextRun(f"{members}{assignor}   coordinator: broker {group.coordinator}", Tone.MUTED),
             *((TextRun("   "), offline_count_cell(offline)) if offline else ()),
         ),
         _lag_line(detail, offline, is_stale=is_stale),

@@ -15,7 +15,7 @@ from ktui.adapters.common.steps import Steps, sorted_in_steps
 from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.problems.tracker import ProblemsSnapshot
-from ktui.tui.cells._group_attention import problem_tones, toned_status
+from ktui.tui.cells._group_attention import console_state_cell, problem_tones, toned_status
 from ktui.tui.cells._offline_lag import (
     NONE_OFFLINE,
     OFFLINE_SYMBOL,
@@ -24,7 +24,7 @@ from ktui.tui.cells._offline_lag import (
     offline_in,
     total_lag_cell,
 )
-from ktui.tui.cells.group_cells import group_state, group_type_label, members_cell, state_cell
+from ktui.tui.cells.group_cells import group_state, group_type_label, members_cell
 from ktui.tui.cells.lag_cells import (
     NO_MEMBERS,
     READING,
@@ -164,15 +164,13 @@ def group_status_cell(group: GroupListing, detail: GroupDetail | None) -> TextRu
 
     Kafka's own group state is shown instead during a rebalance, and when there is no lag status to report.
     """
-    state = state_cell(group_state(group, detail))
-    if state.text == "Empty":
-        state = TextRun(NO_MEMBERS, state.tone)
+    state = console_state_cell(group_state(group, detail))
     if state.tone is not Tone.MUTED or detail is None or not detail.parts:
         return state
     if all(part.committed is None for part in detail.parts):
         return state if detail.is_partial else TextRun("no commits", Tone.MUTED)
     status = status_cell(detail)
-    return state if status.text in ("", READING) else status
+    return state if status.text in ("", READING, NO_MEMBERS) else status
 
 
 def group_sort_value(detail: GroupDetail, column: str) -> tuple[float, float] | None:

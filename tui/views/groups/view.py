@@ -3,22 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Mapping, Sequence
+from dataclasses import replace
 from typing import ClassVar
 
 from textual import on
 
 from ktui.adapters.cluster.model import ReadFailure
-from ktui.adapters.common.steps import Steps
+from ktui.adapters.common.steps import Steps, sorted_in_steps
 from ktui.adapters.groups.model import GroupListing
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest, GroupsSnapshot
 from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells._group_attention import attention_rank, problem_tones
 from ktui.tui.cells._offline_lag import (
     offline_in,
 )
 from ktui.tui.cells._row_filter import displayed_states
 from ktui.tui.cells.group_cells import group_state
-from ktui.tui.cells.lag_cells import LATE, is_behind
+from ktui.tui.cells.lag_cells import LATE, is_behind, lag_cell
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists._query import STATE
 from ktui.tui.lists._relations import PROBLEM
@@ -87,9 +89,24 @@ class GroupListView(DetailedTableView):
         self._ordered_at = 0.0
         self._cached_rows: rows.GroupRows = rows.GroupRows((), EMPTY_GROUPS)
         self._follows_top_row = True
+        self._has_user_sort = False
+        self._lag_width = 0
+        """The width of the longest lag shown so far. Long names must not cut off its digits."""
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        return rows.columns(spark_width)
+        return tuple(
+            replace(column, width=max(column.width, self._lag_width), min_width=self._lag_width)
+            if column.key == "lag" and self._lag_width > column.narrowest_width
+            else column
+            for column in rows.columns(spark_width)
+        )
+
+    def _fit_lag_column(self, model: rows.GroupRows) -> None:
+        details = self.state.groups.details
+        lags = (lag_cell(details.get(model.groups[row].name)).text for row in self.table.visible_rows)
+        if (width := max(map(len, lags), default=0)) > self._lag_width:
+            self._lag_width = width
+            self._fit_columns()
 
     def build(self) -> Steps[RowModel]:
         """Build the row model incrementally, reusing the previous order while it is still valid."""
@@ -111,6 +128,8 @@ class GroupListView(DetailedTableView):
             groups = yield from rows.filter_and_sort_groups(
                 snapshot, matches, column, is_reversed=is_reversed
             )
+            if not self._has_user_sort:
+                groups = yield from self._problems_first(groups)
             if self.sort == (self.SORTS[0], False) and self.state.snapshot.topics.health.offline:
                 groups = yield from self._blocked_first(groups)
             self._cache_key, self._cached_rows, self._ordered_at = (
@@ -120,6 +139,31 @@ class GroupListView(DetailedTableView):
             )
         return self._cached_rows.over(
             snapshot, self.spark_width, self.state.snapshot.topics, self.state.problems
+        )
+
+    def set_sort(self, column: str, is_descending: bool) -> None:
+        self._has_user_sort, self._cache_key = True, None
+        super().set_sort(column, is_descending)
+
+    def _sort_by_next_column(self) -> None:
+        """End a full cycle in the default order. A chosen order is remembered, so there must be a way back."""
+        super()._sort_by_next_column()
+        if self.effective_sort == (self.SORTS[0], True):
+            self._has_user_sort, self._cache_key = False, None
+            if table := self._saved_table_name:
+                self.state._memory.note_sort(table, None)
+            self.redraw_rows()
+
+    def sort_remark(self) -> Line:
+        if self._has_user_sort or self._cell_sort is not None:
+            return super().sort_remark()
+        return (TextRun("problems first, then running groups", Tone.MUTED),)
+
+    def _problems_first(self, groups: Sequence[GroupListing]) -> Steps[Sequence[GroupListing]]:
+        """Reorder groups by the attention that they need. By time lag alone, abandoned ones would come first."""
+        details, tones = self.state.groups.details, problem_tones(self.state.problems)
+        return sorted_in_steps(
+            groups, lambda group: attention_rank(details.get(group.name), tones.get(group.name))
         )
 
     def _blocked_first(self, groups: Sequence[GroupListing]) -> Steps[Sequence[GroupListing]]:
@@ -150,6 +194,8 @@ class GroupListView(DetailedTableView):
         super().show_model(model)
         if self._follows_top_row:
             self.table.move_to_index(0)
+        if isinstance(self.table.model, rows.GroupRows):
+            self._fit_lag_column(self.table.model)
         self.post_message(OthersInSight())
 
     def hide(self) -> None:

@@ -15,7 +15,7 @@ from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.cells._group_attention import is_running, problem_tones, toned_status
+from ktui.tui.cells._group_attention import attention_rank, is_running, problem_tones, toned_status
 from ktui.tui.cells.lag_cells import (
     CATCHES_UP,
     NO_MEMBERS,
@@ -80,9 +80,9 @@ def lagging_groups(view: GroupsSnapshot) -> tuple[GroupDetail, ...]:
 @lru_cache(maxsize=1)
 def _urgent_groups(view: GroupsSnapshot, problems: ProblemsSnapshot) -> tuple[GroupDetail, ...]:
     """Return the lagging groups that have a problem, worst first, and then those that are running."""
-    tones, order = problem_tones(problems), (Tone.BAD, Tone.WARN, None)
+    tones = problem_tones(problems)
     urgent = (detail for detail in lagging_groups(view) if detail.name in tones or is_running(detail))
-    return tuple(sorted(urgent, key=lambda detail: order.index(tones.get(detail.name))))
+    return tuple(sorted(urgent, key=lambda detail: attention_rank(detail, tones.get(detail.name))))
 
 
 def groups_to_poll(view: GroupsSnapshot) -> GroupInterest:

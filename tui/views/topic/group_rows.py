@@ -9,10 +9,11 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells._derived_table import MainTable, exported_in_order, with_cells, with_value
+from ktui.tui.cells._group_attention import console_state_cell
 from ktui.tui.cells._offline_lag import (
     offline_in,
 )
-from ktui.tui.cells.group_cells import group_state, state_cell
+from ktui.tui.cells.group_cells import group_state
 from ktui.tui.cells.lag_cells import READING, catch_up_cell, status_cell
 from ktui.tui.cells.values import cell_value
 from ktui.tui.text.formats import UNKNOWN, number
@@ -44,7 +45,7 @@ def row(name: str, topic: str, view: GroupsSnapshot, topics: TopicMap | None = N
     status = None if view.is_stale(listing) else cell_value(status_cell(topic_detail), _STATUS)
     cells |= {
         "status": cells["state"] if offline else with_value(cells["state"], status),
-        "state": state_cell(None if group is None else group_state(group, detail)),
+        "state": console_state_cell(None if group is None else group_state(group, detail)),
         "left": catch_up_cell(topic_detail),
         "members": _member_count_cell(detail, topic),
     }
