@@ -50,7 +50,7 @@ async def test_config_shortcut_lists_the_configs_of_the_selected_group(
         assert "e edit" in ui.text
         await ui.press("enter")
         await ui.until(lambda: f"What {RESET} does." in ui.text)
-        await ui.press("escape", "escape", "k", "d")
+        await ui.press("escape", "escape", "G", "d")
         await ui.until(lambda: RESET in ui.text)
         assert ui.line_with(RESET).split()[:3] == [RESET, "latest", "default"]
 
