@@ -177,7 +177,7 @@ async def _list_offsets(link: Link, led: _LedPartitions, *, read_committed: bool
     """Send one ListOffsets request for the latest offsets."""
     version = wire.version_for((await link.versions()).get(wire.API_KEY))
     encode = partial(wire.encode, version, read_committed=read_committed)
-    return _RawResponse(version, await request_offsets(link, version, list(led), encode))
+    return _RawResponse(version, await request_offsets(link, version, led, encode))
 
 
 async def _decode(response: _RawResponse) -> EndOffsets:

@@ -36,5 +36,6 @@ def test_no_other_module_interprets_these_configs() -> None:
         "adapters/cluster/topics.py",
         "adapters/cluster/topic_names.py",
         "adapters/client/protocol/topic_settings.py",
+        "adapters/client/requests/_topic_defaults.py",  # The default of the config.
         "adapters/changes/topics/config_risks.py",  # The risk of changing the config, not its meaning.
     }

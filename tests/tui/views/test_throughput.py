@@ -116,7 +116,7 @@ async def test_overview_lists_the_busiest_instead_of_the_largest_topics_when_the
         await ui.move(busy())
         assert "Largest topics" not in ui.text
         assert "Messages per second  12.0k" in ui.text
-        assert ui.line_with("payments").split() == ["payments", "▅█·█", "6.7k"]
+        assert ui.line_with("payments").split() == ["payments", "▅█·█", "8.1k"]  # as on Topics
 
 
 async def test_equals_key_toggles_a_shared_sparkline_scale() -> None:

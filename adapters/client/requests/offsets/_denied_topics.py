@@ -6,8 +6,8 @@ ZooKeeper and the metadata log also list the topics that the principal may not d
 from __future__ import annotations
 
 import struct
-from collections.abc import Callable, Sequence
-from typing import Final
+from collections.abc import Callable, Iterable
+from typing import Final, TypeVar
 
 from ktui.adapters.client.connections._gate.denials import Denials
 from ktui.adapters.client.connections.link import Link
@@ -15,6 +15,9 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.requests.offsets import wire
 from ktui.adapters.client.requests.offsets.table import decode
 from ktui.adapters.common.steps import run_steps
+
+Entries = TypeVar("Entries", bound=Iterable[wire.OffsetsEntry])
+"""A container that can be iterated repeatedly."""
 
 _DENIED: Final = ErrorCode.TOPIC_AUTHORIZATION_FAILED
 _DENIED_ROW: Final = struct.pack(">hqq", _DENIED, -1, -1)
@@ -24,12 +27,12 @@ _DENIED_ROW: Final = struct.pack(">hqq", _DENIED, -1, -1)
 async def request_offsets(
     link: Link,
     version: int,
-    entries: Sequence[wire.OffsetsEntry],
-    encode: Callable[[Sequence[wire.OffsetsEntry]], bytes],
+    entries: Entries,
+    encode: Callable[[Entries | list[wire.OffsetsEntry]], bytes],
 ) -> bytes:
     """Return the undecoded response for all entries. `encode` gets `entries` itself unless some are left out."""
     denials = Denials(link, wire.API_KEY, "topic", [name for name, _ in entries])
-    denied = [entry for entry in entries if entry[0] in denials.remembered]
+    denied = [entry for entry in entries if entry[0] in denials.remembered] if denials.remembered else []
     body = encode([entry for entry in entries if entry[0] not in denials.remembered] if denied else entries)
     data = await link.request(
         wire.API_KEY, version, body, is_flexible=wire.offsets_format(version).is_flexible

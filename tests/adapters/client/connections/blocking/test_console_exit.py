@@ -31,7 +31,7 @@ async def describe_forever(**_):
 
 guard.DRAIN_S = slots.DRAIN_S = 600
 terminal._FEED_STOP_TIMEOUT_S = 0
-feed = Feed(ConnectionConfig(bootstrap_servers=(Address("127.0.0.1", int(sys.argv[1])),)))
+feed = Feed(ConnectionConfig(bootstrap_servers=(Address("127.0.0.1", int(sys.argv[1])),), configs_from_brokers=True))
 feed.cluster.pool.identity = None
 feed.cluster.run = describe_forever
 feed.start(lambda picture: None)
