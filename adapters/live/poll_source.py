@@ -204,7 +204,7 @@ class PollSource:
         from ktui.adapters.live._ensemble_poller import EnsemblePoller
 
         self._zookeeper_witness.reports_no_quorum = zookeeper._reports_no_quorum
-        self._zookeeper_witness.is_refused_after_working = zookeeper._is_refused_after_working
+        self._zookeeper_witness.has_stopped = zookeeper._has_stopped
         if isinstance(self.topics, NamedTopicsPoller):
             self._zookeeper_witness.list_topics = self.topics.fetch_all_names
         self.state.pool.guard.read_registrations = lambda: self._zookeeper_witness.registrations(

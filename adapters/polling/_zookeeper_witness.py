@@ -67,7 +67,7 @@ class ZooKeeperWitnessPoller(Poller):
         self._has_held_back = False
         self._chosen: int | None = None
         self.policy = BlockingPolicy()
-        self.is_refused_after_working: Callable[[], bool] = lambda: False
+        self.has_stopped: Callable[[], Awaitable[bool]] | None = None
         self._pool: BrokerPool | None = None
         self._was_needed = False
         self._retry_at: dict[int, float] = {}
@@ -129,7 +129,7 @@ class ZooKeeperWitnessPoller(Poller):
             return False
         if not self.policy.allows():
             self._has_held_back = True
-            return False if self.is_refused_after_working() else None
+            return False if self.has_stopped is not None and await self.has_stopped() else None
         if not names:
             return None
         link = (await self._own_pool()).link(broker, Lane.BULK, timeout_s=QUICK_TIMEOUT_S)

@@ -14,12 +14,14 @@ from ktui.adapters.client.connections.blocking.guard import Registrations
 from ktui.adapters.cluster.events import Gap, SourceName
 from ktui.adapters.cluster.model import NO_ZOOKEEPER, ZOOKEEPER_NOT_RESPONDING
 from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.zookeeper._ensemble_health import count_voters
 from ktui.adapters.zookeeper.acl_branch import AclBranch
 from ktui.adapters.zookeeper.branch_follower import BranchFollower
 from ktui.adapters.zookeeper.cluster_lookup import read_registrations
 from ktui.adapters.zookeeper.config_branch import ConfigBranch
+from ktui.adapters.zookeeper.connection._srvr import SrvrQuery
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.protocol import OpenSession, SessionState, ZkSession
 from ktui.adapters.zookeeper.connection.reads import ZNodeReader
@@ -136,10 +138,17 @@ class ZooKeeperSource:
     def _is_disconnected(self) -> bool:
         return self._session is not None and self._connection_failure_reason(self._session) is not None
 
-    def _is_refused_after_working(self) -> bool:
-        """Return whether the ensemble has served this process, and now every server refuses connections."""
-        session = self._session
-        return self._has_read and isinstance(session, KazooSession) and session._is_refused_by_all
+    async def _has_stopped(self) -> bool:
+        """Return whether the ensemble has served this process, and now every server refuses connections or hangs."""
+        if not self._has_read:
+            return False
+        queries = [SrvrQuery(address, self._config) for address in self._ensemble.addresses]
+        await asyncio.gather(*(daemon_thread.start(query.run, "zookeeper srvr") for query in queries))
+        is_direct = self._config.via is None  # A tunnel can accept a connection that leads nowhere.
+        return all(
+            query.is_refused or (is_direct and query.is_connected and query.is_serving is False)
+            for query in queries
+        )
 
     async def _count_voters(self) -> int | None:
         """Return the number of voters in the ensemble, or None if its configuration cannot be read."""

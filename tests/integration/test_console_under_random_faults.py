@@ -143,6 +143,13 @@ def read_output(
     if name == "exporter":
         return fetch(exporter.port, "/metrics")
     topics = sorted({each.topic for each in truth.partitions}) if "describe" in name else ()
+    if name.startswith("status") and "-z" in options and not truth.running(truth.quorum):
+        # A new process cannot tell a dead ensemble from an unreachable one, unless it may ask a broker.
+        if name == "status" and truth.running(truth.brokers):
+            ran = real.ktui("status", "--strict", *options)
+            if ran.returncode == 0 or "ZooKeeper is down or unreachable" not in ran.stdout:
+                return f"status --strict exited {ran.returncode}, or did not name both causes"
+        options = (*options, "--configs-from-brokers")
     ran = real.ktui(*name.split(), *topics, *options)
     return ran.stdout + ran.stderr
 

@@ -281,11 +281,6 @@ class KazooSession(ZNodeReader):
         """Return how many times all addresses have failed, or the chroot was missing, since the last connection."""
         return max(0, self._attempts.rounds - 1, self._missed_chroot)
 
-    @property
-    def _is_refused_by_all(self) -> bool:
-        failures = map(self._attempts._failures.get, self._ensemble.addresses)
-        return all(failure is not None and failure.kind is FailureKind.REFUSED for failure in failures)
-
     def waiting_since(self) -> float | None:
         """Return the `time.monotonic()` at which the oldest pending request or connection attempt began, or None."""
         if self.state is SessionState.CONNECTED:

@@ -183,7 +183,7 @@ async def test_consoles_and_status_ask_no_broker_and_strict_fails_if_zookeeper_m
 
     poller = ZooKeeperWitnessPoller(polled, snapshot)
     poller.policy.role, poller.policy.reach = role, lambda: Reach.DOWN
-    poller.is_refused_after_working = lambda: has_stopped
+    poller.has_stopped = AsyncMock(return_value=has_stopped)
     await poller.poll()
 
     report = StatusReport(snapshot(), None, EMPTY_GROUPS, ProblemDetector().check(snapshot(), now=NOW))
