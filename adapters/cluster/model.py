@@ -422,6 +422,12 @@ class ClusterSnapshot:
         )
 
     @property
+    def _has_timed_out(self) -> bool:
+        """Return whether the snapshot is partial for another reason than configs that ktui chose not to request."""
+        kinds = {fault.kind for fault in self.faults}
+        return self.is_partial and (FailureKind.TIMEOUT in kinds or FailureKind.WITHHELD not in kinds)
+
+    @property
     def _zookeeper_fault(self) -> ReadFailure | None:
         """Return the failure if the cluster needs ZooKeeper, and ktui cannot reach it."""
         found = (fault for fault in self.faults if (fault.what, fault.where) == NO_ZOOKEEPER and fault.blocks)

@@ -15,7 +15,7 @@ from ktui.adapters.cluster.model import DISCOVERED_ZOOKEEPER, TOPIC_CONFIGS, Mod
 from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.live._config_readers import ConfigReaders
 from ktui.adapters.polling.poller import Poller, PollState
-from ktui.adapters.polling.settings import SettingsPoller
+from ktui.adapters.polling.settings import REFRESH_INTERVAL_S, SettingsPoller
 from ktui.adapters.polling.topics import TopicsPoller
 
 if TYPE_CHECKING:
@@ -26,7 +26,9 @@ _MIN_PASS_S: Final = 3.0
 """Long enough for the open screen to repeat its own requests, and for a new topic to appear in the metadata."""
 _ELECTION_S: Final = 5.0
 """An ensemble serves nobody while it elects a leader."""
-_NOTED_AGE_S: Final = 60.0
+_NOTED_AGE_S: Final = REFRESH_INTERVAL_S
+"""The values of this run need no note until they are older than polled ones could be."""
+_CHANGES_INTERVAL_S: Final = 2.5
 _SAVE_INTERVAL_S: Final = 30.0
 _ANY_BUT_DOWN: Final = (Reach.DOUBTFUL, Reach.OUT_OF_REACH)
 
@@ -45,7 +47,8 @@ class ConfigSourcePoller(Poller):
         self._policy = readers.policy
         readers.topic_ids = topics._ids
         self._source: object = None
-        self._pass_until = self._saved_at = -inf
+        self._pass_until = self._saved_at = self._checked_at = -inf
+        self._started_at = time.time()
         self._working_at = time.monotonic()
         self._noted: tuple[float, str] | None = None
         self._has_names = False
@@ -99,6 +102,9 @@ class ConfigSourcePoller(Poller):
         self._end_finished_pass()
         with suppress(AdapterError):
             await reader.connect(self.state.any_broker())
+            if time.monotonic() - self._checked_at >= _CHANGES_INTERVAL_S:
+                self._checked_at = time.monotonic()
+                self._settings._reread(await reader.changed_topics(self.state.any_broker()))
         source = reader, reader.reach, reader.defaults
         if self._source not in (None, source):
             self._settings.refresh_all()
@@ -139,7 +145,9 @@ class ConfigSourcePoller(Poller):
             values.keep_only(self._topics.names)
             self._has_names = True
         read_at = None if reach is Reach.READABLE else values.oldest_read()
-        is_recent = reach is Reach.OUT_OF_REACH and time.time() - (read_at or 0) < _NOTED_AGE_S
+        is_recent = reach is Reach.OUT_OF_REACH and (read_at or 0) > max(
+            self._started_at, time.time() - _NOTED_AGE_S
+        )
         self._note_age(None if read_at is None or is_recent else (read_at, self._policy.explain()))
         is_due = time.monotonic() - self._saved_at >= _SAVE_INTERVAL_S
         if values.has_unsaved_changes and is_due and not self._settings.left:

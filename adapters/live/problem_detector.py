@@ -43,7 +43,6 @@ from ktui.adapters.cluster.problems.reassignments import check_stalled_reassignm
 from ktui.adapters.cluster.problems.storage import check_log_directories
 from ktui.adapters.cluster.problems.unclean import UncleanProblems
 from ktui.adapters.cluster.problems.warnings import check_certificate_expiry, check_leftover_throttles
-from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.adapters.connectors import problems as connector_problems
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
@@ -192,8 +191,7 @@ def _unchecked_parts(snapshot: ClusterSnapshot) -> Sequence[str]:
         gaps.append("controller")
     if _is_zookeeper_suspected(snapshot):
         gaps.append("ZooKeeper")
-    kinds = {fault.kind for fault in snapshot.faults}
-    if snapshot.is_partial and (FailureKind.TIMEOUT in kinds or FailureKind.WITHHELD not in kinds):
+    if snapshot._has_timed_out:
         gaps.append("data that timed out")
     return tuple(dict.fromkeys(gaps))
 

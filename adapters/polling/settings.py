@@ -148,6 +148,11 @@ class SettingsPoller(Poller):
             self.all_asked.clear()
             self.hurry()
 
+    def _reread(self, names: Collection[str]) -> None:
+        """Queue the known topics among these, even if a pending request is about to return their old values."""
+        self._in_flight.difference_update(names)
+        self._enqueue(self._known.keys() & names)
+
     def refresh_all(self) -> None:
         """Queue all known topics and trigger an immediate poll."""
         self._due.update(self._known)

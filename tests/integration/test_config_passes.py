@@ -1,4 +1,4 @@
-"""When a console asks a real broker for topic configs, if it cannot read ZooKeeper."""
+"""When a console reads the topic configs of a real cluster, with and without access to ZooKeeper."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.live import _config_source_poller
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.zookeeper._configs import access
+from tests.integration.real import Real
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -64,3 +65,23 @@ def test_console_reads_configs_at_most_at_its_start_and_then_only_on_request(
     wait_for(lambda: has_configs(old) and has_configs(new), "both topics are read")
     wait_for(lambda: FailureKind.NOT_REFRESHED in kinds() and not policy.pass_allowed_in, "the age is shown")
     assert policy.reach() is Reach.OUT_OF_REACH
+
+
+def test_console_with_a_discovered_ensemble_follows_a_change_to_a_topic_that_is_not_visible(
+    cluster, tmp_path, request, monkeypatch
+):
+    monkeypatch.setattr("ktui.adapters.polling.settings.PRIORITY_REFRESH_INTERVAL_S", 3600)
+    real, name = Real.of(cluster, tmp_path), f"changed-{uuid4().hex[:6]}"
+    real.client.create(name)
+    request.addfinalizer(lambda: real.client.delete(name))
+    feed = Feed(ConnectionConfig(parse_addresses(cluster.bootstrap_servers, "-b")))
+    feed.start(lambda state: None)
+    request.addfinalizer(feed.stop)
+
+    def retention_ms():
+        topic = feed.picture.snapshot.topics.get(name)
+        return None if topic is None else topic.settings.retention_ms
+
+    wait_until(retention_ms, SERVER_PATIENCE_S, "the configs are read")
+    real.done("config", "set", "--topic", name, "retention.ms=999999999")
+    wait_until(lambda: retention_ms() == 999_999_999, SERVER_PATIENCE_S, "the change is shown")

@@ -32,6 +32,7 @@ class LastValues:
         except (LookupError, TypeError, ValueError, AttributeError):
             self.by_topic = {}
         self.has_unsaved_changes = False
+        self._changed: set[str] = set()
 
     def update(self, results: ConfigsByTopic, *, is_complete: bool = True) -> None:
         """Store a response. One with only some keys corrects a topic's last value, but does not renew it."""
@@ -46,8 +47,16 @@ class LastValues:
                 self.by_topic[name] = LastValue(result, now, self._id_of(name))
             elif last is not None and not isinstance(last.configs, RequestError):
                 self.by_topic[name] = last._replace(configs={**last.configs, **result})
-            if not self.has_unsaved_changes:
-                self.has_unsaved_changes = last is None or last.configs != self.by_topic[name].configs
+            if last is None:
+                self.has_unsaved_changes = True
+            elif last.configs != self.by_topic[name].configs:
+                self.has_unsaved_changes = True
+                self._changed.add(name)
+
+    def take_changed(self) -> set[str]:
+        """Return the topics that got other values since the last call, so that every screen can follow."""
+        changed, self._changed = self._changed, set()
+        return changed
 
     def drop_recreated(self, names: Collection[str]) -> None:
         """Drop the values that belong to an earlier topic of the same name. Topics have IDs from Kafka 2.8."""

@@ -37,6 +37,7 @@ from ktui.adapters.zookeeper._configs.access import (
 )
 from ktui.adapters.zookeeper._configs.discovery import DISCOVERY_KEYS, discovered_ensemble, may_discover
 from ktui.adapters.zookeeper._configs.last_values import LastValues
+from ktui.adapters.zookeeper._configs.notifications import ChangeNotifications
 from ktui.adapters.zookeeper._configs.stored import StoredDocument
 from ktui.adapters.zookeeper._configs.znodes import read_topic_configs
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
@@ -78,6 +79,7 @@ class TopicConfigReader:
         self.discovered: DiscoveredAccess | None = None
         self.defaults: Configs | None = None
         """The configs of a topic without overrides, as last read. They are empty if the brokers do not report them."""
+        self._notifications = ChangeNotifications()
         self._next_search_at = -inf
         self._hidden_at = -inf
         """When a ZooKeeper ACL last hid a topic's configs."""
@@ -160,6 +162,17 @@ class TopicConfigReader:
             link, lambda session: asyncio.wait_for(session.children(BROKER_IDS), self._timeout_s)
         )
         return None if ids is None else frozenset(int(broker) for broker in ids if broker.isdecimal())
+
+    async def changed_topics(self, link: Link) -> set[str]:
+        """Return the topics whose configs are known to have changed since the last call."""
+        changed = set() if self.last_values is None else self.last_values.take_changed()
+        if self.reach is Reach.READABLE:
+            announced = await self._with_session(
+                link,
+                lambda session: asyncio.wait_for(self._notifications.read_topics(session), self._timeout_s),
+            )
+            changed.update(announced or ())
+        return changed
 
     async def connect(self, link: Link) -> ZkSession | None:
         """Return a session if there can be one, and bring `reach` up to date. Raises AdapterError if `link` fails."""

@@ -59,8 +59,10 @@ def status_lines(
         *_partition_count_lines(snapshot),
     ]
     lines += list(_unhealthy_partition_lines(snapshot, limit))
-    if snapshot.is_partial:
+    if snapshot._has_timed_out:
         lines += ["", "INCOMPLETE: timed out before all data was read. Try a longer --timeout."]
+    elif snapshot.is_partial:
+        lines += ["", "INCOMPLETE: min ISR is unknown for partitions that lack replicas."]
     warnings = [fault for fault in snapshot.faults if fault.what == CERTIFICATE]
     throttles = [fault for fault in snapshot.faults if fault.what == THROTTLE]
     not_read = [

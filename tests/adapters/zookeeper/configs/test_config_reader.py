@@ -275,3 +275,18 @@ async def test_vendors_override_keeps_its_value_unless_it_is_a_secret(lab):
         )
 
     assert [config.value for config in found["orders"].values()] == ["true", None]
+
+
+async def test_notification_names_its_topic_once(lab):
+    async with lab.process(Role.WATCH) as lookup:
+        await min_isr(lookup)
+        for number, data in enumerate(
+            ({"entity_path": "topics/orders"}, {"entity_path": "users/bob"}, b"damaged")
+        ):
+            lab.zookeeper.tree.put(f"/config/changes/config_change_{number:010}", data)
+        link = lookup.pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
+
+        assert [await lookup._config_readers.get().changed_topics(link) for _ in range(2)] == [
+            {"orders"},
+            set(),
+        ]
