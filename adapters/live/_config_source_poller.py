@@ -59,7 +59,7 @@ class ConfigSourcePoller(Poller):
     def read_from_broker(self) -> str:
         """Read all topic configs again at the user's request, and return a message that says what happens."""
         if (reader := self._readers.current) is not None and reader.last_values is not None:
-            if reader.reach is Reach.DOWN:
+            if reader.reach is Reach.DOWN or reader.has_overdue_read:
                 return "Not sent: ZooKeeper is down or unreachable, so a broker thread could block."
             reader.outdated_before = time.time()
             self._start_pass(reader)
@@ -134,7 +134,9 @@ class ConfigSourcePoller(Poller):
             self._working_at = now
             self.state.clear_fault(DISCOVERED_ZOOKEEPER, self.where)
         elif now - self._working_at >= _ELECTION_S:
-            reason = "down or unreachable"
+            reason = "down or unreachable" + (
+                f" at {reader.discovered.ensemble}" if reader.discovered else ""
+            )
             self.state.set_fault(
                 DISCOVERED_ZOOKEEPER, self.where, reason, kind=FailureKind.ZOOKEEPER_SUSPECTED
             )

@@ -24,6 +24,7 @@ from ktui.adapters.cluster.problems.replica_deficits import count_deficits
 from ktui.adapters.cluster.reducer_observer import ReducerObserver, TopicChangesBySource
 from ktui.adapters.cluster.source_states import SOURCE_PRIORITY, SourceStateStore
 from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.timeline.timeline import Timeline
 
 
@@ -130,6 +131,8 @@ class TimelineFeed(ReducerObserver):
         self, stamp: Stamp, before: Mapping[str, TopicSettings], told: Mapping[str, TopicSettings]
     ) -> None:
         """Forward polled topic settings (`told`), unless a better source already reports config changes."""
+        if any(fault.kind is FailureKind.NOT_REFRESHED for fault in self.held.faults.values()):
+            return  # A difference from saved values may be days old.
         owner = self.held.topics_owner(self.held.loaded)
         if owner is not None and owner not in self._config_sources:
             for name, settings in told.items():

@@ -97,6 +97,7 @@ def test_polling_during_a_zookeeper_outage_blocks_at_most_one_request_handler_pe
         assert has_zookeeper_address or most_seen == 1, (
             "the thread dumps must be able to show a blocked handler"
         )
+        run(state, *read_configs)  # Each process asks only one broker, so the other may still be free.
         withheld = run(state, *read_configs)
         assert withheld.returncode == 2
         assert "DescribeConfigs not sent: ZooKeeper" in withheld.stderr

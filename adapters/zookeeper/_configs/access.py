@@ -78,7 +78,7 @@ class DiscoveredAccess:
     def __init__(
         self, ensemble: Ensemble, config: ZkConfig, cluster_id: str | None, allowance_s: Callable[[], float]
     ) -> None:
-        self._ensemble = ensemble
+        self.ensemble = ensemble
         self._config = config
         self._cluster_id = cluster_id
         self._allowance_s = allowance_s
@@ -148,9 +148,9 @@ class DiscoveredAccess:
     async def _try_to_connect(self, *, is_brief: bool = False) -> None:
         is_brief |= self._outcome is None and self.was_readable is False
         connect_s = (_BRIEF_CONNECT_S if is_brief else _CONNECT_S) + self._allowance_s()
-        found = await find_server(self._ensemble, self._config, connect_s)
+        found = await find_server(self.ensemble, self._config, connect_s)
         self._outcome = (
-            found if isinstance(found, Reach) else await self._open(Ensemble(found, self._ensemble.chroot))
+            found if isinstance(found, Reach) else await self._open(Ensemble(found, self.ensemble.chroot))
         )
         self._attempted_at = time.monotonic()
 

@@ -104,10 +104,14 @@ class TopicConfigReader:
         return Reach.OUT_OF_REACH if is_useless and access.reach is Reach.READABLE else access.reach
 
     @property
+    def has_overdue_read(self) -> bool:
+        return any(permit.request.overdue_at <= time.time() for permit in self._pool.guard._pending_reads)
+
+    @property
     def suspects_outage(self) -> bool:
         """Whether a discovered ensemble has no quorum or has stopped responding, or a broker's response is overdue."""
-        access, now = self.discovered, time.time()
-        if any(permit.request.overdue_at <= now for permit in self._pool.guard._pending_reads):
+        access = self.discovered
+        if self.has_overdue_read:
             return True
         if access is None or not access.has_tried:
             return False
@@ -257,8 +261,12 @@ class TopicConfigReader:
     async def _describe_if_allowed(
         self, link: Link, names: Sequence[str], keys: Sequence[str] | None
     ) -> ConfigsByTopic:
+        # In an incident, everybody lists topics, and can do without their configs.
+        is_pointless = (
+            self._policy.role is Role.COMMAND and self.reach is Reach.DOUBTFUL and self.suspects_outage
+        )
         with suppress(DeniedByPolicyError):
-            if self._policy.allows():
+            if self._policy.allows() and not is_pointless:
                 return await self.describe(link, names, keys)
         return dict.fromkeys(names, _NotReadError(0, "NOT_SENT", str(self._policy.denial("DescribeConfigs"))))
 

@@ -15,6 +15,7 @@ from ktui.adapters.cluster.events import (
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.problems.notes import check_single_replica_topics
 from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import FailureKind
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ZK, ScriptedCluster, topic, up, without
 
@@ -200,3 +201,14 @@ def test_topic_queued_for_deletion_is_not_reported_as_having_replication_problem
     counts = {broker: (share.in_sync, share.replicas) for broker, share in snapshot.shares.items()}
     assert counts == {1: (4, 4), 2: (5, 5), 3: (4, 4)}
     assert not list(check_single_replica_topics(snapshot))
+
+
+def test_difference_from_saved_configs_is_not_reported_as_a_change_just_now():
+    scripted = ScriptedCluster(POLL)
+    scripted.load(A)
+    scripted.apply(
+        SourceState(scripted.stamp(), "topic configs", "cluster", "saved", kind=FailureKind.NOT_REFRESHED)
+    )
+    for min_isr in (1, 2):
+        scripted.apply(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr)}))
+    assert scripted.lines() == []

@@ -22,9 +22,10 @@ DEFAULT_TIMEOUTS: Final = {
     "log.cleaner.backoff.ms": "15000",
     "log.retention.check.interval.ms": "300000",
     "replica.lag.time.max.ms": "30000",
+    "num.io.threads": "8",
     "zookeeper.session.timeout.ms": "18000",
 }
-"""Kafka's defaults for the timeouts that the sandbox shortens."""
+"""Kafka's defaults for the timeouts and handler threads that the sandbox reduces."""
 
 
 @contextmanager

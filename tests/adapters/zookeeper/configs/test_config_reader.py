@@ -162,7 +162,8 @@ async def test_silent_ensemble_that_an_earlier_run_could_read_is_no_firewall(lab
     await lab.run(Role.COMMAND)
     inject("firewall", lab, monkeypatch)
 
-    assert await lab.run(Role.CONSOLE) == WITHHELD
+    assert [await lab.run(Role.CONSOLE), await lab.run(Role.COMMAND)] == [WITHHELD, WITHHELD]
+    assert await lab.run(Role.WATCH) == FROM_BROKER
 
 
 async def test_console_keeps_its_last_values_during_an_outage_and_then_recovers(lab, monkeypatch):
