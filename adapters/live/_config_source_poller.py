@@ -9,7 +9,7 @@ from dataclasses import replace
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.client.connections.blocking._policy import Reach, Role
+from ktui.adapters.client.connections.blocking._policy import OVERRIDE, Reach, Role
 from ktui.adapters.cluster.events import SourceState
 from ktui.adapters.cluster.model import DISCOVERED_ZOOKEEPER, TOPIC_CONFIGS, Mode
 from ktui.adapters.common.errors import AdapterError, FailureKind
@@ -60,7 +60,7 @@ class ConfigSourcePoller(Poller):
         """Read all topic configs again at the user's request, and return a message that says what happens."""
         if (reader := self._readers.current) is not None and reader.last_values is not None:
             if reader.reach is Reach.DOWN or reader.has_overdue_read:
-                return "Not sent: ZooKeeper is down or unreachable, so a broker thread could block."
+                return f"Not sent: ZooKeeper seems down. If you know that it is up, restart ktui with {OVERRIDE}."
             reader.outdated_before = time.time()
             self._start_pass(reader)
         self._settings.refresh_all()

@@ -250,6 +250,13 @@ class OpenCluster:
             is_working = await poll._zookeeper_witness.is_zookeeper_working()
         return is_working is False
 
+    async def _reads_configs_safely(self) -> bool:
+        """Return whether a read of topic configs cannot block a broker, or the user has accepted that risk."""
+        if self.poll_state.mode is Mode.KRAFT or self.target.configs_from_brokers:
+            return True
+        source = self._cluster.poll._config_source
+        return source is None or await source.is_zookeeper_working() is True
+
     async def _with_min_isr(self, snapshot: ClusterSnapshot, names: Collection[str]) -> ClusterSnapshot:
         """Add the min.insync.replicas of these topics, if configs can be read."""
         settings = self._cluster.poll.settings

@@ -13,6 +13,8 @@ from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.live import _config_source_poller
 from ktui.adapters.live.feed import Feed
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.adapters.zookeeper._configs import access
 from tests.integration.real import Real
 from tests.support.clients.independent import Librdkafka, wait_until
@@ -85,3 +87,13 @@ def test_console_with_a_discovered_ensemble_follows_a_change_to_a_topic_that_is_
     wait_until(retention_ms, SERVER_PATIENCE_S, "the configs are read")
     real.done("config", "set", "--topic", name, "retention.ms=999999999")
     wait_until(lambda: retention_ms() == 999_999_999, SERVER_PATIENCE_S, "the change is shown")
+
+
+@pytest.mark.parametrize("is_readable", [True, False])
+async def test_optional_read_of_configs_counts_as_safe_only_with_a_session(cluster, is_readable):
+    target = ConnectionConfig(
+        parse_addresses(cluster.bootstrap_servers, "-b"), discovers_zookeeper=is_readable
+    )
+    async with open_cluster(target, scope=WHOLE_CLUSTER) as opened:
+        await opened.snapshot()
+        assert await opened._reads_configs_safely() is is_readable

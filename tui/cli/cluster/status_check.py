@@ -93,7 +93,8 @@ async def _with_facts_for_advice(cluster: OpenCluster, snapshot: ClusterSnapshot
     from ktui.adapters.cluster.problems.notes import check_single_replica_topics
 
     topics = (snapshot.topics.get(note.about.topic or "") for note in check_single_replica_topics(snapshot))
-    if names := [topic.name for topic in topics if topic is not None and topic.settings.min_isr is None]:
+    names = [topic.name for topic in topics if topic is not None and topic.settings.min_isr is None]
+    if names and await cluster._reads_configs_safely():  # A note is not worth a broker's thread.
         snapshot = await cluster._with_min_isr(snapshot, names)
     if snapshot.topics.health.offline and not snapshot.is_unanswered:
         snapshot = await cluster._with_leader_candidates(snapshot)
