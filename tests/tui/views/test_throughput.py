@@ -12,6 +12,7 @@ from textual.widget import Widget
 from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ReadFailure
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.keys import CLUSTER
+from ktui.lower_bound import LowerBound
 from ktui.tui.application import heartbeat as watchman
 from tests.tui.builders import NOW, kraft, small
 from tests.tui.harness import Console, console
@@ -80,6 +81,17 @@ async def test_topics_sorted_by_rate_keep_their_order_between_periodic_sorts() -
         await ui.move(swapped, 11)
         assert names(ui)[:2] == ["orders", "payments"]
         assert "9.9k" in ui.line_with("orders")
+
+
+@pytest.mark.parametrize("unmeasured", [None, LowerBound(0), LowerBound(5)])
+async def test_topic_keeps_its_place_until_its_rate_is_measured_again(unmeasured: float | None) -> None:
+    async with console(small()) as ui:
+        await ui.press("3")
+        await ui.move(busy())
+        await ui.move(rates({"payments": (unmeasured,), "orders": (50.0,)}, revision=2), 11)
+        assert names(ui)[:2] == ["payments", "orders"]
+        await ui.move(rates({"payments": (5.0,), "orders": (50.0,)}, revision=3), 11)
+        assert names(ui)[:2] == ["orders", "payments"]
 
 
 async def test_topic_list_can_be_limited_to_topics_whose_traffic_recently_stopped_or_started() -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Iterable, Mapping
+from collections.abc import Callable, Collection, Hashable, Iterable, Mapping
 from dataclasses import field
 from functools import lru_cache
 from typing import Final, NamedTuple, Protocol
@@ -307,6 +307,7 @@ def sort_key(
     *,
     written: LastWrites = NO_LAST_WRITES,
     consumers: ConsumerIndex = UNKNOWN_CONSUMERS,
+    rate_rank: Callable[[RatesSnapshot, str], int] = rates.rate_sort_key,
 ) -> SortKey:
     """Return the ascending sort key for a column. `of_now` holds the current message rates."""
 
@@ -331,7 +332,7 @@ def sort_key(
             topic.name, of_now.with_lower_bounds.per_s(topic.name)
         ),
         "readers": consumers.worst_first_rank,
-        rates.RATE: lambda topic: _busiest_first_key(topic, of_now),
+        rates.RATE: lambda topic: _busiest_first_key(topic, rate_rank(of_now, topic.name)),
     }
     return orders[column]
 
@@ -371,12 +372,12 @@ def _is_unwritable(topic: Topic) -> bool:
     return bool(topic.health.offline or topic.health.under_min_isr)
 
 
-def _busiest_first_key(topic: Topic, current_rates: RatesSnapshot) -> int:
+def _busiest_first_key(topic: Topic, rate_rank: int) -> int:
     """Return a sort key that puts the busiest topics first, and internal topics last among equals.
 
     Unwritable topics go to the very top. Their rate would put them last, but users look for them first.
     """
-    order = 2 * rates.rate_sort_key(current_rates, topic.name) + topic.belongs_to_kafka
+    order = 2 * rate_rank + topic.belongs_to_kafka
     return order - (_UNWRITABLE_PRIORITY if _is_unwritable(topic) else 0)
 
 

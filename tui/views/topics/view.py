@@ -37,6 +37,7 @@ from ktui.tui.views.help_page import HEALTH, HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.overview.traffic import recent_activity_changes
 from ktui.tui.views.topics import rows
+from ktui.tui.views.topics._rate_ranks import RateRanks
 from ktui.tui.views.topics.consumers import ConsumerIndex, ConsumerIndexer
 from ktui.tui.views.topics.details import TopicDetailContext, topic_lines
 from ktui.tui.views.topics.last_writes import LastWriteReader
@@ -114,6 +115,7 @@ class TopicsView(DetailedTableView):
         self._selector_key: Hashable = None
         self._topic_matcher = self._matcher()
         self._order: CachedOrder[OrderedTopics] = CachedOrder(state.monotonic)
+        self._rate_ranks = RateRanks()
         self._ordered_by = (state.rates, state.snapshot.sizes.by_topic)
         """The rates and sizes at the time of the last sort."""
 
@@ -263,13 +265,21 @@ class TopicsView(DetailedTableView):
             return rows.TopicsByName(topics, is_reversed=is_descending)
 
         rates, sizes, written = self.state.rates, snapshot.sizes, self._last_writes.last_writes
-        key = rows.sort_key(column, sizes.by_topic, rates, written=written, consumers=consumers)
+        key = rows.sort_key(
+            column,
+            sizes.by_topic,
+            rates,
+            written=written,
+            consumers=consumers,
+            rate_rank=self._rate_ranks.rank,
+        )
         if is_complete:
             return (yield from sort_topics(topics, key, is_reversed=is_descending, limit=None))
 
         def sort() -> Steps[OrderedTopics]:
             """Sort the topics, and remember the rates and sizes that the order is based on."""
             self._ordered_by = (rates, sizes.by_topic)
+            self._rate_ranks.prune(rates)
             return sort_topics(topics, key, is_reversed=is_descending)
 
         revisions: dict[str, Hashable] = dict.fromkeys(
