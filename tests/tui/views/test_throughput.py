@@ -94,6 +94,15 @@ async def test_topic_keeps_its_place_until_its_rate_is_measured_again(unmeasured
         assert names(ui)[:2] == ["orders", "payments"]
 
 
+async def test_topic_whose_first_rate_arrives_late_takes_its_place_at_once() -> None:
+    async with console(small()) as ui:
+        await ui.press("3")
+        await ui.move(rates({"orders": (50.0,), "invoices": (0.0,)}))
+        assert names(ui)[:2] == ["orders", "invoices"]
+        await ui.move(rates({"orders": (50.0,), "invoices": (0.0,), "payments": (1.5,)}, revision=2))
+        assert names(ui)[:3] == ["orders", "payments", "invoices"]
+
+
 async def test_topic_list_can_be_limited_to_topics_whose_traffic_recently_stopped_or_started() -> None:
     view = busy(
         stopped=(ActivityChange("invoices", NOW - 5, 402.0),), began=(ActivityChange("orders", NOW - 9, 0.0),)

@@ -15,7 +15,7 @@ from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups._first_read import unread_groups
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
 from ktui.adapters.rates._long_means import has_traffic_left_window
-from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.rates.snapshot import CACHED_BUSIEST, RatesSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
@@ -106,6 +106,8 @@ class TopicsView(DetailedTableView):
         """Whether the user has chosen a sort order."""
         self._has_seen_traffic = False
         """Whether the first rates, which take two samples, arrived before the user started to navigate."""
+        self._late_rates = 0
+        """The number of times that a busy topic's first rate has forced a re-sort."""
         self._activity_filter: str | None = None
         """The key in `ACTIVITY_FILTERS` that limits the list, or None to list all topics."""
         self._consumers = ConsumerIndexer()
@@ -293,11 +295,18 @@ class TopicsView(DetailedTableView):
             rows.LAST_WRITE_COLUMN: written.at_ms,
         }
         self._has_seen_traffic |= self.is_untouched and bool(rates.topics.slots)
-        has_rates = (rates.revision > 0, self._has_seen_traffic)
+        if column == RATE and self.is_untouched and self._has_late_rate():
+            self._late_rates += 1
+        has_rates = (rates.revision > 0, self._has_seen_traffic, self._late_rates)
         cache_key = (self.sort, self._selector_key, has_rates, len(known.get(column, ())))
         if column == RATE and self._has_rate_jumped():
             self._order._expire()
         return (yield from self._order.order(cache_key, topics, revision, sort))
+
+    def _has_late_rate(self) -> bool:
+        """Return whether one of the busiest topics, visible or not, had no rate at the last sort."""
+        before = self._ordered_by[0].with_lower_bounds
+        return any(before.per_s(name) is None for name in self.state.rates.busiest(CACHED_BUSIEST))
 
     def _has_rate_jumped(self) -> bool:
         """Return whether a visible topic's rate has changed so much since the last sort that it looks misplaced."""
