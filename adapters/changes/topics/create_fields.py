@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from ktui.adapters.changes.topic_spec import CreateTopic, parse_assignment_field, parse_configs
+from ktui.adapters.cluster._fenced import fenced_brokers
 from ktui.adapters.cluster.min_isr import any_strict_min_isr
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topic_names import topic_collision_error
@@ -86,7 +87,7 @@ def cluster_field_errors(snapshot: ClusterSnapshot, topic: CreateTopic) -> Itera
         return
     factor, min_isr = topic.replication_factor or 0, topic.configs.get(MIN_ISR, "")
     up = sum(broker.state is BrokerState.UP for broker in snapshot.brokers)
-    if factor > up:
+    if factor > up + len(fenced_brokers(snapshot)):
         yield "replication_factor", f"only {up} {'broker is' if up == 1 else 'brokers are'} up"
     if (
         min_isr.isdecimal()

@@ -40,6 +40,8 @@ def create_warnings(
         warnings += _durability_warnings(
             factor, min_isr, in_sync if is_placeable else factor, len(live_brokers), is_strict
         )
+        if fenced and min_isr and not spec.assignment and factor <= len(usable):
+            warnings += _fenced_placement_warnings(factor, min_isr, fenced)
     partitions = len(spec.assignment or ()) or spec.partitions or defaults.partitions or 1
     brokers = replica_brokers(spec.assignment or ()) or {*live_brokers, *(fenced or ())}.difference(cordoned)
     warnings += _partition_count_warnings(partitions * (factor or 1), len(brokers))
@@ -92,6 +94,15 @@ def _availability_warnings(
     else:
         subject = brokers_with_verb(sorted(fenced)).capitalize()
         yield f"{subject} down, so each partition starts with only {usable} of {factor} replicas in sync."
+
+
+def _fenced_placement_warnings(factor: int, min_isr: int, fenced: Collection[int]) -> Iterator[str]:
+    """Warn if replicas on fenced brokers would block writes. KRaft uses them to spread a partition over racks."""
+    if max(1, factor - len(fenced)) < min(min_isr, factor):
+        yield (
+            f"{brokers_with_verb(sorted(fenced)).capitalize()} down but may still get replicas, so partitions may "
+            "start under min ISR and reject acks=all writes."
+        )
 
 
 def _initial_isr_size(spec: CreateTopic, factor: int, usable: Collection[int]) -> int:

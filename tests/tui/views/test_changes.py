@@ -98,12 +98,14 @@ async def test_create_topic_form_offers_rf_3_on_three_brokers_although_the_defau
 
 
 @pytest.mark.thorough
-async def test_create_topic_form_offers_rf_2_and_says_why_if_only_two_brokers_are_up(
+async def test_create_topic_form_offers_rf_2_and_says_why_if_only_two_brokers_are_registered(
     cluster: Any, admin: FakeAdmin
 ) -> None:
     admin.broker_defaults = TopicDefaults(partitions=1, replication_factor=1, min_isr=1)
     *up, away = SNAPSHOT.brokers
-    snapshot = replace(SNAPSHOT, brokers=(*up, replace(away, state=BrokerState.MISSING)))
+    snapshot = replace(
+        SNAPSHOT, brokers=(*up, replace(away, state=BrokerState.MISSING, is_unregistered=True))
+    )
     async with console(snapshot, cluster=cluster) as ui:
         await opened(ui, "3", "n")
         await ui.until(lambda: ui.text.count("only 2 of 3 brokers are up") == 2)

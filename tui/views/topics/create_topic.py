@@ -22,6 +22,7 @@ from ktui.adapters.changes.topics.warnings import create_warnings
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.cluster._cordons import is_cordoned
+from ktui.adapters.cluster._fenced import fenced_brokers
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.topics import Topic
@@ -115,7 +116,7 @@ class CreateTopicForm(FormScreen):
         title = title if again is None else f"Recreate {safe(again.name)} as an empty topic"
         warning = line(TextRun("▲ Could not read the source topic's configs, so none are copied.", Tone.WARN))
         initial = _InitialValues.choose(
-            defaults, _count_up_brokers(state.newest), like, again, len(state.newest.brokers)
+            defaults, _count_replica_hosts(state.newest), like, again, len(state.newest.brokers)
         )
         super().__init__(
             title,
@@ -158,8 +159,10 @@ class CreateTopicForm(FormScreen):
             self._defaults,
             states.up,
             is_strict=min_isr_strictness(broker.version for broker in snapshot.brokers),
-            # A broker that is down may or may not still be registered with a KRaft controller.
-            fenced=None if down and snapshot.mode is not Mode.ZOOKEEPER else (),
+            # In any other mode, it is unknown whether a broker that is down can get replicas.
+            fenced=fenced_brokers(snapshot)
+            if not down or snapshot.mode in (Mode.KRAFT, Mode.ZOOKEEPER)
+            else None,
             cordoned=[broker for broker, found in snapshot.sizes.directories.items() if is_cordoned(found)],
         )
         return (
@@ -206,8 +209,10 @@ async def _create_topic(cluster: LiveCluster, spec: CreateTopic) -> ChangeOutcom
     return await cluster.operator.apply(plan)
 
 
-def _count_up_brokers(snapshot: ClusterSnapshot) -> int:
-    return sum(broker.state is BrokerState.UP for broker in snapshot.brokers)
+def _count_replica_hosts(snapshot: ClusterSnapshot) -> int:
+    """Count the brokers for a new topic. Fenced ones count if enough others are up for it to accept writes."""
+    up = sum(broker.state is BrokerState.UP for broker in snapshot.brokers)
+    return up + len(fenced_brokers(snapshot)) if up >= SAFE_REPLICATION_FACTOR - 1 else up
 
 
 @frozen

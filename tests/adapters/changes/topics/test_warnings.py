@@ -98,3 +98,14 @@ def test_replication_factor_above_the_broker_count_gets_exactly_one_warning() ->
 def test_topic_creation_warns_if_a_replica_would_have_to_go_on_a_cordoned_broker(spec: CreateTopic) -> None:
     (warning,) = create_warnings(spec, DEFAULTS, (1, 2, 3), cordoned=(3,))
     assert "broker 3 is cordoned" in warning
+
+
+@pytest.mark.parametrize(
+    ("factor", "min_isr", "warns"), [(2, 2, True), (2, 1, False), (3, 2, False), (1, 1, False)]
+)
+def test_topic_creation_warns_if_a_replica_on_a_fenced_broker_would_block_writes(
+    factor: int, min_isr: int, warns: bool
+) -> None:
+    spec = CreateTopic("a", 4, factor, {"min.insync.replicas": str(min_isr)})
+    warnings = create_warnings(spec, DEFAULTS, (2, 3, 4), fenced=(1,))
+    assert any("under min ISR" in warning for warning in warnings) == warns

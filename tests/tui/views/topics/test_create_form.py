@@ -10,7 +10,7 @@ from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
 from ktui.tui.views.topics.create_topic import CreateTopicForm
-from tests.tui.builders import small
+from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
 
 TO_ADVANCED = ("tab",) * 6
@@ -57,3 +57,10 @@ async def test_create_topic_form_warns_about_a_risky_config_and_a_cordoned_broke
         await open_form(ui, CreateTopic("fresh", 1, 3, {"retention.bytes": "0"}))
         assert "broker 3 is cordoned" in ui.text
         assert "▲ retention.bytes: " in ui.text
+
+
+async def test_create_topic_form_keeps_three_replicas_while_a_kraft_broker_is_down() -> None:
+    async with console(without_broker_2(small())) as ui:
+        values = (await open_form(ui)).values()
+        assert (values["replication_factor"], values["min_isr"]) == ("3", "2")
+        assert "▲ Broker 2 is down" in ui.text

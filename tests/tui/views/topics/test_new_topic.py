@@ -6,6 +6,7 @@ import pytest
 
 from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.topics.create_fields import BROKERS_DEFAULT, parse_duration
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.views.topics import create_topic
 from ktui.tui.views.topics.new_topic import check, parse_topic_form
@@ -75,10 +76,12 @@ def test_min_isr_must_not_exceed_the_replication_factor_on_kafka_older_than_3_7(
     assert found == (expected if is_refused else {})
 
 
-def test_topic_form_rejects_a_replication_factor_above_the_number_of_running_brokers() -> None:
+def test_topic_form_rejects_a_replication_factor_above_the_number_of_registered_brokers() -> None:
+    degraded = without_broker_2(small())
+    assert check(GOOD, degraded) == {}
+    assert set(check({**GOOD, "replication_factor": "4"}, degraded)) == {"replication_factor"}
     assert (
-        "only 2 brokers are up"
-        in check({**GOOD, "min_isr": ""}, without_broker_2(small()))["replication_factor"]
+        "only 2 brokers are up" in check(GOOD, replace(degraded, mode=Mode.ZOOKEEPER))["replication_factor"]
     )
     assert check({**GOOD, "replication_factor": "9"}, kraft([], brokers_loaded=False)) == {}
 
