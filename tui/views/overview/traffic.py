@@ -42,6 +42,8 @@ RECENT_S: Final = 300.0
 """How long a topic counts as having recently gone idle or become active."""
 SURGE_FACTOR: Final = 2.0
 """The factor by which a topic's rate must grow to be highlighted."""
+_MIN_SURGE_PER_S: Final = 1.0
+"""The lowest rate that is highlighted. Below it, a handful of records doubles a rate."""
 MAX_EVENT_MARKS: Final = 3
 LARGEST: Final = "largest"
 _NUMBER_WIDTH: Final = 8
@@ -211,6 +213,8 @@ def surge_label(busy: BusyTopic) -> str:
     The label is `new` if the previous rate was zero or negligible.
     """
     if busy.before is None or isinstance(busy.before, LowerBound) or busy.per_s < SURGE_FACTOR * busy.before:
+        return ""
+    if busy.per_s < _MIN_SURGE_PER_S:
         return ""
     factor = busy.per_s / busy.before if busy.before else 0.0
     return f"×{factor:.0f}" if 0 < factor < 1_000 else "new"

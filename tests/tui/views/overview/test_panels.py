@@ -551,3 +551,8 @@ def test_health_panel_names_an_offline_topic_whose_name_is_too_long_for_the_line
     offline = health_panel(facts(cluster), 78).rows[0].line
     assert "hourly.v1-0" in plain(offline)
     assert cell_width(offline) <= 78
+
+
+def test_a_handful_of_records_is_not_a_surge() -> None:
+    assert surge_label(BusyTopic("audit", 0.2, 0.07)) == surge_label(BusyTopic("audit", 0.2, 0.0)) == ""
+    assert surge_label(BusyTopic("audit", 3.0, 0.1)) == "×30"
