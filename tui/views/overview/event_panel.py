@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import islice
 from typing import Final, NamedTuple
 
 from ktui.adapters.timeline.milestones import with_milestones
@@ -18,7 +19,7 @@ from ktui.tui.text.events import (
 from ktui.tui.text.formats import rate
 from ktui.tui.text.names import short_name
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
-from ktui.tui.views.overview.traffic import recent_activity_changes
+from ktui.tui.views.overview.traffic import is_trickle, recent_activity_changes
 from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text._names_in_text import shorten_names
 from ktui.widgets.text.cells import Line, TextRun, Tone
@@ -88,7 +89,9 @@ def _recent_events(facts: OverviewFacts, limit: int, width: int) -> Iterator[_Pa
             group.started_at, label, effects, RowLink(EVENTS, group.id), sort_at, group.is_observed, priority
         )
     for direction, phrase in (("stopped", "went idle"), ("began", "became active")):
-        changes = recent_activity_changes(facts.rates, direction, facts.now)[:limit]
+        recent = recent_activity_changes(facts.rates, direction, facts.now)
+        notable = (each for each in recent if direction == "stopped" or not is_trickle(facts.rates, each))
+        changes = list(islice(notable, max(0, limit)))
         names = tuple(change.topic for change in changes)
         for change in changes:
             if is_internal(facts.snapshot.topics, change.topic):

@@ -44,6 +44,9 @@ SURGE_FACTOR: Final = 2.0
 """The factor by which a topic's rate must grow to be highlighted."""
 _MIN_SURGE_PER_S: Final = 1.0
 """The lowest rate that is highlighted. Below it, a handful of records doubles a rate."""
+_TRICKLE_PER_S: Final = 2.0
+_TRICKLE_RECORDS: Final = 10
+_TRICKLE_WITHIN_S: Final = 30.0
 MAX_EVENT_MARKS: Final = 3
 LARGEST: Final = "largest"
 _NUMBER_WIDTH: Final = 8
@@ -246,3 +249,13 @@ def recent_activity_changes(rates: RatesSnapshot, which: str | None, now: float)
     """
     changes = {"stopped": rates.stopped, "began": rates.began}.get(which or "", ())
     return [change for change in changes if abs(now - change.at) < RECENT_S]
+
+
+def is_trickle(rates: RatesSnapshot, start: ActivityChange) -> bool:
+    """Return whether a topic became active with only a handful of records, and is still slow."""
+    measured = rates.with_lower_bounds
+    if (measured.per_s(start.topic) or 0.0) > _TRICKLE_PER_S:
+        return False
+    seconds = measured.history(start.topic, RECENT_S)
+    records = sum(value or 0.0 for at, value in seconds if abs(at - start.at) <= _TRICKLE_WITHIN_S)
+    return records < _TRICKLE_RECORDS

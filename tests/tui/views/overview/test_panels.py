@@ -556,3 +556,12 @@ def test_health_panel_names_an_offline_topic_whose_name_is_too_long_for_the_line
 def test_a_handful_of_records_is_not_a_surge() -> None:
     assert surge_label(BusyTopic("audit", 0.2, 0.07)) == surge_label(BusyTopic("audit", 0.2, 0.0)) == ""
     assert surge_label(BusyTopic("audit", 3.0, 0.1)) == "×30"
+
+
+def test_event_panel_does_not_report_a_trickle_as_having_become_active() -> None:
+    changed = rates(
+        {"invoices": (1.0, *(0.0,) * 19), "orders": (1.0,) * 20, "payments": (500.0, *(0.0,) * 19)},
+        began=tuple(ActivityChange(name, NOW - 19, 0.0) for name in ("invoices", "orders", "payments")),
+    )
+    shown = lines(event_panel(facts(small(), rates=changed), 70, 6))
+    assert {line.split()[1] for line in shown} == {"orders", "payments"}
