@@ -71,7 +71,7 @@ def zookeeper_error(reason: str) -> str:
 def _format_age(note: ReadFailure, now: float) -> Line:
     """Format the age of data that is not refreshed. Seconds would keep an idle screen redrawing."""
     age_s = now - note.since
-    text = f"{note.what.capitalize()} read {age(age_s) if age_s >= 60 else '<1m'} ago"
+    text = f"{note.what[:1].upper()}{note.what[1:]} read {age(age_s) if age_s >= 60 else '<1m'} ago"
     return (TextRun(safe(f"{text}: {_WITHHELD.sub('', note.reason)}"), Tone.MUTED),)
 
 
