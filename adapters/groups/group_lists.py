@@ -5,7 +5,8 @@ seconds: the old coordinator is gone and the new one is still loading. A missing
 after every broker has responded to a newer request, and never while its partition of `__consumer_offsets` is
 offline.
 
-If a coordinator goes down, its groups stay in the list until all other brokers have been queried.
+A new coordinator that has not started loading responds without the group and without an error. If the old one is down
+or has handed the group over, the group therefore stays in the list for `MOVE_TIMEOUT_S`.
 """
 
 from __future__ import annotations
@@ -22,6 +23,10 @@ from ktui.aliases import method_aliases
 
 COORDINATOR_SETTLE_S: Final = 1.0
 """The time that a broker may need to learn which groups it now coordinates."""
+MOVE_TIMEOUT_S: Final = 60.0
+"""The time that a busy broker may need to start loading the groups that it has taken over."""
+_USUAL_MOVE_S: Final = 10.0
+"""The time for which brokers are listed more often while a group is moving."""
 MISSING_GROUP_TIMEOUT_S: Final = 150.0
 """The longest time that a missing group is retained while a broker does not respond."""
 _NEVER: Final = float("-inf")
@@ -48,6 +53,8 @@ class GroupLists:
         self._unresponsive: set[int] = set()
         self._missing_since: dict[str, float] = {}
         """The groups that are in no list, and when each went missing."""
+        self._moving: set[str] = set()
+        """The missing groups whose coordinator is down or has handed them over."""
 
     def take(
         self, broker: int, groups: Collection[GroupListing], expected: Collection[int], asked_at: float
@@ -77,7 +84,12 @@ class GroupLists:
     def awaits(self, broker: int) -> bool:
         """Return whether the broker should be listed again because it may now coordinate a missing group."""
         missed_at = max(self._missing_since.values(), default=_NEVER)
-        return self._requested_at.get(broker, _NEVER) < missed_at + COORDINATOR_SETTLE_S
+        wait_s = _USUAL_MOVE_S if self._moving else COORDINATOR_SETTLE_S
+        return self._requested_at.get(broker, _NEVER) < missed_at + wait_s
+
+    def _expect_move(self, groups: Collection[GroupListing]) -> None:
+        """Note that another broker will list these groups. Call this before storing the list that omits them."""
+        self._moving.update(map(_NAME, groups))
 
     def _rebuild(
         self, lists: Mapping[int, tuple[GroupListing, ...]], expected: Collection[int], missed_at: float
@@ -128,18 +140,24 @@ class GroupLists:
         # The wait for a new coordinator starts only when the partition has a leader again.
         self.offline = frozenset(name for name in absent if self.is_offline(self.by_name[name]))
         since = {name: self._missing_since.get(name, missed_at) for name in absent - self.offline}
+        self._moving.update(name for name in since if self.by_name[name].coordinator not in expected)
         self._missing_since = {
             name: at
             for name, at in since.items()
             if now - at < MISSING_GROUP_TIMEOUT_S
-            and not self._is_deletion_confirmed(self.by_name[name].coordinator, at, expected)
+            and not self._is_deletion_confirmed(self.by_name[name], at, expected)
         }
+        self._moving &= self._missing_since.keys()
         return {name: self.by_name[name] for name in (*self._missing_since, *self.offline)}
 
-    def _is_deletion_confirmed(self, coordinator: int, missed_at: float, expected: Collection[int]) -> bool:
-        """Return whether every broker, including the old coordinator, has responded since a group went missing."""
+    def _is_deletion_confirmed(
+        self, group: GroupListing, missed_at: float, expected: Collection[int]
+    ) -> bool:
+        """Return whether every broker has responded without a missing group, after it had time to take it over."""
+        is_moving = group.name in self._moving
+        own_s, others_s = (MOVE_TIMEOUT_S, MOVE_TIMEOUT_S) if is_moving else (0.0, COORDINATOR_SETTLE_S)
         return all(
             self._requested_at.get(broker, _NEVER)
-            >= missed_at + (0 if broker == coordinator else COORDINATOR_SETTLE_S)
+            >= missed_at + (own_s if broker == group.coordinator else others_s)
             for broker in expected
         )

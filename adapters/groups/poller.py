@@ -21,6 +21,7 @@ from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUES
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups._automatic_records import AutomaticRecords
+from ktui.adapters.groups._coordinator_moves import are_moving
 from ktui.adapters.groups._first_read import LIST_THEN_UNREAD, unread_groups
 from ktui.adapters.groups._resting import RestingGroups
 from ktui.adapters.groups.availability import Availability
@@ -415,14 +416,15 @@ class GroupPoller:
         await gate_of(self._pool).take_turn()
         requested_at = time.monotonic()
         groups = await list_groups(self._link(broker), broker)
+        vanished = self._store._vanished(broker, groups)
+        moving = vanished if vanished and await are_moving(self._link(broker), vanished) else []
         if self.view.is_listed and self.cycle_s is None:
             self._priority_groups.update(
                 group.name for group in groups if group.name not in self.view.by_name
             )
         self._store.take_availability(Availability(self.snapshot()))
-        await self._store.write(
-            self._store.list_in_steps(broker, groups, self._live_broker_ids(), requested_at)
-        )
+        listing = self._store.list_in_steps(broker, groups, self._live_broker_ids(), requested_at)
+        await self._store.write(self._store._with_moves(moving, listing))
         self._pattern_queue.keep_only(self.view.by_name)
         if any(fault.broker == broker for fault in self.view.faults):
             await self._clear_obsolete_failures(broker)
@@ -477,11 +479,11 @@ class GroupPoller:
             self._resting.observe(name, self._store.offsets_of(name), report.offsets or {})
         if any(report.has_moved for report in reports.values()):
             self._jobs.forget(JobKind.LIST)
-        # A former coordinator knows nothing about the group, so keep the old data until the new one is found.
+        # A former coordinator knows nothing about the group, so keep the old data until the new one is ready.
         return {
             name: report
             for name, report in reports.items()
-            if not report.has_moved or name not in self.view.details
+            if not (report.has_moved or report._is_loading) or name not in self.view.details
         }
 
     async def _partitions_by_leader(self, names: Iterable[str]) -> dict[int, Parts]:

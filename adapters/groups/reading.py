@@ -52,6 +52,8 @@ class GroupReport:
     """Whether the group has hidden topics, or may have: no offsets were returned and the principal cannot see
     all topics.
     """
+    _is_loading: bool = False
+    """Whether the broker has just become the coordinator, and is still loading the group."""
 
 
 def batches(items: Sequence[T], size: int) -> Iterable[Sequence[T]]:
@@ -205,11 +207,13 @@ def _build_report(
 ) -> GroupReport:
     """Combine a group's description and offsets, either of which may be an error, into one report."""
     errors = [error for error in (description, offsets) if isinstance(error, AdapterError)]
+    codes = {error.code for error in errors if isinstance(error, RequestError)}
     return GroupReport(
         description if isinstance(description, GroupDescription) else None,
         offsets if isinstance(offsets, dict) else None,
         str(errors[0]) if errors else None,
-        any(isinstance(error, RequestError) and error.code == ErrorCode.NOT_COORDINATOR for error in errors),
+        ErrorCode.NOT_COORDINATOR in codes,
+        _is_loading=ErrorCode.COORDINATOR_LOAD_IN_PROGRESS in codes,
         is_partial=isinstance(description, RequestError)
         and description.code == ErrorCode.TOPIC_AUTHORIZATION_FAILED,
     )

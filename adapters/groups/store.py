@@ -169,6 +169,16 @@ class GroupStore:
         has_changed = yield from self._lists.take(broker, groups, expected, asked_at)
         self._publish_lists(expected, is_new=has_changed)
 
+    def _vanished(self, broker: int, groups: Collection[GroupListing]) -> list[GroupListing]:
+        """Return the groups that the broker listed before, but that are not in its new list."""
+        names = {group.name for group in groups}
+        return [group for group in self.coordinated_by(broker) if group.name not in names]
+
+    def _with_moves(self, moving: Collection[GroupListing], listing: Steps[None]) -> Steps[None]:
+        """Run `list_in_steps` for a list that omits groups which another broker is taking over."""
+        self._lists._expect_move(moving)
+        yield from listing
+
     def fail_list(self, broker: int, fault: ReadFailure, expected: Collection[int]) -> None:
         """Record that a broker failed to list its groups, and keep those groups as they were last seen."""
         self.put_fault(fault)

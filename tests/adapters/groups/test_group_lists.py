@@ -2,16 +2,23 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
 
 import pytest
 
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.group_lists import MISSING_GROUP_TIMEOUT_S
 from ktui.adapters.groups.model import Committed, GroupListing, GroupType
 from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.groups.store import GroupStore
+from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.groups.coordinators import LAG, LIST, NO_TAGS, OFFSET_FETCH, Coordinator
+from tests.adapters.groups.poller_helpers import watching
+from tests.support.virtual_time import run_virtual, seconds_until
 
 FAULT = ReadFailure("list of groups", "broker 2", "did not answer", 1.0)
 FAULT_OF_1 = ReadFailure("list of groups", "broker 1", "did not answer", 1.0)
@@ -47,7 +54,7 @@ def test_groups_of_an_unresponsive_coordinator_are_kept_and_marked_stale() -> No
     assert (book.view.stale_coordinators, book.view.faults) == (frozenset(), ())
 
 
-def test_groups_of_a_dead_coordinator_stay_listed_until_all_other_brokers_have_responded() -> None:
+def test_groups_of_a_dead_coordinator_stay_listed_until_the_others_had_time_to_load_them() -> None:
     book, now = GroupStore(), time.monotonic()
     for broker, groups in ((1, (listed("g"), listed("h"))), (2, ()), (3, ())):
         book.take_list(broker, groups, [1, 2, 3], now)
@@ -57,10 +64,13 @@ def test_groups_of_a_dead_coordinator_stay_listed_until_all_other_brokers_have_r
     assert (book.view.by_name.keys(), book.view.stale_coordinators) == ({"g", "h"}, {1})
     assert book.view.faults == ()
     assert [book.awaits_list(broker) for broker in (2, 3)] == [True, True]
-    book.take_list(2, (), [2, 3], now + 12)
+    book.take_list(2, (), [2, 3], now + 21)
     assert [book.awaits_list(broker) for broker in (2, 3)] == [False, True]
     book.fail_list(3, FAULT, [2, 3])  # It still loads them.
-    book.take_list(3, (listed("g", 3),), [2, 3], now + 13)
+    book.take_list(3, (listed("g", 3),), [2, 3], now + 22)
+    assert book.view.by_name.keys() == {"g", "h"}
+    book.take_list(2, (), [2, 3], now + 71)
+    book.take_list(3, (listed("g", 3),), [2, 3], now + 71)
     assert [(group.name, group.coordinator) for group in book.view.listed] == [("g", 3)]
     assert book.view.details.keys() == {"g"}
     assert (book.view.stale_coordinators, book.awaits_list(2)) == (frozenset(), False)
@@ -103,3 +113,22 @@ def test_broker_failure_during_a_group_list_merge_loses_no_groups(
         True,
         {2},
     )
+
+
+@pytest.mark.parametrize("error", [0, ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS])
+def test_group_that_no_broker_lists_keeps_its_lag_unless_its_coordinator_confirms_the_deletion(
+    monkeypatch: pytest.MonkeyPatch, error: int
+) -> None:
+    async def lags_after_vanishing() -> dict[str, int | None]:
+        old, new = Coordinator(["g"]), Coordinator([])
+        async with watching(old, new) as poller:
+            poller.set_interest(GroupInterest(has_list=True, groups=frozenset({"g"})))
+            await seconds_until(lambda: any(each.lag for each in poller.view.details.values()))
+            old.responses[LIST] = new.responses[LIST]
+            groups = [{"group_id": "g", "error_code": error}]
+            old.responses[OFFSET_FETCH] = NO_TAGS + response(OFFSET_FETCH, 8, {"groups": groups})
+            poller.refresh()
+            await asyncio.sleep(45 if error else 3)
+            return {name: poller.view.details[name].lag for name in poller.view.by_name}
+
+    assert run_virtual(lags_after_vanishing(), monkeypatch) == ({"g": LAG} if error else {})
