@@ -183,8 +183,6 @@ def disturb_replication(drill: Drill, real: Real) -> None:
         )
         real.wait_for_replicas("moving", {0: {leader, target, victim.id}})
         truth.adding, truth.held_back = {"moving": {target}}, {"moving": {target}}
-    # It is killed twice. ktui may miss a controller's own drop, because there is briefly no controller.
-    counted_kills = 1 if truth.controller() == victim.id else 2
     with drill.custom_step(f"kill {victim.name}, and delete a topic that has a replica there"):
         truth.inject(FaultAction.KILL, victim.name)
         truth.settle()
@@ -197,7 +195,8 @@ def disturb_replication(drill: Drill, real: Real) -> None:
         truth.settle()
         truth.inject(FaultAction.RESTART, victim.name)
     with drill.custom_step(f"let {victim.name} flap"):
-        for action in (FaultAction.HANG, FaultAction.RESUME) * (FLAPPING_DROPS - counted_kills):
+        # It has been killed twice.
+        for action in (FaultAction.HANG, FaultAction.RESUME) * (FLAPPING_DROPS - 2):
             truth.inject(action, victim.name)
             truth.settle()
             wait_for_broker_count(drill, len(truth.running(truth.brokers)))

@@ -75,11 +75,12 @@ class FlappingBrokers:
         # No broker can rejoin while the metadata is frozen, whatever its own stale copy says. A return shortly
         # before ktui noticed the freeze is just as doubtful.
         min_up_s = _FREEZE_NOTICED_WITHIN_S if snapshot.is_metadata_frozen else -inf
+        # A controller's own drop freezes the metadata. It counts once the next controller confirms it.
+        states = (BrokerState.UP, *(DOWN_BROKER_KINDS if snapshot.is_metadata_frozen else ()))
         self._up_since = {
             broker.id: since
             for broker in brokers
-            if broker.state is BrokerState.UP
-            and now - (since := self._up_since.get(broker.id, now)) >= min_up_s
+            if broker.state in states and now - (since := self._up_since.get(broker.id, now)) >= min_up_s
         }
 
     def _note_drop(self, broker: int, now: float) -> None:

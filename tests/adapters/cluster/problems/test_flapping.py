@@ -9,7 +9,7 @@ import pytest
 from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.live.problem_detector import ProblemDetector
 from tests.support.broker_faults import NEW_DISK, OLD_DISK, cluster, counted, replica, with_isr
-from tests.tui.builders import NOW, quorum
+from tests.tui.builders import NOW, quorum, zookeeper
 
 HEALTHY = cluster(with_isr("orders"))
 DOWN = cluster(with_isr("orders", (1, 3)), states={2: BrokerState.MISSING})
@@ -126,3 +126,14 @@ def test_drops_that_no_controller_has_witnessed_do_not_count_as_flapping() -> No
     minority = replace(DOWN, quorum=None, controller=None, has_no_controller=True)
 
     assert counted(after_cycles(6, minority).check(HEALTHY, now=NOW + 10)) == []
+
+
+def test_zookeeper_controllers_own_drop_counts_once_its_successor_is_elected() -> None:
+    elected = zookeeper(DOWN.topics, brokers=DOWN.brokers)
+    vacant = replace(elected, controller=None, has_no_controller=True)
+
+    (problem,) = (
+        after_cycles(4, vacant, replace(vacant), elected).check(HEALTHY, now=NOW + 10).counted_problems
+    )
+
+    assert (problem.key, problem.effect.count) == ("broker-flapping:2", 4)
