@@ -39,7 +39,7 @@ async def was_replaced(reader: PartitionReader, marks: Mapping[int, RecordMark])
 
 
 def _contradicts(fetched: RecordSet, mark: RecordMark) -> bool:
-    return fetched.readable_end <= mark.offset or any(
+    return 0 <= fetched.readable_end <= mark.offset or any(
         record.offset == mark.offset and RecordMark.of(record) != mark
         for batch in fetched.visible[:1]
         for chunk in iter_record_chunks(fetched.data, batch)

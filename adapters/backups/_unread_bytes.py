@@ -90,6 +90,10 @@ class SizeCheck:
 async def _log_sizes(link: Link, led: Mapping[str, Sequence[int]]) -> dict[TopicPartition, int]:
     """Return the size of each log, or 0 if the server does not report one that can be compared."""
     # Only Apache Kafka is known to store batches exactly as it sends them.
-    is_apache = infer_release(await link.versions()) != KAFKA_COMPATIBLE
-    sizes = (await describe_log_dirs(link, led)).replica_bytes if is_apache else {}
+    sizes = (await describe_log_dirs(link, led)).replica_bytes if await is_apache_kafka(link) else {}
     return {(name, index): sizes.get(name, {}).get(index, 0) for name in led for index in led[name]}
+
+
+async def is_apache_kafka(link: Link) -> bool:
+    """Return whether a broker's API versions are those of an Apache Kafka release."""
+    return infer_release(await link.versions()) != KAFKA_COMPATIBLE

@@ -15,7 +15,7 @@ from typing import Final, TypeVar
 from ktui.adapters.backups._active_groups import active_group_notes
 from ktui.adapters.backups._file_end import FileEnd
 from ktui.adapters.backups._first_records import was_replaced
-from ktui.adapters.backups._unread_bytes import SizeCheck
+from ktui.adapters.backups._unread_bytes import SizeCheck, is_apache_kafka
 from ktui.adapters.backups.download import Download, reject_masked
 from ktui.adapters.backups.file_format import FORMAT_VERSION, SUFFIX, Header, PartitionRange, Trailer
 from ktui.adapters.backups.file_writer import RESERVED_BYTES, BackupWriter
@@ -24,6 +24,7 @@ from ktui.adapters.backups.verification import Progress
 from ktui.adapters.client._time_lookup.lookup import TimeLookup
 from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, KnownResult, offset_or_end
 from ktui.adapters.client.client import KafkaClient, all_values
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.requests.config_values import ConfigSource
@@ -71,6 +72,8 @@ class BackupResult:
     _file_end: FileEnd | None = field(default=None, repr=False, compare=False)
     _leader_epochs: tuple[int, ...] = field(default=(), repr=False, compare=False)
     """The leader epoch of each partition when the backup began."""
+    _unexplained_offsets: int = field(default=0, repr=False, compare=False)
+    """The number of offsets without a record that neither transactions nor the cleanup policy account for."""
 
     @property
     def is_complete(self) -> bool:
@@ -162,18 +165,18 @@ async def back_up_topic(
                 ranges, download._sizes_to_check
             )
             await _check_same_topic(client, reader, download)
-            holes = sum(account.compacted for account in download._offsets)
+            holes = await _count_unexplained(client, header, download)
             trailer = download.trailer(
                 [
                     *_scope_notes(topic, options, groups),
                     *await _compaction_notes(reader, header),
-                    *_hole_notes(header, holes),
+                    *_hole_notes(holes),
                 ]
             )
             path = _incomplete_path(options.path) if trailer.gaps else options.path
             file_bytes = await asyncio.to_thread(writer.finish, trailer, path)
             epochs = tuple(partition.leader_epoch for partition in topic.partitions)
-            return BackupResult(path, file_bytes, header, trailer, writer._file_end, epochs)
+            return BackupResult(path, file_bytes, header, trailer, writer._file_end, epochs, holes)
     except OSError as error:
         raise ConfigError(f"Cannot write {options.path}: {error.strerror or error}.") from None
 
@@ -276,12 +279,20 @@ async def _compaction_notes(reader: PartitionReader, header: Header) -> list[str
     return ["The topic is compacted, so the backup may lack keys that were updated while it ran."]
 
 
-def _hole_notes(header: Header, compacted: int) -> Iterator[str]:
-    """Warn about offsets that look compacted unless the topic is known to be, because some damage looks the same."""
-    if compacted and not topic_settings(header.effective_configs).is_compacted:
+async def _count_unexplained(client: KafkaClient, header: Header, download: Download) -> int:
+    """Count the offsets that only look compacted. Some damage looks the same, and so does very slow storage."""
+    if not topic_settings(header.effective_configs).is_compacted:
+        return sum(account.compacted for account in download._offsets)
+    if download._skipped_at_ends and not await client.on_any_broker(ApiKey.METADATA, is_apache_kafka):
+        return download._skipped_at_ends
+    return 0
+
+
+def _hole_notes(unexplained: int) -> Iterator[str]:
+    if unexplained:
         yield (
-            f"The brokers have no records at {counted(compacted, 'offset')}. That is normal if the topic is or was "
-            "compacted. Otherwise, a log segment is damaged or missing."
+            f"The brokers returned no records at {counted(unexplained, 'offset')}. That is normal if the topic is or "
+            "was compacted. Otherwise, a log segment is damaged, missing or slow to load."
         )
 
 

@@ -119,6 +119,13 @@ async def _take_backup(context: ApplyContext, change: DeleteTopic, options: Back
             reason = next(backup_warnings(result.header, result.trailer))
             raise AdapterError(f"{reason} The partial backup is {result.path}. {_OVERRIDE}")
         await verify_backup(result.path, partial(report, "Verifying the backup of"))
+        if result._unexplained_offsets and not change.assumes_compaction:
+            raise AdapterError(
+                f"{counted(sum(result.trailer.records), 'record')} saved, but the brokers returned nothing at "
+                f"{counted(result._unexplained_offsets, 'offset')}. A log segment may be damaged or slow to load. "
+                f"The backup was kept in {result.path}. If the topic was once compacted, run `ktui topic delete` "
+                "with --backup and --assume-compacted."
+            )
         return result
 
 

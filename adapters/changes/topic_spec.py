@@ -50,6 +50,8 @@ class DeleteTopic(Change):
     """The directory into which the topic is backed up first, or None for no backup."""
     backup: BackupOptions | None = None
     """That backup's file and limits. Set during planning."""
+    assumes_compaction: bool = False
+    """Whether the backup counts as complete even if the cleanup policy does not explain offsets without records."""
     _was_empty: bool = field(default=False, compare=False)
     """Whether the plan showed no records."""
     _quiet_at_ms: int | None = field(default=None, compare=False)

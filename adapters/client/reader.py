@@ -180,11 +180,7 @@ class Fetcher:
             }
             replica = Replica(
                 self.leaders.leader(next(iter(wanted))),
-                partial(
-                    self._fetch_within_quota,
-                    link,
-                    FetchOptions(0, PROBE_RESPONSE_BYTES, self._read_committed),
-                ),
+                partial(self._probe, link),
                 partial(local_topic_partitions, link),
             )
             options = FetchOptions(wait_ms, total_bytes, self._read_committed)
@@ -198,6 +194,10 @@ class Fetcher:
             return sets
 
         return await self._client.on_leaders(ApiKey.FETCH, offsets, send, self.leaders, retry=self._retry)
+
+    async def _probe(self, link: Link, probes: Mapping[TopicPartition, Probe], wait_ms: int = 0) -> Response:
+        options = FetchOptions(wait_ms, PROBE_RESPONSE_BYTES, self._read_committed)
+        return await self._fetch_within_quota(link, options, probes)
 
     async def _fetch_within_quota(
         self, link: Link, options: FetchOptions, partitions: Mapping[TopicPartition, Probe]

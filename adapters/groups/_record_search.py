@@ -299,7 +299,7 @@ def _continue_after(search: _Search, part: RecordSet, *, was_alone: bool) -> Fir
     """Return what `_advance` does, for a response without a record."""
     position, offset, mode, _ = search
     stable, end = part.header.last_stable, part.header.high_watermark
-    if part.next_offset >= end:
+    if 0 <= end <= part.next_offset:
         return FirstRecord(end, None, stable)
     if mode.reads_committed and part.is_held_back:
         return _Search(position, part.next_offset)

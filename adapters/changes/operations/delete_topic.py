@@ -124,7 +124,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         known_id = topic_id_text(topic.id)
         method = f"by ID {known_id}" if known_id else "by name (the cluster has no topic IDs)"
         draft = PlanDraft(
-            DeleteTopic(topic.name, topic.id, change.ignores_tiered_storage),
+            replace(change, topic_id=topic.id, backup=None),
             request=f"DeleteTopics: {topic.name}, {method}",
             undo="Deleted records cannot be recovered. To recreate the topic without them, run: "
             f"{format_create_command(definition.as_spec(), context.target)}",
@@ -253,7 +253,8 @@ def _with_backup(
 
 def backup_args(change: DeleteTopic) -> tuple[str, ...]:
     """Return the `--backup` option of a deletion, if it has a backup."""
-    return () if change.backup_directory is None else ("--backup", str(change.backup_directory))
+    override = ("--assume-compacted",) if change.assumes_compaction else ()
+    return () if change.backup_directory is None else ("--backup", str(change.backup_directory), *override)
 
 
 def backup_parameters(changes: Sequence[DeleteTopic]) -> Mapping[str, object]:

@@ -52,7 +52,7 @@ class RecordSet(NamedTuple):
     """`batches` without transaction markers and, when reading committed records, without aborted transactions."""
     header: FetchedPartition
     readable_end: int
-    """The last stable offset when reading committed records, and otherwise the high watermark."""
+    """The last stable offset when reading committed records, and otherwise the high watermark. -1 is unknown."""
     is_gap: bool = False
     """Whether compaction has removed every batch from `offset` to `readable_end`."""
     damage: Sequence[Damage] = ()

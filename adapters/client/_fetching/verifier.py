@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 from bisect import bisect
 from collections import Counter, defaultdict
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, Protocol
 
 from ktui.adapters.client._fetching.excerpt import Excerpt
 from ktui.adapters.client._fetching.inspection import (
@@ -25,6 +26,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.fetch import fetch_error
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.concurrency import gather_all, gather_pair
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 
@@ -35,18 +37,27 @@ _PROBE_CODES: Final = _INSPECTED_CODES | {ErrorCode.OFFSET_OUT_OF_RANGE, ErrorCo
 """The error codes that describe the log. Any other code fails the partition's fetch."""
 _SHARED_PROBE_BYTES: Final = 8 << 20
 _LARGE_BATCH_BYTES: Final = 1 << 20
+_STORAGE_WAIT_MS: Final = 1_000
+_STORAGE_WAITS: Final = 5
+"""The number of fetches that must stay empty before the rest of a log is skipped. Kafka rarely compacts it away."""
 
 Response = tuple[bytes, Mapping[TopicPartition, FetchedPartition]]
+
+
+class _Prober(Protocol):
+    def __call__(
+        self, probes: Mapping[TopicPartition, Probe], wait_ms: int = 0, /
+    ) -> Awaitable[Response]: ...
 
 
 class Replica(NamedTuple):
     """The broker that served a fetch, and the further requests to it. They raise AdapterError."""
 
     broker: int
-    probe: Callable[[Mapping[TopicPartition, Probe]], Awaitable[Response]]
-    """Fetches with a limit of `PROBE_RESPONSE_BYTES`, without waiting for new records."""
+    probe: _Prober
+    """Fetches with a limit of `PROBE_RESPONSE_BYTES`."""
     find_local: Callable[[Mapping[TopicPartition, int]], Awaitable[set[TopicPartition]]]
-    """Returns the partitions that it leads and whose offset is on its disk."""
+    """Returns the partitions that it leads and whose offset is on its disk, as far as it can say."""
 
 
 class FetchVerifier:
@@ -67,6 +78,8 @@ class FetchVerifier:
             if key in offsets and part.error in _INSPECTED_CODES and part.diverged_at < 0
         }
         exhausted = await self._find_exhausted(replica, served)
+        if exhausted and (late := await _wait_for_storage(replica, served, exhausted)) is not None:
+            served, exhausted = served | late, set()
         rounds = _ProbeRounds(replica)
         for key, excerpt in served.items():
             inspection = Inspection(
@@ -80,6 +93,8 @@ class FetchVerifier:
                 results[key] = finding
             elif finding.excerpt.header.error:
                 results[key] = fetch_error(key[0], finding.excerpt.header.error)
+            elif _is_blank(finding.excerpt.header):
+                results[key] = _blank_error()
             else:
                 results[key] = self._record_set(finding, offsets[key], replica.broker, rounds.sizes[key])
                 if finding.excerpt.batches:
@@ -125,6 +140,35 @@ class FetchVerifier:
         return RecordSet(
             offset, excerpt.data, batches, visible, header, end, finding.is_cleaned, damage, probed_bytes
         )
+
+
+async def _wait_for_storage(
+    replica: Replica, served: Mapping[TopicPartition, Excerpt], empty: set[TopicPartition]
+) -> dict[TopicPartition, Excerpt] | None:
+    """Repeat empty fetches, and return any records that arrive, or None if all of them stay empty.
+
+    Some servers respond without records while they load them from slow storage.
+    """
+    probes, clock = {key: Probe(served[key].offset) for key in sorted(empty)}, asyncio.get_running_loop().time
+    for _ in range(_STORAGE_WAITS):
+        due = clock() + _STORAGE_WAIT_MS / 1000
+        data, parts = await replica.probe(probes, _STORAGE_WAIT_MS)
+        valid = {
+            key: part for key in probes if (part := parts.get(key)) and not (part.error or _is_blank(part))
+        }
+        if len(valid) < len(probes) or any(part.end > part.start for part in valid.values()):
+            return {key: Excerpt.read(probes[key].offset, data, part) for key, part in valid.items()}
+        await asyncio.sleep(due - clock())  # A server need not use the time that it was given.
+    return None
+
+
+def _is_blank(part: FetchedPartition) -> bool:
+    """Return whether a response says nothing about the log, as when AutoMQ limits fetches."""
+    return part.high_watermark < 0 and part.end == part.start and not part.error and part.preferred < 0
+
+
+def _blank_error() -> AdapterError:
+    return kafka_error(ErrorCode.OFFSET_NOT_AVAILABLE, "the broker returned no records and no high watermark")
 
 
 def _damaged_offsets(finding: Finding, offset: int, end: int) -> Iterator[tuple[range, str]]:
@@ -184,6 +228,8 @@ class _ProbeRounds:
                     )
                 elif part.error not in _PROBE_CODES:
                     self._findings[key] = fetch_error(key[0], part.error)
+                elif _is_blank(part):
+                    self._findings[key] = _blank_error()
                 elif filled and part.end == part.start and not part.error:
                     # Only the first partition with records may exceed its limit (KIP-74), so this proves nothing.
                     larger = max(probe.max_bytes, min(4 * probe.max_bytes, _LARGE_BATCH_BYTES))

@@ -239,11 +239,11 @@ class BrokerReader:
         sets = await self._verifier.verify(replica, offsets, self._by_partition(response))
         return _Fetched(response, sets, {one.partition: one.epoch for one in wanted})
 
-    async def _probe(self, probes: Mapping[TopicPartition, Probe]) -> Response:
+    async def _probe(self, probes: Mapping[TopicPartition, Probe], wait_ms: int = 0) -> Response:
         """Send a fetch for the verifier, within the bandwidth limit and the broker's quota."""
         wanted = [PartitionFetch(index, one.offset, one.max_bytes) for (_, index), one in probes.items()]
         # Without a rack, the broker does not redirect to another replica.
-        options = self._fetch_options()._replace(max_wait_ms=0, max_bytes=PROBE_RESPONSE_BYTES, rack="")
+        options = self._fetch_options()._replace(max_wait_ms=wait_ms, max_bytes=PROBE_RESPONSE_BYTES, rack="")
         while True:
             for cursor in self.asked:
                 cursor.mark_responded()
@@ -378,7 +378,7 @@ class BrokerReader:
         if cursor.trouble is not None:
             context.is_dirty = True
         cursor.mark_healthy()
-        if (cursor.end, cursor.high_watermark) != (end, part.high_watermark):
+        if part.high_watermark >= 0 and (cursor.end, cursor.high_watermark) != (end, part.high_watermark):
             cursor.end, cursor.high_watermark = end, part.high_watermark
             context.is_dirty = True
         if cursor.stop is not None and cursor.first_end is not None:

@@ -71,7 +71,7 @@ class RecordStream:
     def is_done(self) -> bool:
         """Return whether the stream has reached the end of the range, the end of the log, or an open transaction."""
         fetched = self._fetched
-        is_drained = fetched is not None and not self._pending and self.position >= fetched.readable_end
+        is_drained = fetched is not None and not self._pending and 0 <= fetched.readable_end <= self.position
         return is_drained or self.position >= self.stop
 
     @property
@@ -137,7 +137,7 @@ class RecordStream:
     async def _fetch(self) -> RecordSet:
         """Fetch batches at the current position. Raises NoResponseError if the broker returns none before the end."""
         fetched = await self._reader.fetch(self._partition, self.position, self._fetch_bytes)
-        if fetched.next_offset <= self.position < fetched.readable_end:
+        if fetched.next_offset <= self.position and not 0 <= fetched.readable_end <= self.position:
             where = f"{self._reader.topic.name}-{self._partition}"
             raise NoResponseError(f"the broker returned no records for offset {self.position:,} of {where}")
         self.damage |= {damage.offsets.start: str(damage) for damage in fetched.damage_before(self.stop)}

@@ -43,6 +43,8 @@ def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
     directory = given.get("backup")
     if directory is not None and not directory.strip():
         raise click.UsageError("--backup: must not be empty.")
+    if directory is None and given.get("assume_compacted"):
+        raise click.UsageError("--assume-compacted requires --backup.")
     run_command(
         lambda: delete_topics(
             target,
@@ -51,6 +53,7 @@ def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
             if_exists=given["if_exists"],
             ignores_tiered_storage=given.get("ignore_tiered_storage", False),
             backup_directory=None if directory is None else Path(directory),
+            assumes_compaction=given.get("assume_compacted", False),
         )
     )
 
@@ -63,6 +66,7 @@ async def delete_topics(
     if_exists: bool = False,
     ignores_tiered_storage: bool = False,
     backup_directory: Path | None = None,
+    assumes_compaction: bool = False,
 ) -> int:
     """Plan and confirm the deletion of every topic, then delete them in turn and return the exit code.
 
@@ -74,7 +78,10 @@ async def delete_topics(
     async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         operator = cluster.operator
-        changes = [DeleteTopic(name, None, ignores_tiered_storage, backup_directory) for name in unique_names]
+        changes = [
+            DeleteTopic(name, None, ignores_tiered_storage, backup_directory, None, assumes_compaction)
+            for name in unique_names
+        ]
         plans = await _plan_deletions(operator, changes, if_exists=if_exists)
         if target.is_dry_run:
             return report_dry_run([replace(plan, warnings=_warnings(plan)) for plan in plans])

@@ -340,6 +340,11 @@ delete_topics = ChangeCommand(
             help="Back up each topic into this directory first, and delete it only if its backup is complete.",
         ),
         click.Option(
+            ["--assume-compacted"],
+            is_flag=True,
+            help="With --backup, accept offsets without records, because the topic was once compacted.",
+        ),
+        click.Option(
             ["--ignore-tiered-storage"],
             is_flag=True,
             help="Allow deleting __remote_log_metadata, which every tiered topic needs.",

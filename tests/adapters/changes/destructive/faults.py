@@ -53,6 +53,16 @@ def compact_middle_batch(cluster: WiredCluster) -> None:
     del cluster.topics["orders"][0].batches[1]
 
 
+def lose_middle_batch(cluster: WiredCluster) -> None:
+    del cluster.topics["orders"][0].batches[1]
+
+
+def withhold_last_batch(cluster: WiredCluster) -> None:
+    """Keep the records, but never return them."""
+    batches = cluster.topics["orders"][0].batches
+    batches[-1] = batches[-1]._replace(data=b"")
+
+
 def elect_unclean(cluster: WiredCluster) -> None:
     """Elect a replica that has only the first batch, and write three newer records to it."""
     cluster.move_leaders()

@@ -136,6 +136,30 @@ DELETE_TOPIC: Final = {
         {"orders": None},
         {"orders": WITHOUT_MIDDLE_BATCH},
     ),
+    "hole without compaction": Row(
+        DELETE,
+        {at_start: faults.lose_middle_batch},
+        KEPT,
+        {"orders": WITHOUT_MIDDLE_BATCH},
+        {"orders": WITHOUT_MIDDLE_BATCH},
+    ),
+    "topic that was once compacted": Row(
+        replace(DELETE, assumes_compaction=True),
+        {at_start: faults.lose_middle_batch},
+        DONE,
+        {"orders": None},
+        {"orders": WITHOUT_MIDDLE_BATCH},
+    ),
+    "fetches stay empty": Row(
+        DELETE, {at_start: faults.withhold_last_batch}, KEPT, backups={"orders": (range(6), ORDERS[1])}
+    ),
+    "fetches of a compacted topic stay empty on another server": Row(
+        DELETE,
+        {at_start: faults.together(faults.compact_middle_batch, faults.withhold_last_batch)},
+        KEPT,
+        {"orders": WITHOUT_MIDDLE_BATCH},
+        {"orders": (range(3), ORDERS[1])},
+    ),
     "retention after the plan": Row(
         DELETE,
         {after_plan: faults.expire_before(4)},

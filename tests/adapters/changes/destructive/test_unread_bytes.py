@@ -81,7 +81,7 @@ def test_only_unread_bytes_keep_a_topic_with_holes(case: str, tmp_path, monkeypa
     if case == "rewritten":
         cluster.after_read = lambda: enlarge_first_batch(log)
 
-    change = DeleteTopic("audit", backup_directory=scenario.BACKUPS)
+    change = DeleteTopic("audit", backup_directory=scenario.BACKUPS, assumes_compaction=True)
     outcome, message = run_virtual(run.run(change), monkeypatch)
 
     is_kept = is_damaged or case == "written"

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import random
 from collections import Counter
+from dataclasses import replace
 
 import pytest
 
@@ -199,6 +200,35 @@ def test_an_empty_probe_is_not_damage(slow_fetch: int, monkeypatch) -> None:
             append(log, 1, bytes(5_000))
         log.append_gap(10)
     assert run_virtual(stream(cluster, start=15), monkeypatch) == (10, set())
+
+
+class ColdCluster(LogCluster):
+    """A server that overrides fields of its Fetch responses for the first three seconds."""
+
+    def __init__(self, fields: dict[str, object]) -> None:
+        super().__init__()
+        self._fields, self._ready_at = fields, None
+
+    def _read(self, broker, name, wanted, request):
+        now = asyncio.get_running_loop().time()
+        self._ready_at = self._ready_at or now + 3
+        part = super()._read(broker, name, replace(wanted, partition_max_bytes=1), request)
+        return part if now >= self._ready_at else {**part, **self._fields}
+
+
+NO_WATERMARK = {"high_watermark": -1, "last_stable_offset": -1}
+
+
+@pytest.mark.parametrize("name", READERS)
+@pytest.mark.parametrize("fields", [{"records": b""}, NO_WATERMARK, {"records": b"", **NO_WATERMARK}])
+def test_a_response_without_records_or_a_watermark_does_not_end_the_log(
+    fields, name: str, monkeypatch
+) -> None:
+    cluster = ColdCluster(fields)
+    (log,) = cluster.create(TOPIC)
+    for _ in range(3):
+        append(log, 10)
+    assert run_virtual(READERS[name](cluster), monkeypatch) == (30, set())
 
 
 class DistantCluster(SegmentCluster):
