@@ -1,7 +1,4 @@
-"""Refuses a plan whose facts someone else has changed while the user was reviewing it.
-
-A fact that cannot be read again counts as unchanged, and a new plan always shows what caused the refusal.
-"""
+"""Refuses a plan whose facts someone else has changed while the user was reviewing it."""
 
 from __future__ import annotations
 

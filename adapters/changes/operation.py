@@ -8,6 +8,10 @@ from dataclasses import field
 from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
 
+from ktui.adapters.changes._preconditions import (
+    Preconditions,
+    verify_all,
+)
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.changes.change import (
@@ -297,14 +301,13 @@ class Operation(ABC, Generic[C]):
         """Return the change with all affected resources filled in, for checking guards before a plan can be made."""
         return change
 
+    def _preconditions(self, change: C) -> Preconditions:
+        """Return the preconditions without which a planned change must not be sent."""
+        return ()
+
     async def recheck(self, admin: AdminClient, change: C) -> None:
-        """Check the cluster again just before sending. Raises RequestError if the change is no longer possible."""
-
-    async def _recheck_facts(self, admin: AdminClient, change: C) -> None:
-        """Raise `outdated_plan_error` if a fact that the user's decision or the undo relies on no longer holds.
-
-        This follows `recheck`, but only if the user has reviewed the plan at a prompt or in a dialog.
-        """
+        """Verify the preconditions just before sending. Raises AdapterError if the change is no longer possible."""
+        await verify_all(admin, self._preconditions(change))
 
     async def validate(self, admin: AdminClient, change: C, timeout_s: float) -> ChangeResult:
         """Ask the controller to validate the change without applying it. Raises `NotSupportedError` by default."""

@@ -5,7 +5,11 @@ from __future__ import annotations
 from dataclasses import field
 from enum import StrEnum
 from pathlib import Path
+from typing import TYPE_CHECKING
 
+from ktui.adapters.changes._preconditions import (
+    Preconditions,
+)
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation
 from ktui.adapters.changes.guard import GuardRefusal
 from ktui.adapters.changes.topics.definition import TopicDefinition
@@ -13,6 +17,9 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.placement.model import DEFAULT_LIMIT, BrokerUsage, Concentration
 from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.changes._preconditions import Preconditions
 
 
 @frozen
@@ -35,6 +42,8 @@ class TopicImpact:
     """The total offset span of all partitions. For a compacted topic, it exceeds the number of records."""
     min_isr: int | None = None
     """The effective min ISR of a topic to create: its own override or the brokers' default."""
+    _is_written: bool = False
+    """Whether records are known to have just arrived, whatever `last_write_ms` says."""
 
 
 @frozen
@@ -62,6 +71,8 @@ class PlanDraft:
     """The fraction of a disk to mark in that forecast."""
     concentration: Concentration | None = None
     """The most concentrated topic before and after such a change."""
+    _preconditions: Preconditions = field(default=(), compare=False, repr=False)
+    """The advisory preconditions. The executor adds those of `Operation._preconditions`."""
 
 
 @frozen
@@ -100,6 +111,7 @@ class ChangePlan:
     """The most concentrated topic before and after such a change."""
     _is_reviewed: bool = field(default=False, compare=False)
     """Whether the user confirmed the plan at a prompt or in a dialog."""
+    _preconditions: Preconditions = field(default=(), compare=False, repr=False)
 
     @property
     def name(self) -> str:

@@ -52,12 +52,6 @@ class DeleteTopic(Change):
     """That backup's file and limits. Set during planning."""
     assumes_compaction: bool = False
     """Whether the backup counts as complete even if the cleanup policy does not explain offsets without records."""
-    _was_empty: bool = field(default=False, compare=False)
-    """Whether the plan showed no records."""
-    _quiet_at_ms: int | None = field(default=None, compare=False)
-    """The time of the plan, if it showed neither a recent write nor a consumer."""
-    _had_no_consumers: bool = field(default=False, compare=False)
-    """Whether the plan found that no group was consuming the topic."""
 
 
 def validate_create_topic(spec: CreateTopic) -> None:

@@ -39,6 +39,12 @@ class LastAttempt:
         # Later attempts leave no record if they fail or are killed.
         return f"An earlier attempt ({when}) was interrupted{message.removeprefix('Interrupted')}"
 
+    def was_within(self, seconds: float) -> bool:
+        """Return whether an attempt was stopped this recently."""
+        with suppress(OSError):
+            return time.time() - self._path.stat().st_mtime < seconds
+        return False
+
     def forget(self) -> None:
         """Forget the interruption, because a later attempt has finished."""
         with suppress(OSError):

@@ -7,6 +7,12 @@ from abc import abstractmethod
 from collections.abc import Awaitable, Mapping
 from typing import ClassVar, Final, TypeVar
 
+from ktui.adapters.changes._outdated_plans import outdated_plan_error
+from ktui.adapters.changes._preconditions import (
+    Findings,
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes._quorum.listeners import Listener, format_listeners
 from ktui.adapters.changes._quorum.voter_set import QuorumState, VoterSet, confirm_live_voters, read_quorum
 from ktui.adapters.changes.admin import AdminClient
@@ -14,6 +20,7 @@ from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -51,6 +58,7 @@ class VoterChange(Change):
     listeners: tuple[Listener, ...] = ()
     before: VoterSet | None = None
     after: VoterSet | None = None
+    state: QuorumState | Unknown = UNKNOWN
 
 
 V = TypeVar("V", bound=VoterChange)
@@ -78,24 +86,23 @@ class VoterOperation(Operation[V]):
         listeners = format_listeners(change.listeners)
         return {"directory_id": change.directory_id, "listeners": listeners, "voters_before": voters}
 
-    async def recheck(self, admin: AdminClient, change: V) -> None:
-        """Raise GuardError if the change has become unsafe, or the voters are no longer those of the plan."""
-        state = await confirm_live_voters(admin, await read_quorum(admin))
-        if change.before is not None and state.voter_set.voters != change.before.voters:
-            sentence = f"{self.not_done_text(change)}: the voters have changed since planning. Try again."
-            raise GuardRefusal(GuardName.OUTDATED, sentence).as_error()
-        for refusal in self._refusals(state, change):
-            raise refusal.as_error()
+    def _preconditions(self, change: V) -> Preconditions:
+        async def read(admin: AdminClient) -> QuorumState:
+            return await confirm_live_voters(admin, await read_quorum(admin))
+
+        def check(state: QuorumState) -> Findings:
+            if change.before is not None and state.voter_set.voters != change.before.voters:
+                raise outdated_plan_error("the voters have changed")
+            objection = self._objection(state, change)
+            return (), (
+                GuardRefusal(GuardName.QUORUM, self._failure(change, objection)),
+            ) if objection else ()
+
+        yield Precondition("quorum", change.state, read, check)
 
     @abstractmethod
     def _objection(self, state: QuorumState, change: V) -> str | None:
         """Return why the change would endanger the quorum, or None. Raises RequestError if it is impossible."""
-
-    def _refusals(self, state: QuorumState, change: V) -> tuple[GuardRefusal, ...]:
-        objection = self._objection(state, change)
-        return (
-            () if objection is None else (GuardRefusal(GuardName.QUORUM, self._failure(change, objection)),)
-        )
 
     async def _read_state(self, context: PlanContext, change: V) -> QuorumState:
         """Read the quorum for a plan. Raises RequestError unless it is a dynamic KRaft quorum."""

@@ -11,6 +11,10 @@ from collections.abc import Mapping
 from functools import partial
 from typing import ClassVar, Final, TypeVar
 
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     NO_CONFIRMATION,
@@ -103,9 +107,11 @@ class ConnectorOperation(Operation[C]):
         """Return the worker's URL and the plan's facts for the audit log."""
         return {"worker": change.worker.url, "facts": list(plan.facts)}
 
-    async def recheck(self, admin: AdminClient, change: C) -> None:
-        """Raise GuardError if the worker belongs to a different Kafka cluster."""
-        await check_worker_cluster(change.worker, (await admin.identity()).cluster_id)
+    def _preconditions(self, change: C) -> Preconditions:
+        async def require_same_cluster(admin: AdminClient) -> None:
+            await check_worker_cluster(change.worker, (await admin.identity()).cluster_id)
+
+        yield Precondition("worker's cluster", None, require_same_cluster)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: C) -> ChangeEvidence:
         return await self.verify(context, change, await self.send(context, plan, change))

@@ -3,10 +3,15 @@
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import Final, TypeVar
 
+from ktui.adapters.changes._outdated_plans import outdated_plan_error
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+)
 from ktui.adapters.changes.connectors.connector_operation import (
     CONFIRM_BY_NAME,
     ConnectorChange,
@@ -61,9 +66,16 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
         steps = tuple(self.diff_lines(change))
         if not steps:
             raise NothingToDoError(f"{change.connector} already has these offsets.")
-        return replace(
-            draft, change=change, facts=(*draft.facts, *steps), undo=self.undo(change, context.target)
-        )
+
+        def check(now: Offsets) -> None:
+            if not self.offsets_match(change, now) and _replaced(change, now) != _replaced(
+                change, change.before
+            ):
+                raise outdated_plan_error(f"the offsets of {change.connector} have changed")
+
+        read, undo = partial(change.worker.offsets, change.connector), self.undo(change, context.target)
+        shown = Precondition("connector offsets", change.before, lambda _: read(), check, is_advisory=True)
+        return replace(draft, change=change, facts=(*draft.facts, *steps), undo=undo, _preconditions=(shown,))
 
     def undo(self, change: C, target: ConnectionConfig) -> str:
         """Return the plan's text on how to restore the previous offsets."""
@@ -100,3 +112,9 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
     def has_taken_effect(self, found: Connector | None) -> bool:
         """Return whether the connector exists and is stopped."""
         return found is not None and found.state == STOPPED
+
+
+def _replaced(change: ConnectorOffsetsChange, current: Offsets) -> Mapping[object, object]:
+    """Return the offsets that the change would overwrite. A change that names none deletes them all."""
+    keys = {entry.partition_key for entry in change.offsets or current}
+    return {entry.partition_key: entry.offset for entry in current if entry.partition_key in keys}

@@ -11,6 +11,9 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._preconditions import (
+    Findings,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
@@ -41,9 +44,7 @@ _UNCHECKED: Final = (
 _Candidates = Mapping[TopicPartition, ElrPartition]
 
 
-async def check_min_isr_write(
-    admin: AdminClient, owner: ConfigOwner, *, is_overridden: bool
-) -> tuple[tuple[str, ...], tuple[GuardRefusal, ...]]:
+async def check_min_isr_write(admin: AdminClient, owner: ConfigOwner, *, is_overridden: bool) -> Findings:
     """Return the warnings about erased eligibility, and a refusal if an offline partition depends on it."""
     try:
         degraded = await _read_degraded(admin, owner)

@@ -15,8 +15,6 @@ from ktui.adapters.changes.groups.coordinators import (
     CurrentGroup,
     _read_from_coordinator,
     format_group_partition,
-    reject_active_group,
-    require_group,
 )
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.client import all_values
@@ -117,12 +115,3 @@ def reject_inexact_skip(positions: SharePositions, not_done: str) -> None:
             f"{positions.inexact_text()}, so its next record is unknown. Reset to an offset instead."
         )
         raise kafka_error(code, text)
-
-
-async def recheck_share_group(admin: AdminClient, name: str) -> None:
-    """Raise RequestError unless the group is still an empty share group. Kafka would recreate a deleted one."""
-    group, not_done = await require_group(admin, name), f"{name} was not changed"
-    if not is_share_group(group):
-        code = ErrorCode.GROUP_ID_NOT_FOUND
-        raise kafka_error(code, f"{not_done}: it is no longer a share group.")
-    reject_active_group(group, not_done)

@@ -9,12 +9,20 @@ from functools import partial
 from typing import ClassVar, TypeVar
 
 from ktui.adapters.changes._outdated_plans import outdated_plan_error
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
-from ktui.adapters.changes.groups.coordinators import change_group, fetch_group_or_new, format_group_partition
+from ktui.adapters.changes.groups.coordinators import (
+    CurrentGroup,
+    change_group,
+    fetch_group_or_new,
+    format_group_partition,
+)
 from ktui.adapters.changes.operation import ApplyContext, Operation
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.client.connections.codec import ApiKey
@@ -32,10 +40,8 @@ class OffsetsChange(Change):
     """The base class of requests to change one group's committed offsets."""
 
     group: str
-    _planned_from: Mapping[TopicPartition, int] | None = field(
-        default=None, compare=False, repr=False, kw_only=True
-    )
-    """The group's stored offsets during planning. A share group's plan can show later ones."""
+    _group: CurrentGroup | Unknown = field(default=UNKNOWN, compare=False, repr=False, kw_only=True)
+    """The group during planning. A share group's plan can show later offsets than the stored ones."""
 
 
 O = TypeVar("O", bound=OffsetsChange)  # noqa: E741
@@ -90,18 +96,19 @@ class OffsetsOperation(Operation[O]):
         """Return the offset that the plan promises for each partition, or None for no offset."""
         return dict.fromkeys(self.keys(change))
 
-    async def _recheck_facts(self, admin: AdminClient, change: O) -> None:
-        """Raise GuardError if an offset has moved other than to its target, because the undo would be wrong."""
-        if change._planned_from is None:
-            return
-        if (group := await best_effort(fetch_group_or_new(admin, change.group))) is UNKNOWN:
-            return
-        for key, target in self._targets(change).items():
-            before, now = change._planned_from.get(key), group.offsets.get(key)
-            if now not in (before, target) and (now is not None or group.unseen is None):
-                old, new = ("none" if offset is None else f"{offset:,}" for offset in (before, now))
-                where = f"{change.group} in {format_group_partition(key)}"
-                raise outdated_plan_error(f"the offset of {where} has changed from {old} to {new}")
+    def _offsets_as_planned(self, change: O, seen: CurrentGroup) -> Precondition[CurrentGroup]:
+        """Require that no offset moves other than to its target, because the undo would be wrong."""
+
+        def check(group: CurrentGroup) -> None:
+            for key, target in self._targets(change).items():
+                before, now = seen.offsets.get(key), group.offsets.get(key)
+                if now not in (before, target) and (now is not None or group.unseen is None):
+                    old, new = ("none" if offset is None else f"{offset:,}" for offset in (before, now))
+                    where = f"{change.group} in {format_group_partition(key)}"
+                    raise outdated_plan_error(f"the offset of {where} has changed from {old} to {new}")
+
+        read = partial(fetch_group_or_new, name=change.group)
+        return Precondition("group offsets", seen, read, check, is_advisory=True)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: O) -> ChangeEvidence:
         """Send the offset change to the coordinator, and verify it by polling if the response is lost.

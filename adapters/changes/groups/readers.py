@@ -42,7 +42,6 @@ from ktui.frozen import frozen
 
 CONSUMED_BY: Final = "This topic is being consumed by"
 CONSUMERS_UNKNOWN: Final = "Cannot determine which groups are consuming this topic"
-"""The prefixes of the warnings that a topic has, or may have, active consumers."""
 _HIDDEN_GROUPS: Final = (
     "ACLs may hide groups that use this topic. Listing all groups needs Describe on Cluster."
 )
@@ -149,14 +148,18 @@ async def with_recent_commits(
 
 async def read_consumer_warnings(context: PlanContext, topic: TopicDescription) -> tuple[str, ...]:
     """Return the warnings about a topic's users before it is deleted."""
+    return (await read_topic_use(context, topic))[0]
+
+
+async def read_topic_use(context: PlanContext, topic: TopicDescription) -> tuple[tuple[str, ...], bool]:
+    """Return the warnings about a topic's users, and whether it is known to have no active consumer."""
     search, ranges, found, gaps = await _find_users(context, topic, Check)
     readers = await with_recent_commits(context.admin, topic.name, found)
     has_all_ranges = ranges is not None and len(ranges) == len(topic.partitions)
-    return (
-        *topic_deletion_warnings(search.result(topic.name), ranges if has_all_ranges else None),
-        *gaps,
-        *consumer_warnings([_without_synced_commits(reader, topic.name, search) for reader in readers]),
-    )
+    readers = tuple(_without_synced_commits(reader, topic.name, search) for reader in readers)
+    users = topic_deletion_warnings(search.result(topic.name), ranges if has_all_ranges else None)
+    may_be_read = search.groups.errors or search.groups.uncovered or any(one.is_active for one in readers)
+    return (*users, *gaps, *consumer_warnings(readers)), not may_be_read
 
 
 def _without_synced_commits(reader: ReadingGroup, topic: str, search: UserSearch) -> ReadingGroup:

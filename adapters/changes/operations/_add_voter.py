@@ -90,7 +90,7 @@ class AddVoterOperation(VoterOperation[AddVoter]):
         change = replace(change, listeners=tuple(self._choose_listeners(state, change, known).items()))
         before, after = state.voter_set, state.voter_set.with_voter(node)
         return PlanDraft(
-            replace(change, before=before, after=after),
+            replace(change, before=before, after=after, state=state),
             request=f"AddRaftVoter: {node}",
             undo=format_ktui_command(("quorum", "remove", str(node)), context.target),
             facts=(
@@ -100,7 +100,6 @@ class AddVoterOperation(VoterOperation[AddVoter]):
                 *comparison_lines(before, after),
             ),
             warnings=tuple(_warnings(change, known, after)),
-            refusals=self._refusals(state, change),
         )
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: AddVoter) -> ChangeEvidence:

@@ -109,7 +109,7 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
             undo, next_step = "The old disk cannot vote again.", f"To make its new disk a voter, run: {add}"
         remaining = {address for other in after.live for address in state.listeners.get(other, {}).values()}
         return PlanDraft(
-            replace(change, next_step=next_step),
+            replace(change, next_step=next_step, state=state),
             request=f"RemoveRaftVoter: {node}",
             undo=undo,
             facts=(
@@ -122,7 +122,6 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
                 *_quorum_warnings(state, node),
                 *await _broker_warnings(context, remaining),
             ),
-            refusals=self._refusals(state, change),
         )
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: RemoveVoter) -> ChangeEvidence:

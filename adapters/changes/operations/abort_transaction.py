@@ -11,6 +11,11 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+    same_topic,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     CLUSTER_RESOURCE,
@@ -29,7 +34,7 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.refusals import refusal_error
-from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -172,13 +177,16 @@ class AbortTransactionOperation(Operation[AbortTransaction]):
             "coordinator_epoch": None if producer is None else producer.coordinator_epoch,
         }
 
-    async def recheck(self, admin: AdminClient, change: AbortTransaction) -> None:
-        """Raise GuardError unless the transaction is still hanging and its producer has not written since planning."""
-        await check_topic_unchanged(admin, change.topic, change.topic_id)
-        topic = await require_topic(admin, change.topic, change.topic_id)
-        entry, _ = await _require_hanging(admin, change, topic)
-        if entry.producer != change.producer:
-            raise _not_hanging(change, "its producer has written to the partition since the plan was made")
+    def _preconditions(self, change: AbortTransaction) -> Preconditions:
+        async def require_same_producer(admin: AdminClient) -> None:
+            topic = await require_topic(admin, change.topic, change.topic_id)
+            if (await _require_hanging(admin, change, topic))[0].producer != change.producer:
+                raise _not_hanging(
+                    change, "its producer has written to the partition since the plan was made"
+                )
+
+        yield same_topic(change.topic, change.topic_id)
+        yield Precondition("hanging producer", change.producer, require_same_producer)
 
     async def apply(
         self, context: ApplyContext, plan: ChangePlan, change: AbortTransaction

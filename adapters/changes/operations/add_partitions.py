@@ -8,6 +8,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from ktui.adapters.changes._preconditions import (
+    Preconditions,
+    same_topic,
+)
 from ktui.adapters.changes._user_warnings import read_partition_warnings
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
@@ -24,7 +28,7 @@ from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContex
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.reassignments._moving_topic import is_known_to_move
 from ktui.adapters.changes.refusals import refusal_error
-from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
 from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
@@ -164,9 +168,8 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         assignment = None if change.assignment is None else format_assignment(change.assignment)
         return {"partitions": change.count, "before": before, "assignment": assignment}
 
-    async def recheck(self, admin: AdminClient, change: AddPartitions) -> None:
-        """Raise RequestError if the topic has been deleted or recreated since planning."""
-        await check_topic_unchanged(admin, change.topic, change.topic_id)
+    def _preconditions(self, change: AddPartitions) -> Preconditions:
+        yield same_topic(change.topic, change.topic_id)
 
     async def validate(self, admin: AdminClient, change: AddPartitions, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if it is rejected."""

@@ -10,6 +10,12 @@ from decimal import Decimal
 from functools import partial
 
 from ktui.adapters.changes._outdated_plans import outdated_plan_error
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+    safeguard,
+    same_topic,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     PROMPTED_YES,
@@ -31,15 +37,15 @@ from ktui.adapters.changes.elections._config_effects import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.groups._config_warnings import group_config_warnings
-from ktui.adapters.changes.guard import GuardRefusal
 from ktui.adapters.changes.inherited_configs import BUILT_IN_DEFAULTS, read_inherited
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS
 from ktui.adapters.changes.refusals import broker_message_suffix, refusal_error
-from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topics._config_warnings import format_risks
+from ktui.adapters.changes.topics._inheritors import inheritor_warnings
 from ktui.adapters.changes.topics.config_risks import REMOTE_STORAGE, ConfigWarning, config_warnings
 from ktui.adapters.changes.topics.configs import (
     ALL_BROKERS,
@@ -98,8 +104,7 @@ class AlterConfig(Change):
     """Whether the change may erase the eligible leader replicas of an offline partition."""
     erases_elr: bool = False
     """Whether a KRaft controller will write min.insync.replicas. Set during planning."""
-    _planned_from: Mapping[str, ConfigValue] = field(default_factory=dict, compare=False, repr=False)
-    """The configs from which the plan's warnings and undo were derived. Empty if they were unknown."""
+    _has_risky_undo: bool = False
 
 
 class AlterConfigOperation(Operation[AlterConfig]):
@@ -174,34 +179,12 @@ class AlterConfigOperation(Operation[AlterConfig]):
         override = {"ignore_elr": True} if change.ignores_elr else {}
         return {"set": _redacted_values(change), "delete": list(change.deletes), **override}
 
-    async def recheck(self, admin: AdminClient, change: AlterConfig) -> None:
-        """Raise RequestError if the change is for a topic that has been deleted or recreated since planning.
-
-        Raises GuardError if a partition has gone offline since, and needs its eligible leader replicas.
-        """
+    def _preconditions(self, change: AlterConfig) -> Preconditions:
         if change.owner.kind is ConfigResourceType.TOPIC:
-            await check_topic_unchanged(admin, change.owner.name, change.topic_id)
-        for refusal in (await _check_elr(admin, change))[1]:
-            raise refusal.as_error()
-
-    async def _recheck_facts(self, admin: AdminClient, change: AlterConfig) -> None:
-        """Raise GuardError if the plan's undo is now wrong, or a new plan would warn of another risk."""
-        if not (before := change._planned_from):
-            return
-        if not (now := unknown_to_none(await best_effort(read_configs(admin, change.owner)))):
-            return
-        for key in (*change.sets, *change.deletes):
-            override = _override(change, now.get(key))
-            target = normalize_config_value(change.sets[key]) if key in change.sets else None
-            if override not in (target, _override(change, before.get(key))):
-                old, new = (_format_old_value(change, configs.get(key)) for configs in (before, now))
-                raise outdated_plan_error(f"{key} of {change.owner.text} has changed from {old} to {new}")
-        # An inherited value or another config, such as cleanup.policy, can make the same change risky.
-        shown = _find_risks(change, before)
-        if risk := next((risk for risk in _find_risks(change, now) if risk not in shown), None):
-            raise outdated_plan_error(
-                f"the configs of {change.owner.text} have changed. {risk.text.rstrip('.')}"
-            )
+            yield same_topic(change.owner.name, change.topic_id)
+        if change.erases_elr:
+            check = partial(check_min_isr_write, owner=change.owner, is_overridden=change.ignores_elr)
+            yield safeguard("eligible leaders", check)
 
     async def validate(self, admin: AdminClient, change: AlterConfig, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if it is rejected."""
@@ -248,31 +231,30 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
     secret = frozenset(key for key, value in known.items() if value.is_sensitive)
     new = frozenset(key for key in secret if known[key].source is not owner.own_source)
     erases_elr = context.identity.mode is not Mode.ZOOKEEPER and _writes_min_isr(change, known)
-    change = replace(change, secret_keys=secret, new_secrets=new, erases_elr=erases_elr, _planned_from=known)
+    change = replace(change, secret_keys=secret, new_secrets=new, erases_elr=erases_elr)
+    change = replace(change, _has_risky_undo=_undo_removes_records(change, known))
     _check_keys_are_writable(change, current)
     inherited = await read_inherited(context, owner, (known[key] for key in reverted if key in known))
     risks = _find_risks(change, known)
     is_index = owner.name == REMOTE_METADATA_TOPIC
     endangers = any(risk.key == REMOTE_STORAGE or (is_index and risk.removes_records) for risk in risks)
     is_group = owner.kind is ConfigResourceType.GROUP
-    elr_warnings, refusals = await _check_elr(context.admin, change)
-    enables_unclean = (_new_value(change, inherited, _UNCLEAN) or "").strip().lower() == "true"
+    fallbacks = inherited or await _read_fallbacks(context, change)
+    values = {key: fallbacks[key].value if key in fallbacks else None for key in change.deletes}
     draft = PlanDraft(
         replace(change, endangers_remote_records=endangers),
         request=f"IncrementalAlterConfigs: {owner.text}, {describe_config_change(change)}",
-        undo=(UNDO_CAUTION if _undo_removes_records(change, known) else "") + _undo_text(change, current),
+        undo=(UNDO_CAUTION if change._has_risky_undo else "") + _undo_text(change, current),
         facts=tuple(_diff_lines(change, known, inherited)),
         warnings=(
-            *elr_warnings,
-            *(await unclean_election_warnings(context.admin, owner) if enables_unclean else ()),
-            *await _min_isr_warnings(context, change, inherited, factor),
+            *await _topic_warnings(context, change, {**values, **change.sets}, factor),
             *await _broker_override_warnings(context, change),
             *_plan_warnings(change, current, risks, context.target.protected_topics),
             *(await group_config_warnings(context.admin, owner.name, change.sets) if is_group else ()),
         ),
         receiver=owner.text if owner.subject.kind is SubjectKind.BROKER else None,
         impact=impact,
-        refusals=refusals,
+        _preconditions=_configs_as_planned(change, known),
     )
     return draft, _inverse_change(change, current)
 
@@ -299,17 +281,31 @@ def _writes_min_isr(change: AlterConfig, current: Mapping[str, ConfigValue]) -> 
     return change.sets.get(_MIN_ISR) != (old.value if old.source is ConfigSource.TOPIC else None)
 
 
-async def _check_elr(
-    admin: AdminClient, change: AlterConfig
-) -> tuple[tuple[str, ...], tuple[GuardRefusal, ...]]:
-    if not change.erases_elr:
-        return (), ()
-    return await check_min_isr_write(admin, change.owner, is_overridden=change.ignores_elr)
+def _configs_as_planned(change: AlterConfig, before: Mapping[str, ConfigValue]) -> Preconditions:
+    """Require that the plan's undo stays right, and that a new plan would warn of no other risk."""
+
+    def check(now: Mapping[str, ConfigValue]) -> None:
+        now, owner = now or before, change.owner.text
+        for key in (*change.sets, *change.deletes):
+            target = normalize_config_value(change.sets[key]) if key in change.sets else None
+            if _override(change, now.get(key)) not in (target, _override(change, before.get(key))):
+                old, new = (_format_old_value(change, configs.get(key)) for configs in (before, now))
+                raise outdated_plan_error(f"{key} of {owner} has changed from {old} to {new}")
+        # An inherited value or another config, such as cleanup.policy, can make the same change risky.
+        if risks := [risk for risk in _find_risks(change, now) if risk not in _find_risks(change, before)]:
+            raise outdated_plan_error(f"the configs of {owner} have changed. {risks[0].text.rstrip('.')}")
+
+    read = partial(read_configs, owner=change.owner)
+    return (Precondition("configs", before, read, check, is_advisory=True),) if before else ()
 
 
-def _new_value(change: AlterConfig, inherited: Mapping[str, ConfigValue], key: str) -> str | None:
-    """Return the value that the change sets or reverts to, or None if it is unknown or not part of the change."""
-    return inherited[key].value if key in inherited else change.sets.get(key)
+async def _read_fallbacks(context: PlanContext, change: AlterConfig) -> Mapping[str, ConfigValue]:
+    """Return what one broker reverts to without the deleted cluster-wide defaults. Other brokers may differ."""
+    if change.owner != ConfigOwner.all_brokers() or not (change.deletes and context.identity.brokers):
+        return {}
+    broker = ConfigOwner.broker(min(context.identity.brokers))
+    known = await _read_current(context.admin, broker, with_documentation=True) or {}
+    return await read_inherited(context, change.owner, (known[key] for key in change.deletes if key in known))
 
 
 async def _read_current(
@@ -484,19 +480,24 @@ def _undo_removes_records(change: AlterConfig, current: Mapping[str, ConfigValue
     return any(risk.removes_records for risk in config_warnings(before | after, restored))
 
 
-async def _min_isr_warnings(
-    context: PlanContext, change: AlterConfig, inherited: Mapping[str, ConfigValue], factor: int
+async def _topic_warnings(
+    context: PlanContext, change: AlterConfig, values: Mapping[str, str | None], factor: int
 ) -> list[str]:
-    """Warn if the new min ISR stops writes or leaves no replica to spare. `factor` is 0 except for a topic."""
-    text = _new_value(change, inherited, _MIN_ISR)
-    if not text or not re.fullmatch(r"\+?[0-9]{1,10}", text.strip()):
-        return []
-    min_isr, warnings = int(text), list[str]()
+    """Warn about what the new values do to a topic, or to all that inherit them. `factor` is 0 except for a topic."""
+    text, warnings = (values.get(_MIN_ISR) or "").strip(), list[str]()
+    min_isr = int(text) if re.fullmatch(r"\+?[0-9]{1,10}", text) else 0
+    if (values.get(_UNCLEAN) or "").strip().lower() == "true":
+        warnings += await unclean_election_warnings(context.admin, change.owner)
     if min_isr > 1 and (factor or change.owner == ConfigOwner.all_brokers()):
         warnings += await rejected_write_warnings(context.admin, change.owner, min_isr)
     is_strict = min_isr_strictness([context.identity.release])
     if factor and (warning := min_isr_warning(factor, min_isr, is_strict=is_strict)):
         warnings.append(warning)
+    if change.owner.kind is ConfigResourceType.BROKER:
+        found = await best_effort(inheritor_warnings(context, change.owner, values, min_isr))
+        warnings += (
+            ["The topics that inherit this change could not be checked."] if found is UNKNOWN else found
+        )
     return warnings
 
 

@@ -5,6 +5,9 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence
 
+from ktui.adapters.changes._preconditions import (
+    Preconditions,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     PROMPTED_YES,
@@ -123,7 +126,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         drafts = [draft for draft, _ in planned]
         topics = tuple(draft.change for draft in drafts if isinstance(draft.change, AlterConfig))
         names = _topic_names(topics)
-        caution = UNDO_CAUTION if any(draft.undo.startswith(UNDO_CAUTION) for draft in drafts) else ""
+        caution = UNDO_CAUTION if any(topic._has_risky_undo for topic in topics) else ""
         return PlanDraft(
             AlterConfigs(topics),
             request=f"IncrementalAlterConfigs: {len(topics)} topics, {describe_config_change(topics[0])}",
@@ -133,7 +136,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
                 f"{name}   {fact}" for name, draft in zip(names, drafts, strict=True) for fact in draft.facts
             ),
             warnings=tuple(merged_warnings(names, [draft.warnings for draft in drafts])),
-            refusals=tuple(refusal for draft in drafts for refusal in draft.refusals),
+            _preconditions=tuple(fact for draft in drafts for fact in draft._preconditions),
             impact=TopicImpact(
                 sum(draft.impact.partitions or 0 for draft in drafts if draft.impact is not None),
                 None,
@@ -145,12 +148,8 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         """Return the set and deleted configs for the audit log, with secrets hidden."""
         return _SINGLE_OPERATION.parameters(plan, change.topics[0])
 
-    async def recheck(self, admin: AdminClient, change: AlterConfigs) -> None:
-        """Raise RequestError if any topic has been deleted or recreated, so that none is changed."""
-        await asyncio.gather(*(_SINGLE_OPERATION.recheck(admin, topic) for topic in change.topics))
-
-    async def _recheck_facts(self, admin: AdminClient, change: AlterConfigs) -> None:
-        await asyncio.gather(*(_SINGLE_OPERATION._recheck_facts(admin, topic) for topic in change.topics))
+    def _preconditions(self, change: AlterConfigs) -> Preconditions:
+        return (fact for topic in change.topics for fact in _SINGLE_OPERATION._preconditions(topic))
 
     async def validate(self, admin: AdminClient, change: AlterConfigs, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if any topic is rejected."""

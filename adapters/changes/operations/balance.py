@@ -10,8 +10,13 @@ import asyncio
 import threading
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import asdict, field, replace
-from pathlib import Path
 
+from ktui.adapters.changes._preconditions import (
+    Findings,
+    Precondition,
+    Preconditions,
+    safeguard,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, DocumentedChange
 from ktui.adapters.changes.evidence import ChangeEvidence
@@ -101,7 +106,6 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
 
     async def plan(self, context: PlanContext, change: BalanceDisks) -> PlanDraft:
         cluster_id = context.identity.cluster_id
-        refusals = await _unfinished_run_refusals(context.state_folder, cluster_id)
         placement = change.placement or await _plan_placement(context, change)
         journal = MoveJournal.create(context.state_folder, cluster_id, placement.moves, change.settings)
         pace, existing = await check_existing_rates(context, journal, change.settings)
@@ -117,7 +121,6 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
                 *existing,
                 *(pace_warnings(change.settings) if placement.moves else ()),
             ),
-            refusals=refusals,
             disks=placement.brokers,
             disk_limit=change.settings.limit,
             concentration=placement.concentration,
@@ -128,14 +131,15 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
         goal = {"below": change.below, "to_brokers": change.to_brokers}
         return {**goal, **asdict(change.settings), **audit_parameters(change.journal, change.moves)}
 
-    async def recheck(self, admin: AdminClient, change: BalanceDisks) -> None:
-        """Raise if another balance is unfinished, there are no moves, or a partition has moved since planning."""
-        assert change.journal is not None
-        for refusal in await _unfinished_run_refusals(change.journal.state_folder, change.journal.cluster_id):
-            raise refusal.as_error()
-        if not change.moves:
-            raise NothingToDoError("Nothing was changed: the plan has no moves.")
-        await check_replicas_unchanged(admin, {move.partition: move.before for move in change.moves})
+    def _preconditions(self, change: BalanceDisks) -> Preconditions:
+        async def require_moves(admin: AdminClient) -> None:
+            if not before:
+                raise NothingToDoError("Nothing was changed: the plan has no moves.")
+            await check_replicas_unchanged(admin, before)
+
+        before = {move.partition: move.before for move in change.moves}
+        yield safeguard("unfinished balance", lambda _: _check_unfinished_run(change))
+        yield Precondition("replicas", before, require_moves)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: BalanceDisks) -> ChangeEvidence:
         assert change.journal is not None
@@ -171,12 +175,13 @@ async def _plan_placement(context: PlanContext, change: BalanceDisks) -> Placeme
     return result
 
 
-async def _unfinished_run_refusals(state_folder: Path, cluster_id: str | None) -> tuple[GuardRefusal, ...]:
-    """Return the objection to a second balance if the cluster has an unfinished one."""
-    journal = await asyncio.to_thread(find_journal, state_folder, cluster_id)
-    if journal is None:
-        return ()
-    return (GuardRefusal(GuardName.UNFINISHED_BALANCE, str(unfinished_run_error(journal))),)
+async def _check_unfinished_run(change: BalanceDisks) -> Findings:
+    """Refuse a second balance if the cluster has an unfinished one."""
+    assert change.journal is not None
+    other = await asyncio.to_thread(find_journal, change.journal.state_folder, change.journal.cluster_id)
+    return (), (
+        GuardRefusal(GuardName.UNFINISHED_BALANCE, str(unfinished_run_error(other))),
+    ) if other else ()
 
 
 def _facts(change: BalanceDisks, placement: PlacementPlan) -> Iterator[str]:

@@ -4,7 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import field, replace
+from functools import partial
 
+from ktui.adapters.changes._preconditions import (
+    Preconditions,
+    safeguard,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
@@ -137,9 +142,6 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             if idle_count
             else ()
         )
-        unclean, refusals = await check_cancellation(
-            context.admin, _originals(moves), is_overridden=change.allows_unclean
-        )
         return PlanDraft(
             replace(
                 change,
@@ -150,22 +152,16 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             undo="Start the reassignment again. Data that was already copied will be copied again.",
             facts=tuple(_plan_lines(moves)),
             warnings=(
-                *unclean,
                 *_isr_warnings(moves, partitions),
                 *skipped,
                 *_order_warnings(moves),
                 *_throttle_warnings(involved, throttled),
             ),
-            refusals=refusals,
         )
 
-    async def recheck(self, admin: AdminClient, change: CancelReassignment) -> None:
-        """Raise GuardError if a partition's last original replica has left the ISR since planning."""
-        _, refusals = await check_cancellation(
-            admin, _originals(change.moves), is_overridden=change.allows_unclean
-        )
-        for refusal in refusals:
-            raise refusal.as_error()
+    def _preconditions(self, change: CancelReassignment) -> Preconditions:
+        check = partial(check_cancellation, is_overridden=change.allows_unclean)
+        yield safeguard("in-sync replicas", lambda admin: check(admin, _originals(change.moves)))
 
     def parameters(self, plan: ChangePlan, change: CancelReassignment) -> Mapping[str, object]:
         """Return the affected partitions for the audit log."""

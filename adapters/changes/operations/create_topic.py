@@ -3,9 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import replace
 
 from ktui.adapters.changes._broker_availability import read_cordoned, read_fenced
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence
@@ -125,17 +130,13 @@ class CreateTopicOperation(Operation[CreateTopic]):
             "assignment": None if change.assignment is None else format_assignment(change.assignment),
         }
 
-    async def recheck(self, admin: AdminClient, change: CreateTopic) -> None:
-        """Raise RequestError if the topic already exists.
+    def _preconditions(self, change: CreateTopic) -> Preconditions:
+        async def require_free_name(admin: AdminClient) -> None:
+            with suppress(AuthorizationError):  # Without Describe, the check is left to the controller.
+                if await admin.topic(change.name) is not None:
+                    raise _request_error(change, ChangeResult(ErrorCode.TOPIC_ALREADY_EXISTS))
 
-        If the principal cannot describe the topic, the check is left to the controller.
-        """
-        try:
-            if await admin.topic(change.name) is None:
-                return
-        except AuthorizationError:
-            return
-        raise _request_error(change, ChangeResult(ErrorCode.TOPIC_ALREADY_EXISTS))
+        yield Precondition("free name", None, require_free_name)
 
     async def validate(self, admin: AdminClient, change: CreateTopic, timeout_s: float) -> ChangeResult:
         """Run CreateTopics in validate-only mode. The result has the settings that the topic would get."""

@@ -3,9 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
+from functools import partial
 
 from ktui.adapters.acls.model import AclEntry, Permission
 from ktui.adapters.acls.requests.acls import delete_acls
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.acls._broker_access import broker_access_warnings
 from ktui.adapters.changes.acls.acl_fields import acl_command_args
 from ktui.adapters.changes.acls.acl_operation import AclChange, AclChangeOperation
@@ -16,7 +21,6 @@ from ktui.adapters.changes.acls.entries import (
     kafka_acl_args,
     uncovered_resources,
 )
-from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
@@ -91,9 +95,8 @@ class DeleteAclsOperation(AclChangeOperation[DeleteAcls]):
             facts=acl_diff_lines(found, "-"),
         )
 
-    async def recheck(self, admin: AdminClient, change: DeleteAcls) -> None:
-        """Raise RequestError if any of the ACLs no longer exists."""
-        _check_acls_exist(change, await fetch_current_acls(admin))
+    def _preconditions(self, change: DeleteAcls) -> Preconditions:
+        yield Precondition("ACLs", change.entries, fetch_current_acls, partial(_check_acls_exist, change))
 
     async def send(self, link: Link, entries: Sequence[AclEntry]) -> Sequence[object]:
         return await delete_acls(link, entries)

@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from dataclasses import replace
+from dataclasses import field, replace
 from functools import partial
 
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
@@ -27,6 +31,7 @@ from ktui.adapters.changes.groups.coordinators import (
 )
 from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.client.connections.codec import ApiKey
@@ -50,6 +55,7 @@ class DeleteGroup(Change):
     group: str
     topics: tuple[str, ...] = ()
     """The topics on which the group has committed offsets. Set during planning."""
+    _group: CurrentGroup | Unknown = field(default=UNKNOWN, compare=False, repr=False)
 
 
 class DeleteGroupOperation(Operation[DeleteGroup]):
@@ -92,12 +98,9 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         """Return the plan's facts for the audit log."""
         return {"facts": list(plan.facts)}
 
-    async def recheck(self, admin: AdminClient, change: DeleteGroup) -> None:
-        """Raise RequestError if the group has gained members, or offsets on new topics, since it was planned.
-
-        Other clients can commit offsets for a group even while it has no members.
-        """
-        reject_changed_group(change, await require_group(admin, change.group))
+    def _preconditions(self, change: DeleteGroup) -> Preconditions:
+        read = partial(require_group, name=change.group)
+        yield Precondition("group", change._group, read, partial(reject_changed_group, change))
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteGroup) -> ChangeEvidence:
         context.report_sent(plan)
@@ -116,7 +119,7 @@ async def draft_deletion(admin: AdminClient, change: DeleteGroup, state: Current
     elif await may_have_hidden_offsets(admin, state):
         summary += ", along with any offsets on topics that you are not authorized to describe"
     return PlanDraft(
-        replace(change, topics=topics),
+        replace(change, topics=topics, _group=state),
         request=f"DeleteGroups: {change.group}",
         undo=_undo_text(state),
         warnings=await overwrite_warnings(admin, state, topics),

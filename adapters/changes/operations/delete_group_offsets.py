@@ -6,8 +6,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.groups import _share_groups
@@ -96,7 +101,6 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
     async def plan(self, context: PlanContext, change: DeleteGroupOffsets) -> PlanDraft:
         state = await require_group(context.admin, change.group)
         prefix = f"{change.group} was not changed"
-        _check_topics_not_consumed(state, change, prefix)
         await reject_hidden_topics(context.admin, state, change.topics, prefix)
         keys = (key for key in state.offsets if key[0] in change.topics)
         offsets = await _share_groups.restorable_offsets(context.admin, state, keys)
@@ -105,10 +109,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
             text = f"{prefix}: it has no offsets for {', '.join(change.topics)}."
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "NOT_FOUND", text)
         change = replace(
-            change,
-            offsets=chosen,
-            is_share_group=_share_groups.is_share_group(state),
-            _planned_from=state.offsets,
+            change, offsets=chosen, is_share_group=_share_groups.is_share_group(state), _group=state
         )
         return PlanDraft(
             change,
@@ -120,6 +121,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
             if change.is_share_group
             else await overwrite_warnings(context.admin, state, change.topics),
             receiver=state.coordinator_text,
+            _preconditions=(self._offsets_as_planned(change, state),),
         )
 
     def _api_for(self, change: DeleteGroupOffsets) -> ApiKey:
@@ -129,11 +131,9 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         """Return the topics and the deleted offsets for the audit log."""
         return {"topics": list(change.topics), "offsets": [list(entry) for entry in change.offsets]}
 
-    async def recheck(self, admin: AdminClient, change: DeleteGroupOffsets) -> None:
-        """Raise RequestError if the group has started to consume any of the topics."""
-        _check_topics_not_consumed(
-            await require_group(admin, change.group), change, f"{change.group} was not changed"
-        )
+    def _preconditions(self, change: DeleteGroupOffsets) -> Preconditions:
+        check = partial(_check_topics_not_consumed, change=change, prefix=self.not_done_text(change))
+        yield Precondition("group", change._group, partial(require_group, name=change.group), check)
 
     def topics(self, change: DeleteGroupOffsets) -> Collection[str]:
         return change.topics

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection, Mapping
+from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.bulk_deletion import combine_deletions, gather_deletions
 from ktui.adapters.changes.change import (
     Change,
@@ -17,7 +21,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
-from ktui.adapters.changes.groups.coordinators import require_groups, search_groups
+from ktui.adapters.changes.groups.coordinators import CurrentGroup, require_groups, search_groups
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.delete_group import (
     DeleteGroup,
@@ -26,6 +30,7 @@ from ktui.adapters.changes.operations.delete_group import (
     reject_changed_group,
     send_deletion,
 )
+from ktui.adapters.changes.optional_reads import UNKNOWN
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import AdapterError, ConfigError
@@ -109,10 +114,13 @@ class DeleteGroupsOperation(Operation[DeleteGroups]):
         """Return the plan's facts for the audit log."""
         return {"facts": list(plan.facts)}
 
-    async def recheck(self, admin: AdminClient, change: DeleteGroups) -> None:
-        """Raise RequestError if any group has changed since it was planned, so that no request is sent."""
-        for deletion, state in zip(change.groups, await require_groups(admin, change.names), strict=True):
-            reject_changed_group(deletion, state)
+    def _preconditions(self, change: DeleteGroups) -> Preconditions:
+        def check(states: list[CurrentGroup]) -> None:
+            for deletion, state in zip(change.groups, states, strict=True):
+                reject_changed_group(deletion, state)
+
+        seen = [one._group for one in change.groups if one._group is not UNKNOWN]
+        yield Precondition("group", seen, partial(require_groups, names=change.names), check)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteGroups) -> ChangeEvidence:
         context.report_sent(plan)

@@ -8,6 +8,11 @@ from datetime import UTC, tzinfo
 from typing import Final
 
 from ktui.adapters.changes._offsets_at_time import require_offsets_at_time
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+    same_topic,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
@@ -25,7 +30,7 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_t
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.refusals import refusal_error
-from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topics._settings import read_settings
 from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
@@ -202,21 +207,23 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
             "before": {str(index): offset for index, offset in sorted(change.before.items())},
         }
 
-    async def recheck(self, admin: AdminClient, change: DeleteRecords) -> None:
-        """Raise RequestError if the topic was recreated since planning, or the offsets no longer match the time."""
-        await check_topic_unchanged(admin, change.topic, change.topic_id)
-        if change.time_ms is None:
-            return
-        # After an unclean election, the planned offsets can hold new records.
-        topic = await require_topic(admin, change.topic, change.topic_id)
-        bounds = await _read_bounds(admin, replace(change, partitions=tuple(change.before)), topic)
-        for index, (_, cutoff, _) in bounds.items():
-            if cutoff < change.before[index]:
+    def _preconditions(self, change: DeleteRecords) -> Preconditions:
+        async def read(admin: AdminClient) -> Mapping[int, int]:
+            topic = await require_topic(admin, change.topic, change.topic_id)
+            bounds = await _read_bounds(admin, replace(change, partitions=tuple(change.before)), topic)
+            return {index: cutoff for index, (_, cutoff, _) in bounds.items()}
+
+        def check(cutoffs: Mapping[int, int]) -> None:
+            for index in (index for index, cutoff in cutoffs.items() if cutoff < change.before[index]):
                 text = (
                     f"{change.topic} was not changed: partition {index} was truncated after the plan was made, "
                     "so the planned offset no longer matches the time. Run the command again."
                 )
                 raise kafka_error(ErrorCode.OFFSET_OUT_OF_RANGE, text)
+
+        yield same_topic(change.topic, change.topic_id)
+        if change.time_ms is not None:  # After an unclean election, the planned offsets can hold new records.
+            yield Precondition("cutoffs", change.before, read, check)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteRecords) -> ChangeEvidence:
         context.report_sent(plan)

@@ -11,16 +11,19 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+    unchanged,
+)
 from ktui.adapters.changes.change import Confirmation, DocumentedChange
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.schemas.schema_operation import (
     SchemaChange,
     SchemaOperation,
-    subject_modified_error,
 )
 from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError, RequestError
@@ -137,10 +140,6 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         return ("schema", "delete", Positional(change.subject), *version, *for_good, *confirmed)
 
     async def plan(self, context: PlanContext, change: DeleteSchema) -> PlanDraft:
-        """Plan the deletion. Raises RequestError if the schema does not exist or another schema references it.
-
-        In any registry, deleting a referenced schema would leave the schemas that use it unreadable.
-        """
         prefix = f"{change.text} was not deleted"
         active = await call_registry(partial(change.remaining_versions, with_deleted=False))
         versions = await change.affected_versions()
@@ -151,8 +150,6 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
                 f"{prefix}: it is already soft-deleted and can only be deleted permanently."
             )
         referrer = await best_effort(change.find_referrer(versions), within_s=context.target.timeout_s)
-        if referrer is not UNKNOWN and referrer is not None:
-            raise RequestError(422, "REFERENCE_EXISTS", f"{prefix}: it is referenced by {referrer}.")
         if change.registry.deletes_for_good_only and not change.for_good:
             text = (
                 f"{prefix}: this registry only supports permanent deletion (--permanent), after which records "
@@ -179,14 +176,12 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             else "Register the same schema again. It will get the same ID.",
             facts=(f"{change.subject}   {plural(len(versions), 'version')} {format_ranges(versions)}",),
             warnings=tuple(warnings),
+            _preconditions=(_unreferenced(change, versions, unknown_to_none(referrer)),),
         )
 
-    async def recheck(self, admin: AdminClient, change: DeleteSchema) -> None:
-        """Raise RequestError if the versions have changed since planning. Producers can register versions at
-        any time.
-        """
-        if await change.affected_versions() != change.numbers:
-            raise subject_modified_error(change.text, "deleted")
+    def _preconditions(self, change: DeleteSchema) -> Preconditions:
+        not_done = f"{change.text} was not deleted"
+        yield unchanged("versions", change.numbers, lambda _: change.affected_versions(), not_done)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteSchema) -> ChangeEvidence:
         active = await call_registry(partial(change.remaining_versions, with_deleted=False))
@@ -227,6 +222,15 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             if unplanned
             else (),
         )
+
+
+def _unreferenced(change: DeleteSchema, versions: Sequence[int], seen: object) -> Precondition[object]:
+    def check(referrer: object) -> None:
+        if referrer is not None:
+            text = f"{change.text} was not deleted: it is referenced by {referrer}."
+            raise RequestError(422, "REFERENCE_EXISTS", text)
+
+    return Precondition("references", seen, lambda _: change.find_referrer(versions), check, is_advisory=True)
 
 
 async def _send_delete(

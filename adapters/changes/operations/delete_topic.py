@@ -9,10 +9,14 @@ import asyncio
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Final
 
 from ktui.adapters.changes._outdated_plans import outdated_plan_error
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+)
 from ktui.adapters.changes.admin import AdminClient, TopicDefaults
 from ktui.adapters.changes.change import (
     ChangeSubject,
@@ -22,12 +26,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.groups.readers import (
-    CONSUMED_BY,
-    CONSUMERS_UNKNOWN,
-    find_consuming_groups,
-    read_consumer_warnings,
-)
+from ktui.adapters.changes.groups.readers import ReadingGroup, find_consuming_groups, read_topic_use
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
@@ -48,12 +47,15 @@ from ktui.adapters.changes.topics.remote_metadata import (
 from ktui.adapters.changes.topics.warnings import delete_warnings, replica_brokers
 from ktui.adapters.changes.waiting import DeletionStatus, wait_for_deletion
 from ktui.adapters.client._confirmation.topics import doubt_warnings
+from ktui.adapters.client._time_lookup.lookup import TimeLookup
+from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetRange, TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.common._last_attempt import LastAttempt
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.formats import first_few, plural
@@ -64,6 +66,7 @@ LATE_WRITE_WARNING = (
     "ktui checks for new records just before deleting. A record written after that check would be lost."
 )
 _RECENT_WRITE_MS: Final = 60_000
+_REMEMBERED_S: Final = 600
 _MAX_NAMED_GROUPS: Final = 3
 
 
@@ -110,16 +113,19 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
     async def plan(self, context: PlanContext, change: DeleteTopic) -> PlanDraft:
         topic = await require_topic(context.admin, change.name, change.topic_id)
         reading_overrides = best_effort(context.admin.overrides(topic.name))
-        (overrides, settings), defaults, size, last_write_ms, ranges, consumers = await asyncio.gather(
+        (overrides, settings), defaults, size, last_write_ms, ranges, use = await asyncio.gather(
             gather_pair(reading_overrides, read_settings(context.admin, topic.name)),
             best_effort(context.admin.defaults()),
             best_effort(context.admin.bytes_on_disk(topic)),
             best_effort(fetch_last_write(context.admin, topic)),
             best_effort(fetch_offset_ranges(context.admin, topic)),
-            read_consumer_warnings(context, topic),
+            read_topic_use(context, topic),
         )
-        overrides = unknown_to_none(overrides)
-        definition = topic_definition(topic, overrides)
+        overrides, (consumers, is_unread) = unknown_to_none(overrides), use
+        definition, defaults = (
+            topic_definition(topic, overrides),
+            unknown_to_none(defaults) or TopicDefaults(),
+        )
         offsets = None if ranges is UNKNOWN else total_offset_span(topic, ranges)
         known_id = topic_id_text(topic.id)
         method = f"by ID {known_id}" if known_id else "by name (the cluster has no topic IDs)"
@@ -136,7 +142,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
                 *delete_warnings(
                     topic,
                     context.identity,
-                    unknown_to_none(defaults) or TopicDefaults(),
+                    defaults,
                     has_overrides=overrides is not None,
                     is_tiered=settings.is_tiered,
                 ),
@@ -154,9 +160,11 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             ),
             definitions=(definition,),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
+            _preconditions=(_no_consumers(topic),) if is_unread else (),
         )
-        draft, directory = _with_activity(draft), change.backup_directory
-        return draft if directory is None else _with_backup(context, draft, topic, directory)
+        if change.backup_directory is not None:  # The backup has its own check for new records.
+            return _with_backup(context, draft, topic, change.backup_directory)
+        return await _expecting_no_writes(context, draft, topic, unknown_to_none(ranges) or {})
 
     def parameters(self, plan: ChangePlan, change: DeleteTopic) -> Mapping[str, object]:
         """Return the topic's ID, partition count, replication factor and size for the audit log."""
@@ -169,23 +177,6 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             **backup_parameters([change]),
         }
 
-    async def _recheck_facts(self, admin: AdminClient, change: DeleteTopic) -> None:
-        """Raise GuardError if the plan showed no records, writes or consumers, and the topic now has them."""
-        if not (change._was_empty or change._had_no_consumers):
-            return
-        topic = unknown_to_none(await best_effort(admin.topic(change.name)))
-        if topic is None or topic.id != change.topic_id:
-            return  # The deletion itself reports a missing or recreated topic.
-        is_written, groups = await gather_pair(
-            _has_new_records(admin, change, topic), _new_consumers(admin, change, topic)
-        )
-        news = ["has received records"] if is_written else []
-        if groups:
-            named = f"{plural(len(groups), 'group')} {first_few(groups, _MAX_NAMED_GROUPS)}"
-            news.append(f"has gained consumers ({named})")
-        if news:
-            raise outdated_plan_error(f"{change.name} {' and '.join(news)}")
-
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopic) -> ChangeEvidence:
         notes = await take_planned_backups(context, [change])
         context.report_sent(plan)
@@ -193,42 +184,51 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         return replace(evidence, notes=(*evidence.notes, *notes))
 
 
-def _with_activity(draft: PlanDraft) -> PlanDraft:
-    """Record in the change which signs of use the plan has ruled out."""
-    assert isinstance(draft.change, DeleteTopic)
+async def _expecting_no_writes(
+    context: PlanContext, draft: PlanDraft, topic: TopicDescription, seen: Mapping[int, OffsetRange]
+) -> PlanDraft:
+    """Require that the end offsets stay as they are, unless the plan shows that the topic is being written."""
     assert draft.impact is not None
-    now_ms, last_write_ms = int(time.time() * 1000), draft.impact.last_write_ms
-    is_unread = not any(text.startswith((CONSUMED_BY, CONSUMERS_UNKNOWN)) for text in draft.warnings)
-    is_quiet = is_unread and last_write_ms is not None and now_ms - last_write_ms >= _RECENT_WRITE_MS
-    change = replace(
-        draft.change,
-        _was_empty=draft.impact.is_empty,
-        _quiet_at_ms=now_ms if is_quiet else None,
-        _had_no_consumers=is_unread,
-    )
-    return replace(draft, change=change)
+    now_ms, last_ms = int(time.time() * 1000), draft.impact.last_write_ms
+    # Timestamps can hide writes, so a refusal is remembered. Otherwise, every new plan would be refused too.
+    refusal = LastAttempt(context.state_folder, "written", context.identity.cluster_id, "topic", topic.name)
+    if not draft.impact.is_empty:
+        if last_ms is not None and abs(now_ms - last_ms) < _RECENT_WRITE_MS:
+            return draft
+        if refusal.was_within(_REMEMBERED_S) or (
+            last_ms is None and await _is_written(context, topic, now_ms)
+        ):
+            return replace(draft, impact=replace(draft.impact, _is_written=True))
+
+    async def read(admin: AdminClient) -> Mapping[int, OffsetRange]:
+        return await fetch_offset_ranges(admin, await require_topic(admin, topic.name, topic.id))
+
+    def check(now: Mapping[int, OffsetRange]) -> None:
+        added = dict.fromkeys(range(len(topic.partitions), len(now)), OffsetRange(0, 0))
+        if any(now.get(index, old).end > old.end for index, old in {**seen, **added}.items()):
+            refusal.save("")
+            raise outdated_plan_error(f"{topic.name} has received records")
+
+    records = Precondition("records", seen, read, check, is_advisory=True)
+    return replace(draft, _preconditions=(records, *draft._preconditions))
 
 
-async def _has_new_records(admin: AdminClient, change: DeleteTopic, topic: TopicDescription) -> bool:
-    """Return whether an empty or quiet topic is known to have received records that the deletion would lose."""
-    if change.backup is not None:
-        return False
-    if change._was_empty:
-        ranges = unknown_to_none(await best_effort(fetch_offset_ranges(admin, topic))) or {}
-        return any(offsets.end > offsets.first for offsets in ranges.values())
-    if change._quiet_at_ms is None:
-        return False
-    # With end offsets instead, a producer of old timestamps would outdate every new plan too.
-    last_write_ms = unknown_to_none(await best_effort(fetch_last_write(admin, topic)))
-    return last_write_ms is not None and last_write_ms >= change._quiet_at_ms
+async def _is_written(context: PlanContext, topic: TopicDescription, now_ms: int) -> bool:
+    """Return whether a lookup finds a recent record. Brokers before Kafka 3.0 cannot report the newest one."""
+    search = partial(context.admin.client.search_offsets, leaders=LeaderMap([topic]))
+    lookup = TimeLookup(search, None, is_exact=False)
+    found = unknown_to_none(await best_effort(lookup.find(topic.topic_partitions, now_ms - _RECENT_WRITE_MS)))
+    times = (one.timestamp_ms for one in (found or {}).values() if isinstance(one, OffsetAndTimestamp))
+    return any(abs(now_ms - at_ms) <= _RECENT_WRITE_MS for at_ms in times)
 
 
-async def _new_consumers(admin: AdminClient, change: DeleteTopic, topic: TopicDescription) -> list[str]:
-    """Return the groups that are known to have members on a topic for which the plan found none."""
-    if not change._had_no_consumers:
-        return []
-    readers = unknown_to_none(await best_effort(find_consuming_groups(admin, topic))) or ()
-    return [reader.group for reader in readers if reader.members]
+def _no_consumers(topic: TopicDescription) -> Precondition[Sequence[ReadingGroup]]:
+    def check(readers: Sequence[ReadingGroup]) -> None:
+        if groups := [reader.group for reader in readers if reader.members]:
+            named = f"{plural(len(groups), 'group')} {first_few(groups, _MAX_NAMED_GROUPS)}"
+            raise outdated_plan_error(f"{topic.name} has gained consumers ({named})")
+
+    return Precondition("consumers", (), partial(find_consuming_groups, topic=topic), check, is_advisory=True)
 
 
 def _with_backup(
@@ -242,7 +242,7 @@ def _with_backup(
     backup, refusals = plan_backup(context, topic, directory, draft.impact.size_bytes)
     return replace(
         draft,
-        change=replace(draft.change, backup_directory=directory, backup=backup),
+        change=replace(draft.change, backup=backup),
         undo=f"Restore the backup: {format_restore_command(backup.path, context.target)}",
         facts=(f"{topic.name} will be backed up first, to {backup.path}",),
         warnings=(*draft.warnings, LATE_WRITE_WARNING),

@@ -6,13 +6,16 @@ none is.
 
 from __future__ import annotations
 
-import asyncio
 import time
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.bulk_deletion import combine_deletions, gather_deletions
 from ktui.adapters.changes.change import (
     Change,
@@ -125,6 +128,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             ),
             definitions=tuple(definition for draft in drafts for definition in draft.definitions),
             refusals=tuple(refusal for draft in drafts for refusal in draft.refusals),
+            _preconditions=tuple(fact for draft in drafts for fact in draft._preconditions),
         )
 
     def parameters(self, plan: ChangePlan, change: DeleteTopics) -> Mapping[str, object]:
@@ -136,13 +140,11 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             **backup_parameters(change.topics),
         }
 
-    async def recheck(self, admin: AdminClient, change: DeleteTopics) -> None:
-        """Raise RequestError if any topic has been deleted or recreated, so that no request is sent."""
-        for topic in change.topics:
-            await require_topic(admin, topic.name, topic.topic_id)
-
-    async def _recheck_facts(self, admin: AdminClient, change: DeleteTopics) -> None:
-        await asyncio.gather(*(_SINGLE_OPERATION._recheck_facts(admin, topic) for topic in change.topics))
+    def _preconditions(self, change: DeleteTopics) -> Preconditions:
+        for one in change.topics:
+            yield Precondition(
+                "topic", one.topic_id, partial(require_topic, name=one.name, topic_id=one.topic_id)
+            )
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopics) -> ChangeEvidence:
         notes = await take_planned_backups(context, change.topics)
@@ -159,7 +161,9 @@ def write_warnings(impact: TopicImpact, now: float) -> Iterator[str]:
     """Yield a warning unless the topic is known to be empty, or to have had no writes for a day."""
     if impact.is_empty:
         return
-    if impact.last_write_ms is None:
+    if impact._is_written:
+        yield "Records were written within the last few minutes."
+    elif impact.last_write_ms is None:
         yield "The time of the last write is unknown, so producers may still be active."
     elif (age_s := now - impact.last_write_ms / 1000) < -_MAX_CLOCK_SKEW_S:
         yield "A future timestamp hides the time of the last write, so producers may still be active."

@@ -6,6 +6,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 from typing import Any, Final
 
+from ktui.adapters.changes._preconditions import (
+    Preconditions,
+    unchanged,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
 from ktui.adapters.changes.connectors.config_checks import connector_config_proof, validate_connector_config
@@ -20,7 +24,6 @@ from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
 from ktui.adapters.changes.topic_spec import parse_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import ConfigError, NothingToDoError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.shell_words import Positional
@@ -122,18 +125,12 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
                 steps.append(f"set {name} back to its previous value (secret, not shown)")
         return "; ".join(steps) + "."
 
-    async def recheck(self, admin: AdminClient, change: EditConnector) -> None:
-        """Raise RequestError if the configuration has changed since planning.
+    def _preconditions(self, change: EditConnector) -> Preconditions:
+        async def read(_: AdminClient) -> ConfigSecrets:
+            return (await change.worker.configuration(change.connector)).values
 
-        The whole configuration is sent, so someone else's change would be overwritten.
-        """
-        await super().recheck(admin, change)
-        if (await change.worker.configuration(change.connector)).values != change.before.values:
-            text = (
-                f"{change.connector} was not changed: someone else has modified it since the plan was made. "
-                "Review it and try again."
-            )
-            raise PreconditionError("CHANGED_MEANWHILE", text)
+        yield from super()._preconditions(change)
+        yield unchanged("configuration", change.before.values, read, self.not_done_text(change))
 
     def body(self, change: EditConnector) -> Secret:
         """Return the complete new configuration as the JSON request body."""

@@ -7,6 +7,11 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._outdated_plans import outdated_plan_error
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
@@ -26,7 +31,6 @@ from ktui.adapters.changes.elections.survey import (
     with_last_epochs,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.elect_leaders import MAX_ELECTION_PARTITIONS, partition_args
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
@@ -40,7 +44,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import NO_LEADER, partitions
 from ktui.adapters.common._request_errors import kafka_error
-from ktui.adapters.common.errors import ConfigError, GuardError, NothingToDoError
+from ktui.adapters.common.errors import ConfigError, NothingToDoError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values
@@ -140,22 +144,20 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
         """Return the forecast for the audit log, because the lost offsets cannot be determined later."""
         return {"partitions": forecast_documents(change)}
 
-    async def recheck(self, admin: AdminClient, change: ElectUnclean) -> None:
-        """Raise `GuardError` if a partition has a leader again, or its replicas differ from those in the plan."""
-        topic = await require_topic(admin, change.topic, change.topic_id)
-        current = {one.index: one for one in await survey_offline_partitions(admin, topic, change.partitions)}
-        for planned in (forecast.partition for forecast in change.forecasts if forecast.leader):
-            if current.get(planned.index) != planned:
-                what = (
-                    "has different live replicas or end offsets"
-                    if planned.index in current
-                    else "has a leader"
-                )
-                raise GuardError(
-                    GuardName.OUTDATED,
-                    f"The plan is out of date: {topic.name}-{planned.index} now {what}. Nothing was sent. "
-                    "Review a new plan.",
-                )
+    def _preconditions(self, change: ElectUnclean) -> Preconditions:
+        async def read(admin: AdminClient) -> dict[int, OfflinePartition]:
+            topic = await require_topic(admin, change.topic, change.topic_id)
+            return {
+                one.index: one for one in await survey_offline_partitions(admin, topic, change.partitions)
+            }
+
+        def check(now: dict[int, OfflinePartition]) -> None:
+            for index in (index for index in seen if now.get(index) != seen[index]):
+                what = "different live replicas or end offsets" if index in now else "a leader"
+                raise outdated_plan_error(f"{change.topic}-{index} has changed, and now has {what}")
+
+        seen = {one.partition.index: one.partition for one in change.forecasts if one.leader}
+        yield Precondition("offline replicas", seen, read, check)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: ElectUnclean) -> ChangeEvidence:
         context.report_sent(plan)

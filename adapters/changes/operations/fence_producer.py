@@ -14,6 +14,10 @@ from datetime import timedelta
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
@@ -121,7 +125,6 @@ class FenceProducerOperation(Operation[FenceProducer]):
 
     async def plan(self, context: PlanContext, change: FenceProducer) -> PlanDraft:
         coordinator, transaction = await _find_transaction(context.admin, change, context.identity.brokers)
-        _reject_completing(transaction)
         leaders = LeaderMap((await context.admin.describe_topics(sorted(_topics(transaction)))).values())
         offline = sorted(key for key in transaction.partitions if leaders.leader(key) < 0)
         return PlanDraft(
@@ -143,10 +146,15 @@ class FenceProducerOperation(Operation[FenceProducer]):
             "partitions": [f"{topic}-{index}" for topic, index in sorted(planned.partitions)],
         }
 
-    async def recheck(self, admin: AdminClient, change: FenceProducer) -> None:
+    def _preconditions(self, change: FenceProducer) -> Preconditions:
+        async def read(admin: AdminClient) -> Transaction:
+            return (await _find_transaction(admin, change, [change.coordinator]))[1]
+
+        yield Precondition("transaction", _planned(change), read, partial(self._check_transaction, change))
+
+    def _check_transaction(self, change: FenceProducer, current: Transaction) -> None:
         """Raise RequestError if the planned transaction has ended, or if the abort would now reach other topics."""
         planned = _planned(change)
-        _, current = await _find_transaction(admin, change, [change.coordinator])
         _reject_completing(current)
         if planned.state == ONGOING and (current.state, current.started_at) != (ONGOING, planned.started_at):
             reason = "the transaction in the plan has ended"

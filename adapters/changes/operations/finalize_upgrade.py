@@ -5,12 +5,16 @@ The controller only checks that every node supports the levels. The upgrade rule
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from shlex import join
 from typing import Final
 
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
@@ -31,7 +35,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.api_versions import api_versions
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.update_features import update_features
-from ktui.adapters.common.errors import ConfigError, GuardError, NothingToDoError
+from ktui.adapters.common.errors import ConfigError, NothingToDoError
 from ktui.adapters.parsing.fields import Field
 from ktui.adapters.upgrades.facts import UpgradeFacts
 from ktui.adapters.upgrades.findings import FindingSeverity, FormatCommand
@@ -63,6 +67,7 @@ class FinalizeUpgrade(Change):
     """The levels to raise, which planning fills in."""
     brokers: tuple[str, ...] = ()
     """The names of the brokers that responded during planning."""
+    _blockers: Sequence[str] = ()
 
 
 class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
@@ -132,31 +137,30 @@ class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
             self._raise_if_refused(change, await _send(admin, change, target.timeout_s, validate_only=True))
         undo = _undo_text(change, partial(format_kafka_command, target=target))
         return PlanDraft(
-            change,
+            replace(change, _blockers=tuple(blockers)),
             request=f"UpdateFeatures: {', '.join(f'{name}={level}' for name, _, level in updates)}",
             undo=undo,
             facts=tuple(
                 f"{name}   {level_text(name, old)} → {level_text(name, new)}" for name, old, new in updates
             ),
             warnings=(*warnings, undo),
-            refusals=tuple(GuardRefusal(GuardName.UPGRADE_BLOCKER, blocker) for blocker in blockers),
         )
 
     def parameters(self, plan: ChangePlan, change: FinalizeUpgrade) -> Mapping[str, object]:
         features = {name: {"from": before, "to": after} for name, before, after in change.updates}
         return {"release_version": change.release_version, "features": features}
 
-    async def recheck(self, admin: AdminClient, change: FinalizeUpgrade) -> None:
-        """Raise GuardError if a blocker has appeared since planning."""
-        facts = await NodeReader(admin.client, admin.controller_client).read()
-        blockers, _ = _objections(facts, change, lambda arguments: join(("ktui", *arguments)))
-        # Before Kafka 4.0, a broker that goes down simply disappears from the list.
-        responding = {broker.name for broker in facts.brokers}
-        blockers += [
-            f"{name} has gone down since planning." for name in change.brokers if name not in responding
-        ]
-        if blockers:
-            raise GuardError(GuardName.UPGRADE_BLOCKER, f"{self.not_done_text(change)}: {blockers[0]}")
+    def _preconditions(self, change: FinalizeUpgrade) -> Preconditions:
+        async def read(admin: AdminClient) -> Sequence[str]:
+            facts = await NodeReader(admin.client, admin.controller_client).read()
+            blockers, _ = _objections(facts, change, lambda arguments: join(("ktui", *arguments)))
+            # Before Kafka 4.0, a broker that goes down simply disappears from the list.
+            down = sorted(set(change.brokers) - {broker.name for broker in facts.brokers})
+            blockers += [f"{name} has gone down since planning." for name in down]
+            return [f"{self.not_done_text(change)}: {blocker}" for blocker in blockers]
+
+        refuse = partial(GuardRefusal, GuardName.UPGRADE_BLOCKER)
+        yield Precondition("blockers", change._blockers, read, lambda found: ((), tuple(map(refuse, found))))
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: FinalizeUpgrade) -> ChangeEvidence:
         context.report_sent(plan)

@@ -6,8 +6,13 @@ import asyncio
 from collections.abc import AsyncIterable, Awaitable, Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.admin import AdminClient, TopicWriter
 from ktui.adapters.changes.change import (
     Change,
@@ -250,15 +255,13 @@ class ProduceOperation(Operation[Produce]):
         """Return the source of the records for the audit log."""
         return {"origin": change.origin}
 
-    async def recheck(self, admin: AdminClient, change: Produce) -> None:
-        """Raise RequestError if the topic has been deleted or recreated since planning."""
-        topic = await _require_topic(admin, change)
-        if change.seen is not None and topic.id != change.seen.id:
-            text = f"Topic {change.topic} has been deleted and recreated since the plan was made."
-            raise kafka_error(
-                ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-                f"{text} Nothing was written.",
-            )
+    def _preconditions(self, change: Produce) -> Preconditions:
+        def check(topic: TopicDescription) -> None:
+            if change.seen is not None and topic.id != change.seen.id:
+                text = f"Topic {change.topic} has been deleted and recreated since the plan was made."
+                raise kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"{text} Nothing was written.")
+
+        yield Precondition("topic", change.seen or UNKNOWN, partial(_require_topic, change=change), check)
 
     def interruption_message(self, change: Produce, stage: ChangeStage) -> str:
         """Return a message that says how many records were written before the interruption."""

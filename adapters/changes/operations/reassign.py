@@ -9,9 +9,16 @@ import contextlib
 import os
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.changes._preconditions import (
+    Findings,
+    Precondition,
+    Preconditions,
+    safeguard,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
@@ -230,11 +237,16 @@ class ReassignOperation(Operation[Reassign]):
         down = _down_brokers(context, change, current)
         running = await best_effort(fetch_reassignments(context.admin, context.target.timeout_s))
         original = original_replicas(current, unknown_to_none(running) or {})
-        min_isr_warnings, refusals = await check_fewer_replicas(context, original, change.moves)
         brokers = _involved_brokers(change, current) & context.identity.brokers.keys()
         rates = await ExistingRates.read(context.admin, brokers)
         change = await _with_files(context, replace(change, before=current, earlier_rates=rates), original)
-        unclean = await check_replacement(context.admin, _kept_replicas(change))
+
+        async def check_min_isr(admin: AdminClient) -> Findings:
+            warnings, refusals = await check_fewer_replicas(
+                replace(context, admin=admin), original, change.moves
+            )
+            return warnings, () if change.ignores_min_isr else refusals
+
         return PlanDraft(
             change,
             request="AlterPartitionReassignments: "
@@ -253,12 +265,11 @@ class ReassignOperation(Operation[Reassign]):
                 ),
                 *(() if change.placement is None else change.placement.notes),
                 *_plan_warnings(change, current, running, context.identity.mode),
-                *min_isr_warnings,
                 *_offline_warnings(change, context.snapshot.topics),
                 *_down_broker_warnings(change, down),
                 *await _check_throttles(context, change, rates, unknown_to_none(running) or {}),
             ),
-            refusals=unclean if change.ignores_min_isr else (*unclean, *refusals),
+            _preconditions=(safeguard("min ISR", check_min_isr, is_advisory=True),),
             disks=() if change.placement is None else change.placement.brokers,
             concentration=None if change.placement is None else change.placement.concentration,
         )
@@ -276,15 +287,13 @@ class ReassignOperation(Operation[Reassign]):
         run = {"run": change.journal.run_id, "partitions": len(change.moves)}
         return {**parameters, **run, "moves_per_broker": change.moves_per_broker}
 
-    async def recheck(self, admin: AdminClient, change: Reassign) -> None:
-        """Raise RequestError if any partition's replicas have changed since planning.
-
-        Raises GuardError if the change would now delete a partition's last in-sync replica.
-        """
+    def _preconditions(self, change: Reassign) -> Preconditions:
         if change.before is not None:
-            await check_replicas_unchanged(admin, change.before)
-        for refusal in await check_replacement(admin, _kept_replicas(change)):
-            raise refusal.as_error()
+            yield Precondition(
+                "replicas", change.before, partial(check_replicas_unchanged, planned=change.before)
+            )
+        if kept := _kept_replicas(change):
+            yield safeguard("in-sync replicas", partial(check_replacement, kept=kept))
 
     def interruption_message(self, change: Reassign, stage: ChangeStage) -> str:
         """Return the interruption message, with the rollback file and a reminder of any throttle."""

@@ -8,6 +8,10 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes._offsets_at_time import require_offsets_at_time
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.groups import _share_groups
@@ -149,10 +153,8 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     async def plan(self, context: PlanContext, change: ResetOffsets) -> PlanDraft:
         prefix = f"{change.group} was not changed"
         state = await _describe_group(context.admin, change)
-        reject_active_group(state, prefix)
-        change = replace(
-            change, is_share_group=_share_groups.is_share_group(state), _planned_from=state.offsets
-        )
+        _check_group(change, state)
+        change = replace(change, is_share_group=_share_groups.is_share_group(state), _group=state)
         known = () if change.only else await _share_groups.known_partitions(context.admin, state)
         topics = await _describe_topics(context.admin, change, known)
         keys, warnings = _select_partitions(change, known, topics)
@@ -186,6 +188,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             warnings=(*leading, *skipped, *about_clients, *warnings, *targets.warnings),
             facts=tuple(_plan_lines(change.moves, targets.ends, len(targets.offsets), unread)),
             receiver=state.coordinator_text,
+            _preconditions=(self._offsets_as_planned(change, state),),
         )
 
     def _api_for(self, change: ResetOffsets) -> ApiKey:
@@ -207,13 +210,11 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         topics = sorted({topic for topic, _ in known})
         return replace(change, only=tuple((topic, None) for topic in topics))
 
-    async def recheck(self, admin: AdminClient, change: ResetOffsets) -> None:
-        """Raise RequestError if a topic was recreated, the group is now active, or a share group is gone."""
-        await _reject_recreated_topics(admin, change._topic_ids)
-        if change.is_share_group:
-            await _share_groups.recheck_share_group(admin, change.group)
-        else:
-            reject_active_group(await _describe_group(admin, change), f"{change.group} was not changed")
+    def _preconditions(self, change: ResetOffsets) -> Preconditions:
+        ids = change._topic_ids
+        yield Precondition("topic", ids, partial(_reject_recreated_topics, planned_ids=ids))
+        read = partial(_describe_group, change=change)
+        yield Precondition("group", change._group, read, partial(_check_group, change))
 
     def topics(self, change: ResetOffsets) -> Collection[str]:
         return change.topics
@@ -244,6 +245,14 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         """Return a failure reason if the group has gained members, or None for other errors."""
         del key
         return "it now has active members" if told.code in ACTIVE_GROUP_CODES else None
+
+
+def _check_group(change: ResetOffsets, group: CurrentGroup) -> None:
+    """Raise RequestError if the group is active, or if a share group is gone, which Kafka would recreate."""
+    not_done = f"{change.group} was not changed"
+    if change.is_share_group and not _share_groups.is_share_group(group):
+        raise kafka_error(ErrorCode.GROUP_ID_NOT_FOUND, f"{not_done}: it is no longer a share group.")
+    reject_active_group(group, not_done)
 
 
 def _new_offsets(change: ResetOffsets) -> dict[TopicPartition, int]:

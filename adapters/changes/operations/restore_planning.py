@@ -68,6 +68,7 @@ class RestorePlanner:
         self._header = backup.header
         self._warnings = list(backup_warnings(backup.header, backup.trailer))
         self._refusals: list[GuardRefusal] = []
+        self._conflicts: set[str] = set()
         self._ends: Sequence[int] = ()
 
     async def plan(self) -> PlanDraft:
@@ -86,7 +87,7 @@ class RestorePlanner:
             ["CreateTopics"] * (topic is None) + ["Produce"] + ["OffsetCommit"] * bool(change.selected_groups)
         )
         return PlanDraft(
-            replace(change, target=target),
+            replace(change, target=replace(target, _known_conflicts=frozenset(self._conflicts))),
             request=f"{', '.join(requests)}: {change.topic}, {counted(backup.record_count, 'record')}",
             undo="Delete the topic." if topic is None else "Delete the topic's records.",
             facts=(*self._backup_facts(), *self._target_facts(target), *self._group_facts()),
@@ -182,6 +183,7 @@ class RestorePlanner:
 
     async def _check_configs(self, configs: Mapping[str, str], *, topic_exists: bool) -> None:
         for finding in await find_conflicts(self._change, configs):
+            self._conflicts.add(finding.remedy)
             message = finding.message(self._change, topic_exists=topic_exists)
             (self._refuse if finding.is_blocking else self._warnings.append)(message)
 

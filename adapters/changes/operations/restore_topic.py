@@ -6,7 +6,12 @@ The code that reads backups is imported on use, because every change loads the r
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import partial
 
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
@@ -123,17 +128,19 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
             "allows_expiry": change.allows_expiry,
         }
 
-    async def recheck(self, admin: AdminClient, change: RestoreTopic) -> None:
-        """Raise GuardError if the file has changed, and RequestError if a group has become active."""
+    def _preconditions(self, change: RestoreTopic) -> Preconditions:
         from ktui.adapters.backups.file_reader import file_stamp
         from ktui.adapters.changes.restores.target import require_inactive_group
 
+        async def require_same_file(_: AdminClient) -> None:
+            if file_stamp(change.file) != stamp:
+                text = f"{change.file} has changed since it was verified. Nothing was restored."
+                raise GuardError(GuardName.OUTDATED, text)
+
         assert change.backup is not None
-        if file_stamp(change.file) != change.backup.stamp:
-            text = f"{change.file} has changed since it was verified. Nothing was restored."
-            raise GuardError(GuardName.OUTDATED, text)
+        yield Precondition("file", stamp := change.backup.stamp, require_same_file)
         for group in change.selected_groups:
-            await require_inactive_group(admin, group)
+            yield Precondition("group", group, partial(require_inactive_group, name=group))
 
     def interruption_message(self, change: RestoreTopic, stage: ChangeStage) -> str:
         if stage is ChangeStage.CHECKING:

@@ -10,6 +10,10 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
@@ -252,11 +256,10 @@ class SendBackOperation(Operation[SendBack]):
             "transactional_id": change.transactional_id if change.choice.in_transactions else None,
         }
 
-    async def recheck(self, admin: AdminClient, change: SendBack) -> None:
-        """Raise RequestError if a target topic has been deleted or recreated since planning."""
+    def _preconditions(self, change: SendBack) -> Preconditions:
         assert change.choice is not None
-        for target in change.choice.written_to:
-            await require_topic(admin, target.topic.name, target.topic.id)
+        for topic in (target.topic for target in change.choice.written_to):
+            yield Precondition("topic", topic, partial(require_topic, name=topic.name, topic_id=topic.id))
 
     def interruption_message(self, change: SendBack, stage: ChangeStage) -> str:
         """Return a message that says how many records were sent before the interruption."""

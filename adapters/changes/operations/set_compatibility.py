@@ -5,7 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes._preconditions import (
+    Preconditions,
+    unchanged,
+)
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
@@ -14,7 +17,6 @@ from ktui.adapters.changes.schemas.schema_operation import (
     ALL_SUBJECTS,
     SchemaChange,
     SchemaOperation,
-    subject_modified_error,
 )
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.common._request_errors import PreconditionError
@@ -140,10 +142,9 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
             warnings=tuple(warnings),
         )
 
-    async def recheck(self, admin: AdminClient, change: SetCompatibility) -> None:
-        """Raise RequestError if the level has changed since planning."""
-        if await call_registry(change.read_current_level) != change.before:
-            raise subject_modified_error(change.text, "changed")
+    def _preconditions(self, change: SetCompatibility) -> Preconditions:
+        read, not_done = partial(call_registry, change.read_current_level), f"{change.text} was not changed"
+        yield unchanged("compatibility level", change.before, lambda _: read(), not_done)
 
     async def apply(
         self, context: ApplyContext, plan: ChangePlan, change: SetCompatibility

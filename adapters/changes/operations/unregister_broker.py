@@ -9,6 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from functools import partial
 
+from ktui.adapters.changes._preconditions import (
+    Precondition,
+    Preconditions,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
@@ -20,7 +24,7 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.refusals import refusal_error
@@ -77,7 +81,6 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         return ("kafka-cluster.sh", "unregister", "--id", str(change.broker))
 
     async def plan(self, context: PlanContext, change: UnregisterBroker) -> PlanDraft:
-        await self.recheck(context.admin, change)
         return PlanDraft(
             change,
             request=f"UnregisterBroker: {change.broker}",
@@ -93,7 +96,10 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         """Return no extra audit details, since the subject already names the broker."""
         return {}
 
-    async def recheck(self, admin: AdminClient, change: UnregisterBroker) -> None:
+    def _preconditions(self, change: UnregisterBroker) -> Preconditions:
+        yield Precondition("stopped broker", UNKNOWN, partial(self._require_stopped, change=change))
+
+    async def _require_stopped(self, admin: AdminClient, change: UnregisterBroker) -> None:
         """Raise RequestError if the cluster uses ZooKeeper, or the broker is up or known not to be registered."""
         identity = await admin.identity()
         prefix = f"Broker {change.broker} was not unregistered"

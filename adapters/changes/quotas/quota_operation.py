@@ -20,6 +20,10 @@ from ktui.adapters.acls.quota_precedence import (
     is_default_entity,
 )
 from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quotas
+from ktui.adapters.changes._preconditions import (
+    Preconditions,
+    unchanged,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
@@ -29,7 +33,6 @@ from ktui.adapters.changes.quotas.quota_fields import check_entity
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.formats import and_more
 from ktui.aliases import method_aliases
@@ -80,18 +83,12 @@ class QuotaOperation(Operation[Q]):
     async def limits(self, admin: AdminClient, change: Q) -> Limits:
         """Return the quota values to send, even for a change that has not been planned."""
 
-    async def recheck(self, admin: AdminClient, change: Q) -> None:
-        """Raise RequestError if the quotas have changed since planning.
+    def _preconditions(self, change: Q) -> Preconditions:
+        async def read(admin: AdminClient) -> Limits:
+            return limits_for_entity(await fetch_all_quotas(admin), change.entity)
 
-        The values that are overwritten, and the undo command, must be those that the plan showed.
-        """
-        current = limits_for_entity(await fetch_all_quotas(admin), change.entity)
-        if change.before is not None and current != change.before:
-            text = (
-                f"{self.not_done_text(change)}: its quotas have changed since the plan was made. Review them and try "
-                "again."
-            )
-            raise PreconditionError("CHANGED_MEANWHILE", text)
+        if change.before is not None:
+            yield unchanged("quotas", change.before, read, self.not_done_text(change))
 
     async def validate(self, admin: AdminClient, change: Q, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if it is rejected."""

@@ -55,6 +55,8 @@ class RestoreTarget:
     """The ID of the existing topic."""
     uses_append_time: bool = False
     """Whether the new topic is switched to LogAppendTime once the records are written."""
+    _known_conflicts: frozenset[str] = frozenset()
+    """The configs about which the plan has warned."""
 
 
 @frozen

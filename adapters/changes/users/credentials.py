@@ -8,6 +8,10 @@ from functools import partial
 from typing import ClassVar, Final, TypeVar
 
 from ktui.adapters.acls.requests.scram_users import SHA_256, SHA_512, describe_scram_users
+from ktui.adapters.changes._preconditions import (
+    Preconditions,
+    unchanged,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
@@ -18,7 +22,6 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.parsing.fields import Field, FieldTimeContext
 from ktui.aliases import method_aliases
@@ -109,18 +112,9 @@ class CredentialsOperation(Operation[C]):
     def success_message(self, change: C, mechanisms: Collection[str]) -> str:
         """Return the message that reports the change as done for these mechanisms."""
 
-    async def recheck(self, admin: AdminClient, change: C) -> None:
-        """Raise RequestError if the credentials have changed since planning.
-
-        The newer credentials would be overwritten, or mistaken for proof that this change was applied.
-        """
-        if await describe_credentials(admin, change.user) != change.before:
-            text = (
-                f"{self.not_done_text(change)}: the user's credentials have "
-                "changed since the plan was made. Review them "
-                "and try again."
-            )
-            raise PreconditionError("CHANGED_MEANWHILE", text)
+    def _preconditions(self, change: C) -> Preconditions:
+        read = partial(describe_credentials, user=change.user)
+        yield unchanged("credentials", change.before, read, self.not_done_text(change))
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: C) -> ChangeEvidence:
         context.report_sent(plan)

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from pathlib import Path
 from typing import TypeVar
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
@@ -12,7 +14,7 @@ from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.link import Link, VersionRange
 from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -30,6 +32,7 @@ T = TypeVar("T")
 FIRST_ID = bytes(range(16))
 SECOND_ID = bytes(range(16, 32))
 BROKERS = {1: "one:9092", 2: "two:9092", 3: "three:9092"}
+_API_RANGES = json.loads((Path(__file__).parents[1] / "polling" / "api_ranges.json").read_text())
 
 
 @dataclass
@@ -75,6 +78,7 @@ class FakeAdmin:
 
     mode: Mode = Mode.KRAFT
     release: str | None = None
+    """The Kafka release, which limits the API versions. Without one, all are supported."""
     cluster_id: str | None = "cluster-a"
     brokers: dict[int, str] = field(default_factory=lambda: dict(BROKERS))
     dead: set[int] = field(default_factory=set)
@@ -99,6 +103,19 @@ class FakeAdmin:
     """The link that receives the operations' requests."""
     on_change: Callable[[], None] | None = None
     writer_made: FakeWriter = field(default_factory=lambda: FakeWriter())
+
+    def __post_init__(self) -> None:
+        self.link.offered = self.api_versions
+
+    def api_versions(self) -> dict[int, VersionRange] | None:
+        if (by_mode := _API_RANGES.get(self.release)) is None:
+            return None
+        highest = by_mode["zookeeper" if self.mode is Mode.ZOOKEEPER else "broker"]
+        return {int(key): VersionRange(0, version) for key, version in highest.items()}
+
+    def is_before(self, release: str) -> bool:
+        releases = list(_API_RANGES)
+        return self.release in releases[: releases.index(release)]
 
     @property
     def client(self) -> KafkaClient:
@@ -148,7 +165,11 @@ class FakeAdmin:
             self.put(spec.name, rows, topic_id=FIRST_ID)
         if self.error is not None:
             raise self.error
-        return replace(self.answer, topic_id=FIRST_ID) if self.answer.code == 0 else self.answer
+        return (
+            self.answer
+            if self.answer.code or self.is_before("2.8")
+            else replace(self.answer, topic_id=FIRST_ID)
+        )
 
     async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
         self.sent.append(spec)
@@ -185,7 +206,7 @@ class FakeAdmin:
     ) -> None:
         self.topics[name] = TopicDescription(
             name,
-            topic_id,
+            None if self.is_before("2.8") else topic_id,
             is_internal,
             tuple(
                 Partition(

@@ -42,6 +42,8 @@ class InMemoryCluster:
     end: int = 10
     cut: dict[int, int] = field(default_factory=dict)
     """The start offset after records were deleted, by partition index of any topic."""
+    written_ms: int | None = None
+    """The timestamp of the last record, if that is not its offset."""
     has_times: bool = True
     """Whether leaders report a largest timestamp. They do not for records without one, or in tiered storage."""
     hidden: dict[str, int] = field(default_factory=dict)
@@ -100,7 +102,7 @@ class InMemoryCluster:
     def _described(self, resource: Any) -> Mapping[str, Any]:
         is_topic = resource.resource_type == ConfigResourceType.TOPIC
         is_group = resource.resource_type == ConfigResourceType.GROUP
-        if is_group and self.groups is None:
+        if is_group and (self.groups is None or self.admin.is_before("4.0")):
             return {"resource_name": resource.resource_name, "error_code": ErrorCode.INVALID_REQUEST}
         own = self._overrides(resource.resource_type).get(resource.resource_name, {})
         entries = {name: (value, 1 if is_topic else 2) for name, value in own.items()}
@@ -185,6 +187,9 @@ class InMemoryCluster:
     def _found(self, part: Any) -> Mapping[str, int]:
         """Look up an offset. Each record's timestamp equals its offset."""
         index, timestamp = part.partition_index, int(part.timestamp)
+        assert timestamp != -3 or not self.admin.is_before("3.0")
+        if self.written_ms is not None and (timestamp == -3 or self.end <= timestamp <= self.written_ms):
+            return {"offset": self.end - 1, "timestamp": self.written_ms}
         if timestamp == -3 and not self.has_times:
             return {"offset": -1, "timestamp": -1}
         if timestamp == -3:
@@ -268,8 +273,8 @@ class InMemoryCluster:
         return fault
 
     def _describe_cluster(self, request: Any) -> Mapping[str, Any]:
-        del request
-        brokers = [{"broker_id": id_, "host": "h", "port": 1, "is_fenced": False} for id_ in self.registered]
+        listed = self.registered if hasattr(request, "include_fenced_brokers") else self.admin.brokers
+        brokers = [{"broker_id": id_, "host": "h", "port": 1, "is_fenced": False} for id_ in listed]
         return {"brokers": brokers, "cluster_id": "cluster-a"}
 
     def _metadata(self, request: Any) -> Mapping[str, Any]:

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
-from uuid import UUID, uuid4
+from uuid import uuid4
 
 from aiokafka.record.default_records import DefaultRecordBatch, DefaultRecordBatchBuilder
 
@@ -118,7 +118,9 @@ class InMemoryDeadLetters:
     def _fetch(self, request: Any) -> Mapping[str, Any]:
         (topic,) = request.topics
         (requested,) = topic.partitions
-        name = next(each.name for each in self.admin.topics.values() if each.id == topic.topic_id.bytes)
+        name = getattr(topic, "topic", None) or next(
+            each.name for each in self.admin.topics.values() if each.id == topic.topic_id.bytes
+        )
         place = (name, requested.partition)
         stable = self._stable(place)
         found = [
@@ -141,7 +143,9 @@ class InMemoryDeadLetters:
             ],
             "records": b"".join(one.data for one in found),
         }
-        return {"responses": [{"topic_id": UUID(bytes=topic.topic_id.bytes), "partitions": [part]}]}
+        return {
+            "responses": [{"topic": name, "topic_id": getattr(topic, "topic_id", None), "partitions": [part]}]
+        }
 
     def list_offsets(self, request: Any) -> Mapping[str, Any]:
         def partition_response(name: str, part: Any) -> Mapping[str, int]:
@@ -160,11 +164,8 @@ class InMemoryDeadLetters:
         }
 
     def _find(self, request: Any) -> Mapping[str, Any]:
-        return {
-            "coordinators": [
-                {"node_id": 1, "error_code": self.errors.get(ApiKey.FIND_COORDINATOR, (0, None))[0]}
-            ]
-        }
+        coordinator = {"node_id": 1, "error_code": self.errors.get(ApiKey.FIND_COORDINATOR, (0, None))[0]}
+        return {"coordinators": [coordinator], **coordinator}
 
     def _init(self, request: Any) -> Mapping[str, Any]:
         if request.transactional_id is not None and not self.allows_transactions:

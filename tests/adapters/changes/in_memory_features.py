@@ -31,7 +31,7 @@ class InMemoryFeatures:
         }
 
     def _api_versions(self, _: Any) -> Mapping[str, Any]:
-        ranges = (api_ranges("4.4") | self.other_apis).items()
+        ranges = ((self.admin.api_versions() or api_ranges("4.4")) | self.other_apis).items()
         return {
             "api_keys": [
                 {"api_key": key, "min_version": 0, "max_version": each.highest} for key, each in ranges

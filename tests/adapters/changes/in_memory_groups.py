@@ -84,6 +84,8 @@ class InMemoryGroups:
     def _find(self, request: Any) -> Mapping[str, Any]:
         codes = self.errors.get(ApiKey.FIND_COORDINATOR, [])
         coordinator = {"node_id": 1, "host": "one", "port": 9092, "error_code": codes.pop(0) if codes else 0}
+        if not hasattr(request, "coordinator_keys"):
+            return coordinator
         return {
             "coordinators": [
                 {"key": key, "error_message": None, **coordinator} for key in request.coordinator_keys
@@ -154,6 +156,8 @@ class InMemoryGroups:
         )
 
     def _fetch(self, request: Any) -> Mapping[str, Any]:
+        if not hasattr(request, "groups"):
+            return self._offsets(request)
         return {"groups": [self._offsets(group) for group in request.groups]}
 
     def _offsets(self, group: Any) -> Mapping[str, Any]:

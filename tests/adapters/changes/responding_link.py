@@ -25,13 +25,15 @@ Responder = Callable[[Any], Mapping[str, Any]]
 
 
 class RespondingLink:
-    """Supports every version of the requests that it has a handler for, and records them as kio decodes them."""
+    """Supports the requests that it has a handler for, and records them as kio decodes them."""
 
     def __init__(self, handlers: Mapping[ApiKey, Responder] | None = None) -> None:
         self.responses = dict(handlers or {})
         self.sent: list[tuple[ApiKey, Any]] = []
         self.breaks: set[ApiKey] = set()
         """Requests that take effect and then break the connection."""
+        self.offered: Callable[[], Mapping[int, VersionRange] | None] = lambda: None
+        """Returns the API versions of the server's release, or None for all versions."""
 
     @property
     def changes(self) -> list[tuple[ApiKey, Any]]:
@@ -49,9 +51,13 @@ class RespondingLink:
 
     async def versions(self) -> Mapping[int, VersionRange]:
         known = {api: _known_versions(api) for api in self.responses}
+        if (offered := self.offered()) is not None:
+            return {api: offered[api] for api in known if api in offered}
         return {api: VersionRange(versions[0], versions[-1]) for api, versions in known.items()}
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
+        if (offered := self.offered()) is not None:
+            assert version <= offered[api_key].highest
         read = Sent(api_key, version, body, is_flexible).read()
         self.sent.append((ApiKey(api_key), read))
         encoded = response(api_key, version, self.responses[ApiKey(api_key)](read))

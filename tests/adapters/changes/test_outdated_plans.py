@@ -18,12 +18,14 @@ from ktui.adapters.changes.operations import alter_config, delete_topic
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import build_config_change
 from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from ktui.adapters.changes.operations.delete_topics import write_warnings
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import GuardError, NoResponseError
 from ktui.tui.cli.changes import run_change
-from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.adapters.changes.operations.group_stage import MEMBER, Stage
 
 
@@ -91,26 +93,48 @@ async def test_hidden_value_does_not_outdate_a_plan(tmp_path: Path) -> None:
     assert (await refusal(stage, plan), brokers["1"]) == (None, {"sasl.password": "new"})
 
 
-@pytest.mark.parametrize(
-    ("before_s", "after_s", "guard"),
-    [
-        pytest.param(-3_600, 5, GuardName.OUTDATED, id="quiet-and-then-written"),
-        pytest.param(-3_600, -3_600, None, id="still-quiet"),
-        pytest.param(-3_600, -1_800, None, id="old-timestamps"),
-        pytest.param(0, 5, None, id="busy-in-the-plan"),
-        pytest.param(-3_600, None, None, id="unreadable"),
-    ],
-)
-async def test_write_outdates_only_the_deletion_of_a_quiet_topic(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, before_s: int, after_s: int | None, guard: object
+@pytest.mark.parametrize("release", ["2.4", "2.8", "3.9"])
+@pytest.mark.parametrize(("age_s", "refusals"), [(0, 0), (59, 0), (61, 1), (300_000, 1), (-3_600, 1)])
+async def test_writes_refuse_a_deletion_only_until_a_plan_shows_them(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, release: str, age_s: int, refusals: int
 ) -> None:
-    stage, now = Stage(tmp_path), 1_800_000_000
+    stage, now = Stage(tmp_path), int(time.time())
     monkeypatch.setattr(time, "time", lambda: now)
-    writes = [NoResponseError("timed out") if s is None else (now + s) * 1000 for s in (before_s, after_s)]
-    monkeypatch.setattr(delete_topic, "fetch_last_write", AsyncMock(side_effect=writes))
-    monkeypatch.setattr(delete_topic, "read_consumer_warnings", AsyncMock(return_value=()))
+    stage.admin.mode, stage.admin.release = Mode.ZOOKEEPER, release
+    with_orders(stage.admin)
+    cluster = InMemoryCluster(stage.admin, written_ms=(now - age_s) * 1000)
+    for guard in [*[GuardName.OUTDATED] * refusals, None]:
+        plan = await stage.plan(DeleteTopic("orders"))
+        cluster.end += 500
+        assert any("minute" in text for text in write_warnings(plan.impact, now)) == (guard is None)
+        assert (await refusal(stage, plan), "orders" in stage.admin.topics) == (guard, guard is not None)
+
+
+@pytest.mark.parametrize("case", ["unknown groups", "consumer", "new partition"])
+async def test_new_records_are_noticed_whatever_else_the_plan_found(tmp_path: Path, case: str) -> None:
+    stage = Stage(tmp_path)
+    cluster = InMemoryCluster(stage.admin, end=1)
+    stage.admin.dead = {3} if case == "unknown groups" else set()
+    stage.groups.members["billing"] = [MEMBER] * (case == "consumer")
     plan = await stage.plan(DeleteTopic("orders"))
-    assert (await refusal(stage, plan), "orders" in stage.admin.topics) == (guard, guard is not None)
+    if case == "new partition":
+        stage.admin.put("orders", ((1,),) * 3)
+    else:
+        cluster.end += 1
+    assert await refusal(stage, plan) is GuardName.OUTDATED
+
+
+@pytest.mark.parametrize(("age_s", "is_shown"), [(590, True), (610, False)])
+async def test_writes_that_refused_a_deletion_are_forgotten(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, age_s: int, is_shown: bool
+) -> None:
+    stage = Stage(tmp_path)
+    cluster, plan = InMemoryCluster(stage.admin), await stage.plan(DeleteTopic("orders"))
+    cluster.end += 1
+    await refusal(stage, plan)
+    later = time.time() + age_s
+    monkeypatch.setattr(time, "time", lambda: later)
+    assert any(write_warnings((await stage.plan(DeleteTopic("orders"))).impact, later)) == is_shown
 
 
 @pytest.mark.parametrize(("was_active", "guard"), [(False, GuardName.OUTDATED), (True, None)])
@@ -130,6 +154,7 @@ async def test_consumer_outdates_a_deletion_only_if_the_plan_showed_none(
         (AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5000"}), alter_config, "read_configs"),
         (ResetOffsets("billing", ResetTarget.OFFSET, 1), offsets_operation, "fetch_group_or_new"),
         (DeleteTopic("orders"), delete_topic, "find_consuming_groups"),
+        (DeleteTopic("orders"), delete_topic, "fetch_offset_ranges"),
     ],
 )
 async def test_fact_that_cannot_be_read_again_counts_as_unchanged(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from pathlib import Path
 
 import pytest
@@ -29,6 +30,7 @@ from ktui.adapters.parsing.fields import FieldTimeContext
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_quorum import LOG_END, OTHER_DISK, InMemoryQuorum
 from tests.support.broker_faults import OLD_DISK
+from tests.support.virtual_time import run_virtual
 
 DOWN_MS = 60_000
 
@@ -234,3 +236,18 @@ async def test_voter_removal_error_says_the_quorum_may_have_no_leader_if_describ
 
     with pytest.raises(NoResponseError, match=r"103 was not removed: .*may have no leader"):
         await executor.plan(RemoveVoter(103))
+
+
+def test_voter_that_has_just_died_does_not_count_as_live(cluster, executor, monkeypatch) -> None:
+    async def plan_removal() -> list[GuardName]:
+        clock, describe = asyncio.get_running_loop().time, cluster._describe_quorum
+        died_at = clock() - 0.1
+
+        def describe_after_death(request):
+            cluster.silent_ms[102] = int(1000 * (clock() - died_at))
+            return describe(request)
+
+        cluster.admin.link.set_handler(ApiKey.DESCRIBE_QUORUM, describe_after_death)
+        return [refusal.guard for refusal in (await executor.plan(RemoveVoter(103))).refusals]
+
+    assert run_virtual(plan_removal(), monkeypatch) == [GuardName.QUORUM]

@@ -17,13 +17,21 @@ TARGETS: Final = {
         " common/topic_patterns.py changes/topics/remote_metadata.py"
         " changes/reassignments/batched/_unclean_cancellation.py"
     ),
-    "executor": "changes/executor.py changes/evidence.py changes/operation.py",
+    "executor": "changes/executor.py changes/evidence.py changes/operation.py changes/_preconditions.py",
     "destructive operations": (
         "changes/operations/delete_*.py changes/backups.py changes/bulk_deletion.py"
         " changes/operations/elect_unclean.py changes/operations/abort_transaction.py"
         " changes/operations/reset_offsets.py changes/operations/cancel_reassignment.py"
-        " changes/_offsets_at_time.py"
+        " changes/_offsets_at_time.py changes/groups/offsets_operation.py"
+        " changes/operations/alter_config*.py changes/elections/_config_effects.py changes/topics/_inheritors.py"
+        " changes/operations/reassign.py changes/operations/balance.py changes/reassignments/fewer_replicas.py"
+        " changes/reassignments/current_replicas.py changes/operations/restore_*.py changes/restores/target.py"
+        " changes/operations/unregister_broker.py changes/operations/_remove_voter.py changes/_quorum/voter_*.py"
+        " changes/operations/*_connector_offsets.py changes/connectors/offsets_operation.py"
+        " changes/operations/stop_connector.py changes/operations/fence_producer.py"
+        " changes/operations/finalize_upgrade.py changes/operations/add_partitions.py"
     ),
+    "safe to stop": "restarts/judge.py restarts/majority.py restarts/preconditions.py restarts/stop_check.py",
     "account of a read": "records/_account.py client/_fetching/account.py common/_offset_account.py",
     "partition health": (
         "cluster/health.py cluster/_partition_states.py cluster/served_topics.py"

@@ -155,6 +155,6 @@ def _impact_lines(plan: ChangePlan) -> list[str]:
 
 
 def _warnings(plan: ChangePlan) -> tuple[str, ...]:
-    """Return the plan's warnings, plus one about recent writes, which the console's dialog shows in its own way."""
+    """Return the plan's warnings, plus one about recent writes."""
     assert plan.impact is not None
     return (*plan.warnings, *write_warnings(plan.impact, time.time()))

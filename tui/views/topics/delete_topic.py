@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
-from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
 from ktui.adapters.changes.plan import ChangePlan, TopicImpact
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.common.formats import counted
@@ -20,8 +20,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.terminal import is_served
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
-_RECENT_WRITE_S: Final = 60.0
-"""The time after its last write during which a topic counts as in use."""
+_MAX_CLOCK_SKEW_S: Final = 60.0
 
 
 class _DeletionDialog(ChangeDialog):
@@ -97,10 +96,9 @@ def _iter_deletion_lines(
     yield line(", ".join(facts) + loss)
     if per_s:
         yield (TextRun(f"▲ Written now: {rate(per_s)} msg/s", Tone.BAD),)
-    elif _has_recent_write(impact, now):
-        yield (TextRun(f"▲ Written in the last minute: {_describe_records(impact, now)}", Tone.BAD),)
     else:
         yield line(f"{rate(per_s)} msg/s now   {_describe_records(impact, now)}")
+        yield from ((TextRun(f"▲ {text}", Tone.BAD),) for text in write_warnings(impact, now))
     if impact.is_internal:
         yield (TextRun("▲ This is an internal topic: Kafka stores its own state in it.", Tone.BAD),)
     yield from warning_lines(plan)
@@ -123,9 +121,4 @@ def _describe_records(impact: TopicImpact, now: float) -> str:
     if impact.last_write_ms is None:
         return f"newest record {UNKNOWN}{offsets}"
     elapsed = now - impact.last_write_ms / 1000
-    return f"newest record {'dated in the future' if elapsed < -_RECENT_WRITE_S else f'{age(elapsed)} ago'}{offsets}"
-
-
-def _has_recent_write(impact: TopicImpact, now: float) -> bool:
-    """Return whether the newest record's timestamp is within a minute of `now`."""
-    return impact.last_write_ms is not None and abs(now - impact.last_write_ms / 1000) < _RECENT_WRITE_S
+    return f"newest record {'dated in the future' if elapsed < -_MAX_CLOCK_SKEW_S else f'{age(elapsed)} ago'}{offsets}"

@@ -11,6 +11,9 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Final
 
+from ktui.adapters.changes._preconditions import (
+    Findings,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
@@ -43,9 +46,7 @@ async def find_unclean(admin: AdminClient, originals: _Originals) -> list[TopicP
     ]
 
 
-async def check_cancellation(
-    admin: AdminClient, originals: _Originals, *, is_overridden: bool
-) -> tuple[tuple[str, ...], tuple[GuardRefusal, ...]]:
+async def check_cancellation(admin: AdminClient, originals: _Originals, *, is_overridden: bool) -> Findings:
     """Return a warning about such partitions, or a refusal unless the controller is known to refuse by itself."""
     if not (unclean := await find_unclean(admin, originals)):
         return (), ()
@@ -68,18 +69,18 @@ async def check_cancellation(
     return (), (GuardRefusal(GuardName.CLEAN_ELECTION, reason),)
 
 
-async def check_replacement(admin: AdminClient, kept: _Originals) -> tuple[GuardRefusal, ...]:
+async def check_replacement(admin: AdminClient, kept: _Originals) -> Findings:
     """Refuse to replace running reassignments if the controller would keep only replicas that are out of sync."""
-    if not kept or (await admin.identity()).mode is not Mode.ZOOKEEPER:
-        return ()
-    if not (exposed := await find_unclean(admin, kept)):
-        return ()
+    if (await admin.identity()).mode is not Mode.ZOOKEEPER or not (
+        exposed := await find_unclean(admin, kept)
+    ):
+        return (), ()
     reason = (
         f"Nothing was reassigned. Replacing the running reassignment of {name_partitions(exposed)} would delete "
         "every in-sync replica and lose acknowledged records. Keep an in-sync replica in the new assignment, or "
         f"let an original one catch up. To accept the loss, first run partition cancel with {ALLOW_UNCLEAN.option}."
     )
-    return (GuardRefusal(GuardName.CLEAN_ELECTION, reason),)
+    return (), (GuardRefusal(GuardName.CLEAN_ELECTION, reason),)
 
 
 async def _guarded_topics(admin: AdminClient, topics: Collection[str]) -> set[str]:

@@ -31,10 +31,12 @@ async def test_restore_outcome_does_not_repeat_a_retention_warning_from_the_plan
     monkeypatch.setattr(restore_steps, "read_ranges", AsyncMock(return_value=state.ranges))
     monkeypatch.setattr(Upload, "run", AsyncMock())
     (finding,) = await find_conflicts(change, state.configs)
-    plan = Mock(warnings=[finding.message(change, topic_exists=True)] if was_planned else [])
+    change = replace(
+        change, target=RestoreTarget(None, _known_conflicts=frozenset([finding.remedy] * was_planned))
+    )
     state.topic._doubt = None
     context = Mock(timeout_s=5, admin=Mock(topic=AsyncMock(return_value=state.topic)))
-    evidence = await restore_steps.RestoreRun(context, plan, change).run()
+    evidence = await restore_steps.RestoreRun(context, Mock(), change).run()
     assert evidence.notes == (() if was_planned else (finding.text,))
 
 

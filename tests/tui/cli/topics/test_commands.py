@@ -19,8 +19,8 @@ import pytest
 
 from ktui.adapters._topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
 from ktui.adapters.changes._outdated_plans import outdated_plan_error
+from ktui.adapters.changes._preconditions import Precondition
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
-from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -317,7 +317,7 @@ async def test_slow_multi_topic_delete_refuses_an_outdated_plan_only_after_a_pro
     monkeypatch.setattr(run_change, "is_interactive", lambda: True)
     monkeypatch.setattr(time, "time", partial(next, itertools.count(time.time(), 2)))
     outdated = AsyncMock(side_effect=outdated_plan_error("it has received records"))
-    monkeypatch.setattr(DeleteTopicOperation, "_recheck_facts", outdated)
+    monkeypatch.setattr(Precondition, "verify", outdated)
     with pytest.raises(GuardError) if kept else nullcontext():
         await delete_topics(two.target, ["a", "b"], confirmed)
     assert list(two.admin.topics) == kept

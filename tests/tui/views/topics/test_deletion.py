@@ -42,15 +42,16 @@ def test_topic_deletion_plan_shows_what_will_be_lost() -> None:
         "invoices   in  prod-eu (production)",
         "6 partitions, RF 3, size 4.0 KiB. The records will be lost.",
         "? msg/s now   newest record ?",
+        "▲ The time of the last write is unknown, so producers may still be active.",
         "▲ It is\\x1b read.",
     ]
 
 
 def test_topic_deletion_plan_warns_about_recent_writes() -> None:
     written = plan(impact=TopicImpact(1, 1, last_write_ms=int((NOW - 3) * 1000)), warnings=())
-    assert "▲ Written in the last minute: newest record 3s ago" in card(written, 0.0)
-    long_ago = plan(impact=TopicImpact(1, 1, last_write_ms=int((NOW - 7200) * 1000)), warnings=())
-    assert not any("▲ Written" in text for text in card(long_ago, 0.0))
+    assert "▲ Records were written within the last minute." in card(written, 0.0)
+    long_ago = plan(impact=TopicImpact(1, 1, last_write_ms=int((NOW - 1800) * 1000)), warnings=())
+    assert "▲ Records were written within the last hour." in card(long_ago, 0.0)
     assert "▲ Written now: 12 msg/s" in card(long_ago, 12.0)
 
 
@@ -76,6 +77,7 @@ def test_topic_deletion_plan_shows_the_refusal_reason_first_if_the_topic_is_prot
         "✕ That is protected.",
         "RF ?, size ?",
         "? msg/s now   newest record ?",
+        "▲ The time of the last write is unknown, so producers may still be active.",
         "▲ This is an internal topic: Kafka stores its own state in it.",
     ]
 

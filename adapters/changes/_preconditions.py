@@ -1,0 +1,74 @@
+"""The facts that a change relies on. The executor checks each one when planning, and again before sending.
+
+If a fact cannot be read again, the change is refused, unless the fact is advisory. It then counts as unchanged.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterable
+from typing import Any, Generic, TypeVar
+
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.guard import GuardRefusal
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
+from ktui.adapters.changes.topic_checks import check_topic_unchanged
+from ktui.adapters.common._request_errors import PreconditionError
+from ktui.frozen import frozen
+
+T = TypeVar("T")
+Read = Callable[[AdminClient], Awaitable[T]]
+Findings = tuple[tuple[str, ...], tuple[GuardRefusal, ...]]
+"""Warnings and refusals. Unlike an exception, they let the user see the rest of the plan."""
+
+
+@frozen
+class Precondition(Generic[T]):
+    """A fact, and the rule that it must meet. Both `read` and `check` may raise AdapterError to refuse the change."""
+
+    name: str
+    seen: T | Unknown
+    """The value in the plan, or UNKNOWN to have the executor read it."""
+    read: Read[T]
+    check: Callable[[T], Findings | None] = lambda value: None
+    is_advisory: bool = False
+    """Whether the fact only informs the user's decision, and so is read again only after a prompt."""
+
+    async def verify(self, admin: AdminClient) -> None:
+        """Read the fact again. Raises AdapterError if it now forbids the change."""
+        value = await (best_effort(self.read(admin)) if self.is_advisory else self.read(admin))
+        if value is not UNKNOWN and (findings := self.check(value)) and findings[1]:
+            raise findings[1][0].as_error()
+
+
+Preconditions = Iterable[Precondition[Any]]
+
+
+def safeguard(name: str, read: Read[Findings], *, is_advisory: bool = False) -> Precondition[Findings]:
+    """Require that a check finds no reason to refuse."""
+    return Precondition(name, UNKNOWN, read, lambda findings: findings, is_advisory)
+
+
+def unchanged(name: str, seen: T, read: Read[T], not_done: str) -> Precondition[T]:
+    """Require the value that the plan saw, because the change would overwrite any other."""
+
+    def check(now: T) -> None:
+        if now != seen:
+            text = f"{not_done}: its {name} changed since the plan was made. Review a new plan and try again."
+            raise PreconditionError("CHANGED_MEANWHILE", text)
+
+    return Precondition(name, seen, read, check)
+
+
+def same_topic(name: str, topic_id: bytes | None) -> Precondition[object]:
+    """Require that a topic was neither deleted nor recreated."""
+    return Precondition("topic", topic_id, lambda admin: check_topic_unchanged(admin, name, topic_id))
+
+
+async def verify_all(admin: AdminClient, preconditions: Preconditions) -> None:
+    """Raise the first refusal. Preconditions are verified in order, and those that share a name concurrently."""
+    pending = list(preconditions)
+    for name in dict.fromkeys(each.name for each in pending):
+        checks = (each.verify(admin) for each in pending if each.name == name)
+        for error in filter(None, await asyncio.gather(*checks, return_exceptions=True)):
+            raise error

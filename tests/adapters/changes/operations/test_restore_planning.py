@@ -1,0 +1,130 @@
+"""The target, refusals and warnings of a plan to restore a topic."""
+
+from __future__ import annotations
+
+from unittest.mock import AsyncMock
+
+import pytest
+
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations import restore_planning
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.restores.request import TIMESTAMP_TYPE, RestoreTopic
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import AuthorizationError, ConfigError
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.adapters.changes.operations.group_stage import MEMBER
+from tests.support.backups import stored, write_backup
+
+FOREVER = {"retention.ms": "-1"}
+APPEND, CREATE = {TIMESTAMP_TYPE: "LogAppendTime"}, {TIMESTAMP_TYPE: "CreateTime"}
+COMPACT = {"cleanup.policy": "compact"}
+GAP = {"partition": 0, "start": 1, "end": 2, "reason": "damaged"}
+
+
+@pytest.fixture
+def plan_restore(stage, tmp_path):
+    async def plan(backup=None, **options):
+        header = {"configs": FOREVER, "groups": {"billing": {"0": 0}, "other": {"0": 0}}, **(backup or {})}
+        return await stage.plan(
+            RestoreTopic(write_backup(tmp_path / "file", [stored(0)], **header), "copy", **options)
+        )
+
+    return plan
+
+
+@pytest.mark.parametrize(
+    ("gaps", "allows_gaps", "refusals"), [([], False, 0), ([GAP], False, 1), ([GAP], True, 0)]
+)
+async def test_incomplete_backup_needs_the_override(plan_restore, gaps, allows_gaps, refusals) -> None:
+    plan = await plan_restore({"trailer": {"gaps": gaps}}, allows_gaps=allows_gaps)
+    assert [each.guard for each in plan.refusals] == [GuardName.RESTORE] * refusals
+    assert ("--allow-gaps" in plan.command) == allows_gaps
+
+
+@pytest.mark.parametrize(
+    ("source", "defaults", "configs"),
+    [
+        ({}, {}, {}),
+        (COMPACT, FOREVER, COMPACT),
+        (COMPACT, COMPACT, {}),
+        (APPEND, {}, CREATE),
+        (CREATE, APPEND, CREATE),
+    ],
+)
+async def test_new_topic_keeps_the_meaning_of_its_records(
+    plan_restore, monkeypatch, source, defaults, configs
+) -> None:
+    monkeypatch.setattr(restore_planning, "read_new_topic_defaults", AsyncMock(return_value=defaults))
+    plan = await plan_restore({"inherited_configs": source})
+    assert plan.change.target.create.configs == FOREVER | configs
+    assert plan.change.target.uses_append_time == (source == APPEND)
+    assert [TIMESTAMP_TYPE in fact for fact in plan.facts if "then" in fact] == [True] * (source == APPEND)
+    assert any("defaults could not be read" in text for text in plan.warnings) == (not defaults)
+    assert not any("schema IDs" in text for text in plan.warnings)
+
+
+@pytest.mark.parametrize("exists", [False, True])
+@pytest.mark.parametrize(("groups", "factor"), [((), None), (("billing",), 2)])
+async def test_plan_describes_its_target(stage, plan_restore, exists, groups, factor) -> None:
+    InMemoryCluster(stage.admin, {"copy": FOREVER}, end=0)
+    if exists:
+        stage.admin.put("copy", ((1,),))
+    source = {"cluster_id": "cluster-a" if exists else "source", "created_ms": 1_798_000_000_999}
+    plan = await plan_restore(source, groups=groups, replication_factor=factor)
+    requests = ["CreateTopics"] * (not exists) + ["Produce"] + ["OffsetCommit"] * len(groups)
+    assert (plan.request.partition(":")[0].split(", "), "records" in plan.undo) == (requests, exists)
+    facts = dict(fact.split(maxsplit=1) for fact in plan.facts)
+    assert ("this cluster" if exists else "cluster source") in facts["Backup"]
+    assert "2026-12-23 04:26:40 " in facts["Backup"]
+    assert facts["Target"].endswith("exists" if exists else f"factor {factor or 1}")
+    assert ("Group" in facts, int(facts["Skipped"][0])) == (bool(groups), 2 - len(groups))
+    assert sum("so it keeps" in text for text in plan.warnings) == (exists and factor == 2)
+    assert ("--replication-factor 2" in plan.command) == (factor == 2)
+    audited = operation_for(plan.change).parameters(plan, plan.change)
+    created = (False, None, None) if exists else (True, factor or 1, FOREVER)
+    assert (audited["creates_topic"], audited["replication_factor"], audited["configs"]) == created
+
+
+@pytest.mark.parametrize("exists", [False, True])
+async def test_remedy_for_a_conflict_depends_on_the_target(stage, plan_restore, exists) -> None:
+    tiny = FOREVER | {"max.message.bytes": "1"}
+    InMemoryCluster(stage.admin, {"copy": tiny}, end=0)
+    if exists:
+        stage.admin.put("copy", ((1,),))
+    (refusal,) = (await plan_restore(configs=tiny)).refusals
+    assert ("config set" in refusal.sentence) == exists
+
+
+@pytest.mark.parametrize(
+    ("release", "factor", "refusals"), [("3.6", 1, 1), ("3.6", 2, 0), ("3.6", 3, 0), ("4.4", 1, 0)]
+)
+async def test_topic_that_would_reject_every_write_is_refused(
+    stage, plan_restore, release, factor, refusals
+) -> None:
+    stage.admin.release = release
+    assert len((await plan_restore(replication_factor=factor)).refusals) == refusals
+
+
+@pytest.mark.parametrize("configs", [{}, {"new.config": "1"}])
+async def test_unknown_config_is_dropped_unless_the_user_gave_it(stage, plan_restore, configs) -> None:
+    unknown = ChangeResult(ErrorCode.INVALID_CONFIG, "Unknown topic config name: new.config")
+    stage.admin.create = AsyncMock(side_effect=[unknown, ChangeResult()])
+    kept = FOREVER | {"flush.ms": "1"}
+    plan = await plan_restore({"configs": kept | {"new.config": "1"}}, configs=configs)
+    assert (plan.change.target.create.configs, len(plan.refusals)) == (kept | configs, len(configs))
+
+
+async def test_every_active_group_is_a_refusal(stage, plan_restore) -> None:
+    stage.groups.offsets["other"] = {}
+    stage.groups.members = {"billing": [MEMBER], "other": [MEMBER]}
+    assert len((await plan_restore(all_groups=True)).refusals) == 2
+
+
+async def test_invalid_or_denied_restore_has_no_plan(stage, plan_restore) -> None:
+    with pytest.raises(ConfigError):
+        await plan_restore(groups=("billing",), all_groups=True)
+    stage.admin.answer = ChangeResult(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    with pytest.raises(AuthorizationError):
+        await plan_restore()

@@ -1,0 +1,251 @@
+"""Every precondition of every operation, on an old and a new release. Someone acts while the plan is on screen."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+from unittest.mock import AsyncMock
+
+import pytest
+
+from ktui.adapters.changes._outdated_plans import as_reviewed
+from ktui.adapters.changes.change import ConfirmKind
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.reassignments.batched.journal_format import encode_journal, encode_moves
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import GuardError, NotSupportedError, RequestError
+from ktui.adapters.connectors.offsets import parse_offsets
+from ktui.adapters.schemas.subjects import SubjectVersion
+from tests.adapters.changes.audit_lines import phases
+from tests.adapters.changes.examples import CONNECT, EXAMPLES, REGISTRY
+from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.adapters.changes.in_memory_groups import READ, InMemoryGroups
+from tests.adapters.changes.in_memory_quotas import ALICE
+from tests.adapters.changes.operations.group_stage import MEMBER
+from tests.support.virtual_time import run_virtual
+from tests.tools.mutation.mutants import target_files
+
+MIN_ISR = "min.insync.replicas"
+OLD_RELEASES = {
+    "abort-transaction": "3.0",
+    "fence-producer": "3.0",
+    "unregister-broker": "3.3",
+    "add-voter": "3.9",
+    "remove-voter": "3.9",
+    "finalize-upgrade": "4.1",
+}
+"""The old release of the operations that Kafka 2.8 with ZooKeeper does not support."""
+WITHOUT_PRECONDITIONS = {
+    *(
+        "create-acls",
+        "register-schema",
+        "elect-leaders",
+        "set-log-level",
+        "clear-throttle",
+    ),  # These lose no data.
+    *("resume-balance", "cancel-balance"),  # These check each move when its turn comes.
+}
+GUARDED_BY_KAFKA = {("reassign", "4.4"): {"min ISR", "in-sync replicas"}}
+"""Kafka 3.7 caps the min ISR at the replica count, and KRaft keeps the last in-sync replica."""
+
+
+class Review:
+    """An operation's example, extended so that its plan has all of the operation's preconditions."""
+
+    def __init__(self, name: str, release: str, directory: Path, patch: pytest.MonkeyPatch) -> None:
+        is_zookeeper = release < "4" and Mode.ZOOKEEPER in EXAMPLES[name].modes
+        self.admin = FakeAdmin(Mode.ZOOKEEPER if is_zookeeper else Mode.KRAFT, release)
+        self.name, self.patch, self.change = name, patch, EXAMPLES[name].change
+        self.paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
+        self.executor = ChangeExecutor(
+            self.admin, ConnectionConfig(), paths=self.paths, patience=WaitPolicy(1, 0.5)
+        )
+        directory.mkdir()
+        EXAMPLES[name].prepare(self.admin)
+        match name:
+            case "delete-topic" | "delete-topics":
+                InMemoryGroups(self.admin)
+            case "restore-topic":
+                InMemoryGroups(self.admin)
+                file = Path(shutil.copy(self.change.file, directory))
+                self.change = replace(self.change, file=file, groups=("billing",))
+            case "delete-records":
+                self.change = DeleteRecords("orders", time_ms=5)
+            case "finalize-upgrade":
+                self.change = replace(self.change, release_version=release)
+            case "alter-config":
+                self.cluster.topics["orders"][MIN_ISR] = "2"
+                self.change = replace(self.change, sets={**self.change.sets, MIN_ISR: "1"})
+            case "reassign":
+                self.admin.put("orders", ((1, 2, 3),))
+                self.cluster.moving["orders", 0] = ((3,), ())
+                self.change = Reassign({("orders", 0): (1,)})
+
+    def fake(self, api: ApiKey) -> Any:
+        """Return the in-memory server of a request, or None."""
+        return getattr(self.admin.link.responses.get(api), "__self__", None)
+
+    @property
+    def cluster(self) -> InMemoryCluster:
+        return self.fake(ApiKey.DELETE_RECORDS)
+
+    @property
+    def groups(self) -> InMemoryGroups:
+        return self.fake(ApiKey.LIST_GROUPS)
+
+    async def show(self) -> None:
+        self.plan = await self.executor.plan(self.change)
+
+    async def confirm(self) -> None:
+        await self.executor.apply(as_reviewed(self.plan), typed=self.plan.confirmation.expected)
+
+    def set_topic(self, **fields: Any) -> None:
+        self.admin.topics["orders"] = replace(self.admin.topics["orders"], **fields)
+
+    def set_partition(self, **fields: Any) -> None:
+        first, *others = self.admin.topics["orders"].partitions
+        self.set_topic(partitions=(replace(first, **fields), *others))
+
+
+def strand_partition(review: Review) -> None:
+    review.set_partition(leader=-1, isr=())
+    row = {"partition_index": 0, "leader_id": -1, "eligible_leader_replicas": [2], "last_known_elr": []}
+    response = {"topics": [{"name": "orders", "partitions": [row]}], "next_cursor": None}
+    review.admin.link.set_handler(ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda _: response)
+
+
+def start_balance(review: Review) -> None:
+    journal = review.plan.change.journal
+    journal.path.parent.mkdir(parents=True)
+    journal.path.write_bytes(encode_journal(journal, encode_moves(journal.moves)))
+
+
+def move_connector(text: str) -> None:
+    CONNECT._offsets |= {each.partition_text: each for each in parse_offsets([text])}
+
+
+VIOLATIONS: dict[str, Callable[[Review], object]] = {
+    "ACLs": lambda r: r.groups.rules.clear(),
+    "blockers": lambda r: r.admin.brokers.pop(3),
+    "compatibility level": lambda _: REGISTRY._rules.update({"orders-value": "NONE"}),
+    "configs": lambda r: r.cluster.topics["orders"].update({"retention.ms": "-1"}),
+    "configuration": lambda _: CONNECT._values.update(topics="b"),
+    "connector offsets": lambda _: move_connector("orders:0=900"),
+    "consumers": lambda r: r.groups.members.update(billing=[MEMBER]),
+    "credentials": lambda r: r.fake(ApiKey.ALTER_USER_SCRAM_CREDENTIALS).users.update(
+        {r.change.user: {"SCRAM-SHA-256": (5000, "")}}
+    ),
+    "cutoffs": lambda r: r.patch.setattr(r.cluster, "end", 0),
+    "eligible leaders": strand_partition,
+    "file": lambda r: r.change.file.write_bytes(b""),
+    "free name": lambda r: r.admin.put("orders", ((1,),)),
+    "group": lambda r: r.groups.members.update(billing=[MEMBER]),
+    "group offsets": lambda r: r.groups.offsets["billing"].update({("orders", 0): 9}),
+    "hanging producer": lambda r: r.patch.setattr(r.fake(ApiKey.DESCRIBE_PRODUCERS), "coordinator_epoch", 5),
+    "in-sync replicas": lambda r: r.set_partition(leader=3, isr=(3,)),
+    "min ISR": lambda r: r.cluster.topics["orders"].update({MIN_ISR: "2"}),
+    "offline replicas": lambda r: r.admin.brokers.pop(2),
+    "quorum": lambda r: r.fake(ApiKey.DESCRIBE_QUORUM).silent_ms.update({102: 60_000, 104: 60_000}),
+    "quotas": lambda r: r.fake(ApiKey.ALTER_CLIENT_QUOTAS).quotas[ALICE].update(producer_byte_rate=1.0),
+    "records": lambda r: r.patch.setattr(r.cluster, "end", 11),
+    "references": lambda r: r.patch.setattr(
+        REGISTRY, "referenced_by", lambda _: (SubjectVersion("other", 1),)
+    ),
+    "replicas": lambda r: r.set_partition(replicas=(3, 1)),
+    "stopped broker": lambda r: r.admin.brokers.update({9: "nine:9092"}),
+    "topic": lambda r: r.set_topic(id=SECOND_ID),
+    "transaction": lambda r: r.patch.setattr(
+        r.fake(ApiKey.DESCRIBE_PRODUCERS).states["payer"], "started_at", 2_000
+    ),
+    "unfinished balance": start_balance,
+    "versions": lambda _: REGISTRY._texts.append('"int"'),
+    "worker's cluster": lambda r: r.patch.setattr(CONNECT, "cluster_id", AsyncMock(return_value="other")),
+}
+
+
+def carry_on(review: Review) -> None:
+    """Produce, consume, and change resources that the plan does not concern."""
+    review.admin.put("unrelated", ((1,),), topic_id=SECOND_ID)
+    REGISTRY._rules["unrelated"] = "NONE"
+    if review.name != "reset-connector-offsets":
+        move_connector("unrelated:0=1")
+    if cluster := review.cluster:
+        cluster.topics["orders"]["flush.ms"] = "5"
+        cluster.first += 1
+        cluster.end += 0 if review.name in ("delete-topic", "delete-topics", "elect-unclean") else 100
+    if groups := review.groups:
+        groups.offsets["unrelated"] = {("unrelated", 0): 1}
+        groups.rules.append(replace(READ, principal="User:unrelated"))
+    if quotas := review.fake(ApiKey.ALTER_CLIENT_QUOTAS):
+        quotas.quotas[(("user", "unrelated"),)] = {"producer_byte_rate": 1.0}
+    if users := review.fake(ApiKey.ALTER_USER_SCRAM_CREDENTIALS):
+        users.users["unrelated"] = users.users["ann"]
+
+
+@pytest.mark.parametrize("age", ["old", "new"])
+@pytest.mark.parametrize("name", OPERATIONS_BY_NAME)
+def test_only_a_violated_precondition_refuses_a_reviewed_plan(name, age, tmp_path, monkeypatch) -> None:
+    release = "4.4" if age == "new" else OLD_RELEASES.get(name, "2.8")
+
+    async def expect_refusal(review: Review, fact: str) -> None:
+        await review.show()
+        VIOLATIONS[fact](review)
+        with pytest.raises((GuardError, RequestError)) as refused:
+            await review.confirm()
+        assert [phase for phase, _ in phases(review.paths)] == ["refused"], fact
+        assert (review.admin.sent, review.admin.link.changes, review.admin.writer_made.stored) == ([], [], [])
+        with pytest.raises(refused.type):  # No other precondition stood in for this one.
+            await next(each for each in review.plan._preconditions if each.name == fact).verify(review.admin)
+
+    async def run() -> None:
+        review = Review(name, release, tmp_path / "ordinary", monkeypatch)
+        await review.show()
+        carry_on(review)
+        await review.confirm()
+        assert [phase for phase, _ in phases(review.paths)] == ["intent", "result"]
+        facts = {each.name for each in review.plan._preconditions}
+        assert bool(facts) != (name in WITHOUT_PRECONDITIONS)
+        for fact in sorted(facts - GUARDED_BY_KAFKA.get((name, release), set())):
+            with monkeypatch.context() as patch:
+                await expect_refusal(Review(name, release, tmp_path / fact, patch), fact)
+
+    run_virtual(run(), monkeypatch)
+
+
+def test_operations_that_need_a_typed_name_have_preconditions_and_are_mutated() -> None:
+    mutated = {Path(path).stem for path in target_files(Path(__file__).parents[3])}
+    for name, operation in OPERATIONS_BY_NAME.items():
+        if operation.confirmation(EXAMPLES[name].change).kind not in (ConfirmKind.NONE, ConfirmKind.YES):
+            assert name not in WITHOUT_PRECONDITIONS
+            assert operation.__module__.rpartition(".")[2] in mutated
+
+
+async def test_subclass_can_extend_the_recheck(tmp_path, monkeypatch) -> None:
+    class Stricter(type(OPERATIONS_BY_NAME["add-partitions"])):
+        async def recheck(self, admin, change) -> None:
+            await super().recheck(admin, change)
+            raise GuardError("freeze", "Not today.")
+
+    monkeypatch.setitem(OPERATIONS_BY_NAME, "add-partitions", Stricter())
+    review = Review("add-partitions", "4.4", tmp_path / "state", monkeypatch)
+    await review.show()
+    with pytest.raises(GuardError):
+        await review.confirm()
+    review.set_topic(id=SECOND_ID)
+    with pytest.raises(RequestError):
+        await review.confirm()
+
+
+async def test_in_memory_cluster_lacks_the_requests_that_its_release_lacks(tmp_path, monkeypatch) -> None:
+    with pytest.raises(NotSupportedError):
+        await Review("fence-producer", "2.8", tmp_path / "state", monkeypatch).show()

@@ -1,0 +1,68 @@
+"""A changed default names the topics that inherit it, with the warnings that an override would get."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+
+MIN_ISR = "min.insync.replicas"
+ALL = ConfigOwner.all_brokers()
+
+
+class Cluster(InMemoryCluster):
+    """Brokers whose cluster-wide min ISR of 1 hides a static one of 2."""
+
+    def _described(self, resource):
+        result = super()._described(resource)
+        if resource.resource_name == "1":
+            synonyms = [{"name": MIN_ISR, "value": "2", "source": 4}]
+            result["configs"].append(
+                {"name": MIN_ISR, "value": "1", "config_source": 3, "synonyms": synonyms}
+            )
+        denied = resource.resource_name == "denied"
+        return {**result, "error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED if denied else 0}
+
+
+@pytest.fixture(autouse=True)
+def cluster(admin) -> Cluster:
+    for name, replicas in {
+        "denied": (1,),
+        "one": (1,),
+        "own": (1,),
+        "three": (1, 2, 3),
+        "two": (2, 3),
+    }.items():
+        admin.put(name, (replicas,))
+    return Cluster(admin, {"own": {MIN_ISR: "1", "retention.ms": "-1"}, "two": {"cleanup.policy": "compact"}})
+
+
+@pytest.mark.parametrize(
+    ("release", "change", "words", "topics"),
+    [
+        ("3.6", AlterConfig(ALL, {MIN_ISR: "2"}), "always fail", ["one"]),
+        ("4.4", AlterConfig(ALL, {MIN_ISR: "2"}), "always fail", []),
+        ("4.4", AlterConfig(ALL, {MIN_ISR: "2"}), "one broker goes down", ["two"]),
+        ("4.4", AlterConfig(ALL, {MIN_ISR: "2"}), "Not checked", ["denied"]),
+        ("3.6", AlterConfig(ALL, deletes=(MIN_ISR,)), "always fail", ["one"]),
+        ("3.6", AlterConfig(ConfigOwner.broker(2), {MIN_ISR: "3"}), "always fail", ["two"]),
+        ("4.4", AlterConfig(ALL, {"log.retention.ms": "5"}), "deleted", ["one, three", "log.retention.ms"]),
+        ("4.4", AlterConfig(ALL, {"num.io.threads": "9"}), "", []),
+    ],
+)
+async def test_warning_names_the_inheriting_topics(
+    admin, operator_of, release, change, words, topics
+) -> None:
+    admin.release = release
+    plan = await operator_of().plan(change)
+    assert [text.partition(":")[0] for text in plan.warnings if words in text] == topics
+
+
+async def test_unreadable_topics_are_reported_and_block_nothing(admin, operator_of) -> None:
+    admin.link.breaks = {ApiKey.DESCRIBE_CONFIGS}
+    plan = await operator_of().plan(AlterConfig(ALL, {MIN_ISR: "1"}))
+    assert (plan.refusals, "could not be checked" in plan.warnings[0]) == ((), True)
