@@ -10,10 +10,7 @@ from dataclasses import field, replace
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    verify_all,
-)
+from ktui.adapters.changes._preconditions import Precondition, verify_all
 from ktui.adapters.changes._user_sources import shared_user_sources
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_folder

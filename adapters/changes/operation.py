@@ -8,10 +8,7 @@ from dataclasses import field
 from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
 
-from ktui.adapters.changes._preconditions import (
-    Preconditions,
-    verify_all,
-)
+from ktui.adapters.changes._preconditions import Preconditions, verify_all
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.changes.change import (
@@ -191,6 +188,8 @@ class Operation(ABC, Generic[C]):
     """Whether the cluster can validate the change without applying it."""
     reads_snapshot: ClassVar[bool] = False
     """Whether `plan` reads `PlanContext.snapshot`. Only then does the CLI wait for the full cluster metadata."""
+    _confirmation: ClassVar[Confirmation] = NO_CONFIRMATION
+    _confirms_by_name: ClassVar[bool] = False
     _overlaps_checks: ClassVar[bool] = False
     """Whether planning leaves the required permissions as they are, and `recheck` only reads a broker's metadata.
 
@@ -277,8 +276,9 @@ class Operation(ABC, Generic[C]):
 
     def confirmation(self, change: C) -> Confirmation:
         """Return the confirmation that the user must give. By default none is required."""
-        del change
-        return NO_CONFIRMATION
+        return (
+            Confirmation.name(*self.subject(change).names) if self._confirms_by_name else self._confirmation
+        )
 
     @abstractmethod
     def command_args(self, change: C) -> tuple[str, ...]:

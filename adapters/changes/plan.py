@@ -7,9 +7,6 @@ from enum import StrEnum
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ktui.adapters.changes._preconditions import (
-    Preconditions,
-)
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation
 from ktui.adapters.changes.guard import GuardRefusal
 from ktui.adapters.changes.topics.definition import TopicDefinition

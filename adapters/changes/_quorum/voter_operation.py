@@ -8,11 +8,7 @@ from collections.abc import Awaitable, Mapping
 from typing import ClassVar, Final, TypeVar
 
 from ktui.adapters.changes._outdated_plans import outdated_plan_error
-from ktui.adapters.changes._preconditions import (
-    Findings,
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Findings, Precondition, Preconditions
 from ktui.adapters.changes._quorum.listeners import Listener, format_listeners
 from ktui.adapters.changes._quorum.voter_set import QuorumState, VoterSet, confirm_live_voters, read_quorum
 from ktui.adapters.changes.admin import AdminClient

@@ -11,19 +11,9 @@ from collections.abc import Mapping
 from functools import partial
 from typing import ClassVar, Final, TypeVar
 
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import (
-    NO_CONFIRMATION,
-    Change,
-    ChangeSubject,
-    Confirmation,
-    ConfirmKind,
-    SubjectKind,
-)
+from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, ConfirmKind, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
@@ -96,7 +86,9 @@ class ConnectorOperation(Operation[C]):
 
     def confirmation(self, change: C) -> Confirmation:
         return (
-            Confirmation.name(change.connector) if self.confirm_option == CONFIRM_BY_NAME else NO_CONFIRMATION
+            Confirmation.name(change.connector)
+            if self.confirm_option == CONFIRM_BY_NAME
+            else self._confirmation
         )
 
     def undo(self, change: C, target: ConnectionConfig) -> str:

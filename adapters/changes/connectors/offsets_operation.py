@@ -9,9 +9,7 @@ from functools import partial
 from typing import Final, TypeVar
 
 from ktui.adapters.changes._outdated_plans import outdated_plan_error
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-)
+from ktui.adapters.changes._preconditions import Precondition
 from ktui.adapters.changes.connectors.connector_operation import (
     CONFIRM_BY_NAME,
     ConnectorChange,

@@ -11,9 +11,7 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes._preconditions import (
-    Findings,
-)
+from ktui.adapters.changes._preconditions import Findings
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort

@@ -9,9 +9,7 @@ from functools import partial
 from typing import ClassVar, TypeVar
 
 from ktui.adapters.changes._outdated_plans import outdated_plan_error
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-)
+from ktui.adapters.changes._preconditions import Precondition
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence

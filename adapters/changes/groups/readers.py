@@ -23,21 +23,14 @@ from ktui.adapters.changes.groups.recent_commits import (
     unknown_commits_text,
 )
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.optional_reads import (
-    UNKNOWN,
-    Unknown,
-    best_effort,
-    unknown_to_none,
-)
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted, first_few
 from ktui.adapters.groups._uncommitted import may_hold_records
 from ktui.adapters.groups.model import Member
-from ktui.adapters.groups.reading import (
-    GroupReport,
-)
+from ktui.adapters.groups.reading import GroupReport
 from ktui.frozen import frozen
 
 CONSUMED_BY: Final = "This topic is being consumed by"

@@ -14,7 +14,7 @@ from ktui.adapters.changes._quorum.voter_operation import (
     parse_directory_id,
 )
 from ktui.adapters.changes._quorum.voter_set import QuorumState, VoterSet, comparison_lines, format_ids
-from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
@@ -42,6 +42,7 @@ class AddVoterOperation(VoterOperation[AddVoter]):
 
     name = "add-voter"
     change = AddVoter
+    _confirmation = YES
     documented_changes = (
         DocumentedChange(
             "add a voter (KRaft)", "quorum add", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
@@ -71,9 +72,6 @@ class AddVoterOperation(VoterOperation[AddVoter]):
     )
     done = "added"
     leaves_voter = True
-
-    def confirmation(self, change: AddVoter) -> Confirmation:
-        return YES
 
     def command_args(self, change: AddVoter) -> tuple[str, ...]:
         return (*add_voter_args(change), "--execute")

@@ -14,13 +14,7 @@ from ktui.adapters.changes._quorum.voter_operation import (
     parse_directory_id,
 )
 from ktui.adapters.changes._quorum.voter_set import QuorumState, comparison_lines, format_ids
-from ktui.adapters.changes.change import (
-    PROMPTED_YES,
-    Confirmation,
-    DocumentedChange,
-    PermissionTemplate,
-    SubjectKind,
-)
+from ktui.adapters.changes.change import PROMPTED_YES, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.operations._add_voter import add_voter_args
@@ -58,6 +52,7 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
 
     name = "remove-voter"
     change = RemoveVoter
+    _confirmation = PROMPTED_YES
     documented_changes = (
         DocumentedChange(
             "remove a voter (KRaft)",
@@ -78,9 +73,6 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
     )
     done = "removed"
     leaves_voter = False
-
-    def confirmation(self, change: RemoveVoter) -> Confirmation:
-        return PROMPTED_YES
 
     def command_args(self, change: RemoveVoter) -> tuple[str, ...]:
         directory = () if change.directory_id is None else ("--directory-id", change.directory_id)

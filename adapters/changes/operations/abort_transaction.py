@@ -11,17 +11,12 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-    same_topic,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions, same_topic
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     CLUSTER_RESOURCE,
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionRequirement,
     PermissionTemplate,
@@ -104,6 +99,7 @@ class AbortTransactionOperation(Operation[AbortTransaction]):
 
     name = "abort-transaction"
     change = AbortTransaction
+    _confirms_by_name = True
     documented_changes = (
         DocumentedChange(
             "abort a hanging transaction",
@@ -131,9 +127,6 @@ class AbortTransactionOperation(Operation[AbortTransaction]):
 
     def subject(self, change: AbortTransaction) -> ChangeSubject:
         return ChangeSubject.topics(change.topic)
-
-    def confirmation(self, change: AbortTransaction) -> Confirmation:
-        return Confirmation.name(change.topic)
 
     def not_done_text(self, change: AbortTransaction) -> str:
         return _not_aborted(change)

@@ -8,17 +8,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from ktui.adapters.changes._preconditions import (
-    Preconditions,
-    same_topic,
-)
+from ktui.adapters.changes._preconditions import Preconditions, same_topic
 from ktui.adapters.changes._user_warnings import read_partition_warnings
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
@@ -75,6 +71,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
 
     name = "add-partitions"
     change = AddPartitions
+    _confirmation = YES
     documented_changes = (
         DocumentedChange(
             "add partitions", "topic alter", PermissionTemplate(AclOperation.ALTER, SubjectKind.TOPIC)
@@ -114,9 +111,6 @@ class AddPartitionsOperation(Operation[AddPartitions]):
 
     def subject(self, change: AddPartitions) -> ChangeSubject:
         return ChangeSubject.topics(change.topic)
-
-    def confirmation(self, change: AddPartitions) -> Confirmation:
-        return YES
 
     def command_args(self, change: AddPartitions) -> tuple[str, ...]:
         override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()

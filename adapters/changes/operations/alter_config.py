@@ -10,12 +10,7 @@ from decimal import Decimal
 from functools import partial
 
 from ktui.adapters.changes._outdated_plans import outdated_plan_error
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-    safeguard,
-    same_topic,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions, safeguard, same_topic
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     PROMPTED_YES,

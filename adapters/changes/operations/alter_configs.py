@@ -5,9 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence
 
-from ktui.adapters.changes._preconditions import (
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Preconditions
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     PROMPTED_YES,

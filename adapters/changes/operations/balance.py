@@ -11,12 +11,7 @@ import threading
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import asdict, field, replace
 
-from ktui.adapters.changes._preconditions import (
-    Findings,
-    Precondition,
-    Preconditions,
-    safeguard,
-)
+from ktui.adapters.changes._preconditions import Findings, Precondition, Preconditions, safeguard
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, DocumentedChange
 from ktui.adapters.changes.evidence import ChangeEvidence

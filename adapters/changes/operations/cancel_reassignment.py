@@ -6,16 +6,12 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import field, replace
 from functools import partial
 
-from ktui.adapters.changes._preconditions import (
-    Preconditions,
-    safeguard,
-)
+from ktui.adapters.changes._preconditions import Preconditions, safeguard
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
@@ -77,6 +73,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
 
     name = "cancel-reassignment"
     change = CancelReassignment
+    _confirmation = YES
     documented_changes = (
         DocumentedChange(
             "cancel reassignments",
@@ -113,9 +110,6 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
 
     def subject(self, change: CancelReassignment) -> ChangeSubject:
         return ChangeSubject.topics(*change.partitions)
-
-    def confirmation(self, change: CancelReassignment) -> Confirmation:
-        return YES
 
     def command_args(self, change: CancelReassignment) -> tuple[str, ...]:
         override = (ALLOW_UNCLEAN.option,) if change.allows_unclean else ()

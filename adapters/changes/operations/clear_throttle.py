@@ -10,7 +10,6 @@ from ktui.adapters.changes.change import (
     YES,
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
@@ -29,12 +28,7 @@ from ktui.adapters.changes.reassignments.throttle import (
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common._request_errors import PreconditionError
-from ktui.adapters.common.errors import (
-    ConnectionLostError,
-    NoResponseError,
-    NothingToDoError,
-    ProtocolError,
-)
+from ktui.adapters.common.errors import ConnectionLostError, NoResponseError, NothingToDoError, ProtocolError
 from ktui.adapters.common.formats import counted
 from ktui.frozen import frozen
 
@@ -57,6 +51,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
 
     name = "clear-throttle"
     change = ClearThrottle
+    _confirmation = YES
     documented_changes = (
         DocumentedChange(
             "remove a throttle",
@@ -71,9 +66,6 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
 
     def subject(self, change: ClearThrottle) -> ChangeSubject:
         return ChangeSubject(SubjectKind.CLUSTER)
-
-    def confirmation(self, change: ClearThrottle) -> Confirmation:
-        return YES
 
     def command_args(self, change: ClearThrottle) -> tuple[str, ...]:
         return ("partition", "reassignments", "--clear-throttle")

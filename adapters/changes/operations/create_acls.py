@@ -20,7 +20,7 @@ from ktui.adapters.changes.acls.entries import (
 )
 from ktui.adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import PlanDraft
@@ -45,6 +45,7 @@ class CreateAclsOperation(AclChangeOperation[CreateAcls]):
 
     name = "create-acls"
     change = CreateAcls
+    _confirmation = YES
     documented_changes = (
         DocumentedChange(
             "create ACLs", "acl create", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
@@ -53,9 +54,6 @@ class CreateAclsOperation(AclChangeOperation[CreateAcls]):
     done = "given ACLs"
     did = "created"
     unseen = "The ACLs were accepted, but the queried broker does not report them yet."
-
-    def confirmation(self, change: CreateAcls) -> Confirmation:
-        return YES
 
     def command_args(self, change: CreateAcls) -> tuple[str, ...]:
         return ("acl", "create", *acl_command_args(change.asked or change.entries)[0])

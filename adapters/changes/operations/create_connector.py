@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
+from ktui.adapters.changes.change import YES, DocumentedChange
 from ktui.adapters.changes.connectors.config_checks import connector_config_proof, validate_connector_config
 from ktui.adapters.changes.connectors.connector_operation import (
     CONNECTOR,
@@ -43,6 +43,7 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
 
     name = "create-connector"
     change = CreateConnector
+    _confirmation = YES
     documented_changes = (DocumentedChange("create a connector", "connector create"),)
     done = "created"
     verb = "create"
@@ -54,9 +55,6 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
         file = values["file"]
         config, state = read_config(file), read_initial_state(file)
         return CreateConnector(values["worker"], values["connector"], config, file, state)
-
-    def confirmation(self, change: CreateConnector) -> Confirmation:
-        return YES
 
     def command_args(self, change: CreateConnector) -> tuple[str, ...]:
         return ("connector", self.verb, Positional(change.connector), change.file, *change.worker.words)

@@ -7,10 +7,7 @@ from contextlib import suppress
 from dataclasses import replace
 
 from ktui.adapters.changes._broker_availability import read_cordoned, read_fenced
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence

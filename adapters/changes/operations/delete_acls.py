@@ -7,10 +7,7 @@ from functools import partial
 
 from ktui.adapters.acls.model import AclEntry, Permission
 from ktui.adapters.acls.requests.acls import delete_acls
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.acls._broker_access import broker_access_warnings
 from ktui.adapters.changes.acls.acl_fields import acl_command_args
 from ktui.adapters.changes.acls.acl_operation import AclChange, AclChangeOperation

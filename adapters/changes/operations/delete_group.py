@@ -6,15 +6,11 @@ from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 from functools import partial
 
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
@@ -63,6 +59,7 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
 
     name = "delete-group"
     change = DeleteGroup
+    _confirms_by_name = True
     documented_changes = (
         DocumentedChange(
             "delete a consumer group",
@@ -80,9 +77,6 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
     def topics(self, change: DeleteGroup) -> Collection[str]:
         """Return the topics on which the group has committed offsets."""
         return change.topics
-
-    def confirmation(self, change: DeleteGroup) -> Confirmation:
-        return Confirmation.name(change.group)
 
     def command_args(self, change: DeleteGroup) -> tuple[str, ...]:
         return ("group", "delete", Positional(change.group), "--confirm", change.group)

@@ -9,12 +9,9 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.change import DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.groups import _share_groups
 from ktui.adapters.changes.groups.coordinators import (
     CurrentGroup,
@@ -62,6 +59,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
 
     name = "delete-group-offsets"
     change = DeleteGroupOffsets
+    _confirms_by_name = True
     api = ApiKey.OFFSET_DELETE
     documented_changes = (
         DocumentedChange(
@@ -85,9 +83,6 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         """Raise ConfigError if no topics are given."""
         if not change.topics:
             raise ConfigError("Specify the topics whose offsets you want to delete.")
-
-    def confirmation(self, change: DeleteGroupOffsets) -> Confirmation:
-        return Confirmation.name(change.group)
 
     def command_args(self, change: DeleteGroupOffsets) -> tuple[str, ...]:
         topics = (word for topic in change.topics for word in ("--topic", topic))

@@ -7,10 +7,7 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.bulk_deletion import combine_deletions, gather_deletions
 from ktui.adapters.changes.change import (
     Change,

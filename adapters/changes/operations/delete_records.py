@@ -8,16 +8,11 @@ from datetime import UTC, tzinfo
 from typing import Final
 
 from ktui.adapters.changes._offsets_at_time import require_offsets_at_time
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-    same_topic,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions, same_topic
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
@@ -98,6 +93,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
 
     name = "delete-records"
     change = DeleteRecords
+    _confirms_by_name = True
     documented_changes = (
         DocumentedChange(
             "delete records",
@@ -143,9 +139,6 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
 
     def subject(self, change: DeleteRecords) -> ChangeSubject:
         return ChangeSubject.topics(change.topic)
-
-    def confirmation(self, change: DeleteRecords) -> Confirmation:
-        return Confirmation.name(change.topic)
 
     def command_args(self, change: DeleteRecords) -> tuple[str, ...]:
         until = ("--before-offset", str(change.offset))

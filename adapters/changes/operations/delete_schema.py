@@ -11,20 +11,13 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-    unchanged,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions, unchanged
 from ktui.adapters.changes.change import Confirmation, DocumentedChange
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.changes.schemas.schema_operation import (
-    SchemaChange,
-    SchemaOperation,
-)
+from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
 from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import plural

@@ -14,17 +14,9 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.changes._outdated_plans import outdated_plan_error
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-)
+from ktui.adapters.changes._preconditions import Precondition
 from ktui.adapters.changes.admin import AdminClient, TopicDefaults
-from ktui.adapters.changes.change import (
-    ChangeSubject,
-    Confirmation,
-    DocumentedChange,
-    PermissionTemplate,
-    SubjectKind,
-)
+from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.groups.readers import ReadingGroup, find_consuming_groups, read_topic_use
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
@@ -75,6 +67,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
 
     name = "delete-topic"
     change = DeleteTopic
+    _confirms_by_name = True
     documented_changes = (
         DocumentedChange(
             "delete a topic",
@@ -88,9 +81,6 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
 
     def subject(self, change: DeleteTopic) -> ChangeSubject:
         return ChangeSubject.topics(change.name)
-
-    def confirmation(self, change: DeleteTopic) -> Confirmation:
-        return Confirmation.name(change.name)
 
     def command_args(self, change: DeleteTopic) -> tuple[str, ...]:
         override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from ktui.adapters.acls.requests.scram_users import delete_credential
-from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.change import DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
 from ktui.adapters.changes.shell import format_ktui_command
@@ -40,6 +40,7 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
 
     name = "delete-user"
     change = DeleteUser
+    _confirms_by_name = True
     documented_changes = (
         DocumentedChange(
             "delete a SCRAM user", "user delete", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
@@ -54,9 +55,6 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
     confirm_option = ("NAME", "Confirm without a prompt by repeating the user name.")
     done = "deleted"
     unknown = "It is unknown whether {} was deleted."
-
-    def confirmation(self, change: DeleteUser) -> Confirmation:
-        return Confirmation.name(change.user)
 
     def command_args(self, change: DeleteUser) -> tuple[str, ...]:
         return (

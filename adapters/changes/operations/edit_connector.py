@@ -6,12 +6,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 from typing import Any, Final
 
-from ktui.adapters.changes._preconditions import (
-    Preconditions,
-    unchanged,
-)
+from ktui.adapters.changes._preconditions import Preconditions, unchanged
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
+from ktui.adapters.changes.change import YES, DocumentedChange
 from ktui.adapters.changes.connectors.config_checks import connector_config_proof, validate_connector_config
 from ktui.adapters.changes.connectors.connector_operation import (
     CONNECTOR,
@@ -62,6 +59,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
 
     name = "edit-connector"
     change = EditConnector
+    _confirmation = YES
     documented_changes = (DocumentedChange("change connector configs", "connector edit"),)
     done = "changed"
     verb = "edit"
@@ -84,9 +82,6 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
         """Raise ConfigError if the change neither sets nor removes a config."""
         if not change.sets and not change.deletes:
             raise ConfigError("No changes specified. Set or remove at least one config.")
-
-    def confirmation(self, change: EditConnector) -> Confirmation:
-        return YES
 
     def command_args(self, change: EditConnector) -> tuple[str, ...]:
         pairs = (f"{name}={value}" for name, value in change.shown.items())

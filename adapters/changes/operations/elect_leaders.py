@@ -10,7 +10,6 @@ from ktui.adapters.changes.change import (
     YES,
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
@@ -50,6 +49,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
 
     name = "elect-leaders"
     change = ElectLeaders
+    _confirmation = YES
     documented_changes = (
         DocumentedChange(
             "elect preferred leaders",
@@ -82,9 +82,6 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
 
     def subject(self, change: ElectLeaders) -> ChangeSubject:
         return ChangeSubject.topics(*change.partitions)
-
-    def confirmation(self, change: ElectLeaders) -> Confirmation:
-        return YES
 
     def command_args(self, change: ElectLeaders) -> tuple[str, ...]:
         return ("partition", "elect", *partition_args(change.partitions))

@@ -8,15 +8,11 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes._outdated_plans import outdated_plan_error
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
@@ -72,6 +68,7 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
 
     name = "elect-unclean"
     change = ElectUnclean
+    _confirms_by_name = True
     documented_changes = (
         DocumentedChange(
             "run an unclean leader election",
@@ -92,9 +89,6 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
 
     def subject(self, change: ElectUnclean) -> ChangeSubject:
         return ChangeSubject.topics(change.topic)
-
-    def confirmation(self, change: ElectUnclean) -> Confirmation:
-        return Confirmation.name(change.topic)
 
     def command_args(self, change: ElectUnclean) -> tuple[str, ...]:
         selection = (

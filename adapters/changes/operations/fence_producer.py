@@ -14,15 +14,11 @@ from datetime import timedelta
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
@@ -80,6 +76,7 @@ class FenceProducerOperation(Operation[FenceProducer]):
 
     name = "fence-producer"
     change = FenceProducer
+    _confirms_by_name = True
     documented_changes = (
         DocumentedChange(
             "fence a transactional producer",
@@ -110,9 +107,6 @@ class FenceProducerOperation(Operation[FenceProducer]):
     def topics(self, change: FenceProducer) -> Collection[str]:
         """Return the topics on which the open transaction will be aborted."""
         return () if change.transaction is None else sorted(_topics(change.transaction))
-
-    def confirmation(self, change: FenceProducer) -> Confirmation:
-        return Confirmation.name(change.transactional_id)
 
     def command_args(self, change: FenceProducer) -> tuple[str, ...]:
         return (

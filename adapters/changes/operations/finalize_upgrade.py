@@ -11,10 +11,7 @@ from functools import partial
 from shlex import join
 from typing import Final
 
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,

@@ -9,10 +9,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient, TopicWriter
 from ktui.adapters.changes.change import (
     Change,

@@ -13,18 +13,12 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.changes._preconditions import (
-    Findings,
-    Precondition,
-    Preconditions,
-    safeguard,
-)
+from ktui.adapters.changes._preconditions import Findings, Precondition, Preconditions, safeguard
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionRequirement,
     PermissionTemplate,
@@ -55,10 +49,7 @@ from ktui.adapters.changes.reassignments.copy_size import copy_warnings
 from ktui.adapters.changes.reassignments.current_replicas import check_replicas_unchanged, fetch_replicas
 from ktui.adapters.changes.reassignments.fewer_replicas import check_fewer_replicas
 from ktui.adapters.changes.reassignments.hidden_replicas import HiddenReplicasWarning, check_hidden_replicas
-from ktui.adapters.changes.reassignments.move_throttle import (
-    ReassignmentThrottle,
-    brokers_of_throttled_moves,
-)
+from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle, brokers_of_throttled_moves
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.request import (
     EMPTY_REASSIGNMENT_REQUEST,
@@ -71,9 +62,7 @@ from ktui.adapters.changes.reassignments.rollback import (
     rollback_options,
     save_rollback_file,
 )
-from ktui.adapters.changes.reassignments.throttle import (
-    CLEAR_THROTTLE_COMMAND,
-)
+from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
 from ktui.adapters.changes.shell import with_connection_args
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -150,6 +139,7 @@ class ReassignOperation(Operation[Reassign]):
 
     name = "reassign"
     change = Reassign
+    _confirmation = YES
     documented_changes = (
         DocumentedChange(
             "reassign partitions",
@@ -213,9 +203,6 @@ class ReassignOperation(Operation[Reassign]):
                 for name in self.subject(change).names
             ]
         return tuple(needs)
-
-    def confirmation(self, change: Reassign) -> Confirmation:
-        return YES
 
     def command_args(self, change: Reassign) -> tuple[str, ...]:
         moves = (f"{topic}:{index}={':'.join(map(str, new))}" for (topic, index), new in change.moves.items())

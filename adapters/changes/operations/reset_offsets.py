@@ -8,12 +8,9 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes._offsets_at_time import require_offsets_at_time
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.groups import _share_groups
 from ktui.adapters.changes.groups._streams_state import streams_state_warnings
 from ktui.adapters.changes.groups.coordinators import (
@@ -83,6 +80,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
 
     name = "reset-offsets"
     change = ResetOffsets
+    _confirmation = YES
     api = ApiKey.OFFSET_COMMIT
     documented_changes = (
         DocumentedChange(
@@ -123,9 +121,6 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             change.only and all(indexes for _, indexes in change.only)
         ):
             raise ConfigError("Specify the partition in which to skip a record, e.g. orders:0.")
-
-    def confirmation(self, change: ResetOffsets) -> Confirmation:
-        return YES
 
     def command_args(self, change: ResetOffsets) -> tuple[str, ...]:
         return (

@@ -8,15 +8,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import partial
 
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionRequirement,
     PermissionTemplate,
@@ -39,6 +35,7 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
 
     name = "restore-topic"
     change = RestoreTopic
+    _confirmation = YES
     documented_changes = (
         DocumentedChange(
             "restore a topic",
@@ -82,9 +79,6 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
             *(PermissionRequirement.topic(operation, change.topic) for operation in on_topic),
             *PermissionTemplate(AclOperation.READ, SubjectKind.GROUP).requirements_for(groups),
         )
-
-    def confirmation(self, change: RestoreTopic) -> Confirmation:
-        return YES
 
     def command_args(self, change: RestoreTopic) -> tuple[str, ...]:
         factor = change.replication_factor

@@ -10,15 +10,11 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionRequirement,
     PermissionTemplate,
@@ -40,9 +36,7 @@ from ktui.adapters.changes.groups.readers import read_consumers
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
 from ktui.adapters.changes.topic_checks import require_topic
-from ktui.adapters.changes.topics.remote_metadata import (
-    remote_metadata_warnings,
-)
+from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -91,6 +85,7 @@ class SendBackOperation(Operation[SendBack]):
 
     name = "send-back"
     change = SendBack
+    _confirmation = YES
     documented_changes = (
         DocumentedChange(
             "send dead letters back",
@@ -174,9 +169,6 @@ class SendBackOperation(Operation[SendBack]):
         return tuple(
             PermissionRequirement.topic(AclOperation.WRITE, name) for name in self.subject(change).names
         )
-
-    def confirmation(self, change: SendBack) -> Confirmation:
-        return YES
 
     def not_done_text(self, change: SendBack) -> str:
         """Return the phrase that reports that no dead letters were sent back."""

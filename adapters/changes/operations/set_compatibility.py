@@ -5,19 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from ktui.adapters.changes._preconditions import (
-    Preconditions,
-    unchanged,
-)
+from ktui.adapters.changes._preconditions import Preconditions, unchanged
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.changes.schemas.schema_operation import (
-    ALL_SUBJECTS,
-    SchemaChange,
-    SchemaOperation,
-)
+from ktui.adapters.changes.schemas.schema_operation import ALL_SUBJECTS, SchemaChange, SchemaOperation
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import ConfigError, NothingToDoError

@@ -13,7 +13,6 @@ from ktui.adapters.changes.change import (
     YES,
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
@@ -87,6 +86,7 @@ class SetLogLevelOperation(Operation[SetLogLevel]):
 
     name = "set-log-level"
     change = SetLogLevel
+    _confirmation = YES
     documented_changes = (
         DocumentedChange(
             "set a log level",
@@ -121,9 +121,6 @@ class SetLogLevelOperation(Operation[SetLogLevel]):
 
     def batch_subject(self, change: SetLogLevel) -> ChangeSubject:
         return ChangeSubject(SubjectKind.LOGGER, (f"{change.logger} on broker {change.broker}",))
-
-    def confirmation(self, change: SetLogLevel) -> Confirmation:
-        return YES
 
     def command_args(self, change: SetLogLevel) -> tuple[str, ...]:
         duration = () if change.duration_ms is None else ("--for", format_exact_duration(change.duration_ms))

@@ -10,7 +10,7 @@ from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.quota_limits import BY_KEY, limits_text, quota_display_name
 from ktui.adapters.acls.quota_precedence import ADDRESS, USER, Entity, is_default_entity, overriding_quotas
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
 from ktui.adapters.changes.quotas.kafka_command import kafka_quota_command
@@ -53,6 +53,7 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
 
     name = "set-quota"
     change = SetQuota
+    _confirmation = YES
     documented_changes = (
         DocumentedChange(
             "set quotas", "quota set", PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER)
@@ -75,9 +76,6 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
             if key in BY_KEY and BY_KEY[key].is_of_addresses is not is_address:
                 entity_kind = "IP addresses" if is_address else "users or clients"
                 raise ConfigError(f"The {quota_display_name(key)} quota does not apply to {entity_kind}.")
-
-    def confirmation(self, change: SetQuota) -> Confirmation:
-        return YES
 
     def command_args(self, change: SetQuota) -> tuple[str, ...]:
         return ("quota", "set", *quota_entity_args(change.entity), *quota_limit_args(change.limits))

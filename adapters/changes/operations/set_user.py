@@ -9,7 +9,7 @@ from dataclasses import field, replace
 from typing import Final
 
 from ktui.adapters.acls.requests.scram_users import SHA_512, derive_credential, set_credential
-from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
 from ktui.adapters.changes.shell import format_ktui_command
@@ -67,6 +67,7 @@ class SetUserOperation(CredentialsOperation[SetUser]):
 
     name = "set-user"
     change = SetUser
+    _confirmation = YES
     documented_changes = (
         DocumentedChange(
             "set SCRAM credentials", "user set", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
@@ -95,9 +96,6 @@ class SetUserOperation(CredentialsOperation[SetUser]):
             raise ConfigError("A password is required.")
         if change.iterations is not None and not MIN_ITERATIONS <= change.iterations <= MAX_ITERATIONS:
             raise ConfigError(f"The iteration count {_RANGE_MESSAGE}, not {change.iterations:,}.")
-
-    def confirmation(self, change: SetUser) -> Confirmation:
-        return YES
 
     def command_args(self, change: SetUser) -> tuple[str, ...]:
         count = () if change.iterations is None else ("--iterations", str(change.iterations))

@@ -9,15 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from functools import partial
 
-from ktui.adapters.changes._preconditions import (
-    Precondition,
-    Preconditions,
-)
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
-    Confirmation,
     DocumentedChange,
     PermissionTemplate,
     SubjectKind,
@@ -56,6 +52,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
 
     name = "unregister-broker"
     change = UnregisterBroker
+    _confirms_by_name = True
     documented_changes = (
         DocumentedChange(
             "unregister a broker (KRaft)",
@@ -70,9 +67,6 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
 
     def subject(self, change: UnregisterBroker) -> ChangeSubject:
         return ChangeSubject(SubjectKind.BROKER, (str(change.broker),))
-
-    def confirmation(self, change: UnregisterBroker) -> Confirmation:
-        return Confirmation.name(str(change.broker))
 
     def command_args(self, change: UnregisterBroker) -> tuple[str, ...]:
         return ("broker", "unregister", str(change.broker), "--confirm", str(change.broker))

@@ -20,10 +20,7 @@ from ktui.adapters.acls.quota_precedence import (
     is_default_entity,
 )
 from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quotas
-from ktui.adapters.changes._preconditions import (
-    Preconditions,
-    unchanged,
-)
+from ktui.adapters.changes._preconditions import Preconditions, unchanged
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof

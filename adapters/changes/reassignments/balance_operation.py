@@ -11,7 +11,6 @@ from typing import Final
 from ktui.adapters.changes.change import (
     YES,
     ChangeSubject,
-    Confirmation,
     PermissionRequirement,
     PermissionTemplate,
     SubjectKind,
@@ -51,15 +50,13 @@ class BalanceOperation(Operation[C]):
 
     spares_internal = False
     _has_journal = True
+    _confirmation = YES
 
     def subject(self, change: C) -> ChangeSubject:
         return ChangeSubject(SubjectKind.CLUSTER)
 
     def resources(self, change: C) -> Mapping[SubjectKind, Collection[str]]:
         return {SubjectKind.TOPIC: self.topics(change)}
-
-    def confirmation(self, change: C) -> Confirmation:
-        return YES
 
     def interruption_message(self, change: C, stage: ChangeStage) -> str:
         return interruption_text(stage)

@@ -8,10 +8,7 @@ from functools import partial
 from typing import ClassVar, Final, TypeVar
 
 from ktui.adapters.acls.requests.scram_users import SHA_256, SHA_512, describe_scram_users
-from ktui.adapters.changes._preconditions import (
-    Preconditions,
-    unchanged,
-)
+from ktui.adapters.changes._preconditions import Preconditions, unchanged
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof

@@ -11,9 +11,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Final
 
-from ktui.adapters.changes._preconditions import (
-    Findings,
-)
+from ktui.adapters.changes._preconditions import Findings
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
