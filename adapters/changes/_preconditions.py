@@ -69,6 +69,8 @@ async def verify_all(admin: AdminClient, preconditions: Preconditions) -> None:
     """Raise the first refusal. Preconditions are verified in order, and those that share a name concurrently."""
     pending = list(preconditions)
     for name in dict.fromkeys(each.name for each in pending):
-        checks = (each.verify(admin) for each in pending if each.name == name)
+        checks = [each.verify(admin) for each in pending if each.name == name]
+        if len(checks) == 1:  # Without a task, its request leaves together with those of the caller.
+            await checks.pop()
         for error in filter(None, await asyncio.gather(*checks, return_exceptions=True)):
             raise error

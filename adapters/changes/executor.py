@@ -54,6 +54,7 @@ from ktui.adapters.common.errors import (
     ConfigError,
     GuardError,
     NoResponseError,
+    NothingToDoError,
     RequestError,
     UnknownOutcomeError,
     WrongClusterError,
@@ -358,7 +359,8 @@ class ChangeExecutor:
             await asyncio.to_thread(self._audit.write_intent, intent)
         except AdapterError as refused:
             await asyncio.to_thread(_delete_definitions, saved_to)
-            await asyncio.to_thread(self._audit.write_refusal, intent, str(refused))
+            if not isinstance(refused, NothingToDoError):
+                await asyncio.to_thread(self._audit.write_refusal, intent, str(refused))
             raise
         try:
             async with self._around_send(plan):

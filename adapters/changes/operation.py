@@ -205,12 +205,10 @@ class Operation(ABC, Generic[C]):
 
     def hints(self, snapshot: ClusterSnapshot, here: Values) -> Mapping[str, str]:
         """Return extra form hints by field name, based on the current cluster metadata."""
-        del snapshot, here
         return {}
 
     def field_errors(self, snapshot: ClusterSnapshot, change: C) -> Mapping[str, str]:
         """Return the errors by field name that a form can show without querying the cluster."""
-        del snapshot, change
         return {}
 
     def build_change(self, values: Values) -> C:
@@ -266,7 +264,6 @@ class Operation(ABC, Generic[C]):
 
     def _documented_change(self, change: C) -> DocumentedChange:
         """Return the documented use that the change is an instance of."""
-        del change
         return self.documented_changes[0]
 
     def resources(self, change: C) -> Mapping[SubjectKind, Collection[str]]:
@@ -286,7 +283,6 @@ class Operation(ABC, Generic[C]):
 
     def kafka_command_args(self, change: C) -> tuple[str, ...]:
         """Return the equivalent command for Kafka's own tools, starting with the program, or () if there is none."""
-        del change
         return ()
 
     @abstractmethod
@@ -315,7 +311,6 @@ class Operation(ABC, Generic[C]):
 
     def dry_run_message(self, change: C, answer: ChangeResult) -> str:
         """Return the message for a dry run that the cluster accepted."""
-        del answer
         return f"{self.subject(change).text} can be {self.done}. Nothing was changed."
 
     def interruption_message(self, change: C, stage: ChangeStage) -> str:

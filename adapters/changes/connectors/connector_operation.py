@@ -96,7 +96,6 @@ class ConnectorOperation(Operation[C]):
         return connector_undo_command(self.undone_by, change, target) if self.undone_by else self.no_undo
 
     def parameters(self, plan: ChangePlan, change: C) -> Mapping[str, object]:
-        """Return the worker's URL and the plan's facts for the audit log."""
         return {"worker": change.worker.url, "facts": list(plan.facts)}
 
     def _preconditions(self, change: C) -> Preconditions:
@@ -132,7 +131,6 @@ class ConnectorOperation(Operation[C]):
 
     def body(self, change: C) -> Secret | None:
         """Return the JSON body of the request, or None if it has none."""
-        del change
         return None
 
     async def is_applied(self, change: C) -> bool:

@@ -57,7 +57,6 @@ class OffsetsOperation(Operation[O]):
 
     def _api_for(self, change: O) -> ApiKey:
         """Return the API key of the request for this change, which can depend on the group's type."""
-        del change
         return self.api
 
     def subject(self, change: O) -> ChangeSubject:

@@ -139,11 +139,6 @@ async def with_recent_commits(
     )
 
 
-async def read_consumer_warnings(context: PlanContext, topic: TopicDescription) -> tuple[str, ...]:
-    """Return the warnings about a topic's users before it is deleted."""
-    return (await read_topic_use(context, topic))[0]
-
-
 async def read_topic_use(context: PlanContext, topic: TopicDescription) -> tuple[tuple[str, ...], bool]:
     """Return the warnings about a topic's users, and whether it is known to have no active consumer."""
     search, ranges, found, gaps = await _find_users(context, topic, Check)

@@ -160,7 +160,6 @@ class AbortTransactionOperation(Operation[AbortTransaction]):
         )
 
     def parameters(self, plan: ChangePlan, change: AbortTransaction) -> Mapping[str, object]:
-        """Return the partition, the start offset and the marker's fields for the audit log."""
         producer = change.producer
         return {
             "partition": change.partition,

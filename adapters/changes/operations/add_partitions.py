@@ -157,7 +157,6 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         )
 
     def parameters(self, plan: ChangePlan, change: AddPartitions) -> Mapping[str, object]:
-        """Return the old and new partition counts and the assignment for the audit log."""
         before = None if plan.impact is None else plan.impact.partitions
         assignment = None if change.assignment is None else format_assignment(change.assignment)
         return {"partitions": change.count, "before": before, "assignment": assignment}

@@ -158,7 +158,6 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         yield safeguard("in-sync replicas", lambda admin: check(admin, _originals(change.moves)))
 
     def parameters(self, plan: ChangePlan, change: CancelReassignment) -> Mapping[str, object]:
-        """Return the affected partitions for the audit log."""
         return {"partitions": {topic: list(indexes) for topic, indexes in change.partitions.items()}}
 
     async def apply(

@@ -104,7 +104,6 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
         )
 
     def parameters(self, plan: ChangePlan, change: ClearThrottle) -> Mapping[str, object]:
-        """Return the throttled brokers and topics for the audit log."""
         return {"brokers": list(change.brokers), "topics": list(change.topics)}
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: ClearThrottle) -> ChangeEvidence:

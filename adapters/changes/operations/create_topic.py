@@ -119,7 +119,6 @@ class CreateTopicOperation(Operation[CreateTopic]):
         )
 
     def parameters(self, plan: ChangePlan, change: CreateTopic) -> Mapping[str, object]:
-        """Return the requested topic settings for the audit log."""
         return {
             "partitions": change.partitions,
             "replication_factor": change.replication_factor,

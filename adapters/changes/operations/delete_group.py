@@ -89,7 +89,6 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         return await draft_deletion(context.admin, change, state)
 
     def parameters(self, plan: ChangePlan, change: DeleteGroup) -> Mapping[str, object]:
-        """Return the plan's facts for the audit log."""
         return {"facts": list(plan.facts)}
 
     def _preconditions(self, change: DeleteGroup) -> Preconditions:

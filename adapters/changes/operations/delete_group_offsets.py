@@ -123,7 +123,6 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         return ApiKey.DELETE_SHARE_GROUP_OFFSETS if change.is_share_group else self.api
 
     def parameters(self, plan: ChangePlan, change: DeleteGroupOffsets) -> Mapping[str, object]:
-        """Return the topics and the deleted offsets for the audit log."""
         return {"topics": list(change.topics), "offsets": [list(entry) for entry in change.offsets]}
 
     def _preconditions(self, change: DeleteGroupOffsets) -> Preconditions:

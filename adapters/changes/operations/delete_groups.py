@@ -108,7 +108,6 @@ class DeleteGroupsOperation(Operation[DeleteGroups]):
         )
 
     def parameters(self, plan: ChangePlan, change: DeleteGroups) -> Mapping[str, object]:
-        """Return the plan's facts for the audit log."""
         return {"facts": list(plan.facts)}
 
     def _preconditions(self, change: DeleteGroups) -> Preconditions:

@@ -193,7 +193,6 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         )
 
     def parameters(self, plan: ChangePlan, change: DeleteRecords) -> Mapping[str, object]:
-        """Return the requested cutoff and each partition's new start offset for the audit log."""
         return {
             "offset": change.offset,
             "time_ms": change.time_ms,

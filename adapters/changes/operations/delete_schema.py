@@ -143,7 +143,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
                 f"{prefix}: it is already soft-deleted and can only be deleted permanently."
             )
         referrer = await best_effort(change.find_referrer(versions), within_s=context.target.timeout_s)
-        if change.registry.deletes_for_good_only and not change.for_good:
+        if change.registry.deletes_for_good_only and not change.for_good and referrer in (None, UNKNOWN):
             text = (
                 f"{prefix}: this registry only supports permanent deletion (--permanent), after which records "
                 "written with the schema can no longer be decoded."

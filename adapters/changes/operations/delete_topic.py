@@ -157,7 +157,6 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         return await _expecting_no_writes(context, draft, topic, unknown_to_none(ranges) or {})
 
     def parameters(self, plan: ChangePlan, change: DeleteTopic) -> Mapping[str, object]:
-        """Return the topic's ID, partition count, replication factor and size for the audit log."""
         assert plan.impact is not None
         return {
             "topic_id": topic_id_text(change.topic_id),

@@ -129,7 +129,6 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         )
 
     def parameters(self, plan: ChangePlan, change: DeleteTopics) -> Mapping[str, object]:
-        """Return the topic IDs, total partition count and total size for the audit log."""
         return {
             "topic_ids": {topic.name: topic_id_text(topic.topic_id) for topic in change.topics},
             "partitions": None if plan.impact is None else plan.impact.partitions,

@@ -109,7 +109,6 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
 
     def undo(self, change: EditConnector, target: ConnectionConfig) -> str:
         """Describe how to restore the previous values, without revealing secrets."""
-        del target
         before, steps = change.before.masked(), []
         for name in (*change.sets, *change.deletes):
             if name not in before:

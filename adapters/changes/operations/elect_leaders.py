@@ -122,7 +122,6 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         )
 
     def parameters(self, plan: ChangePlan, change: ElectLeaders) -> Mapping[str, object]:
-        """Return the affected partitions for the audit log."""
         return {"partitions": {topic: list(indexes) for topic, indexes in change.partitions.items()}}
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: ElectLeaders) -> ChangeEvidence:

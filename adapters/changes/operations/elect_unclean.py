@@ -147,8 +147,8 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
 
         def check(now: dict[int, OfflinePartition]) -> None:
             for index in (index for index in seen if now.get(index) != seen[index]):
-                what = "different live replicas or end offsets" if index in now else "a leader"
-                raise outdated_plan_error(f"{change.topic}-{index} has changed, and now has {what}")
+                what = "changed its live replicas or end offsets" if index in now else "regained a leader"
+                raise outdated_plan_error(f"{change.topic}-{index} has {what}")
 
         seen = {one.partition.index: one.partition for one in change.forecasts if one.leader}
         yield Precondition("offline replicas", seen, read, check)

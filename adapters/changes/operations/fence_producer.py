@@ -131,7 +131,6 @@ class FenceProducerOperation(Operation[FenceProducer]):
         )
 
     def parameters(self, plan: ChangePlan, change: FenceProducer) -> Mapping[str, object]:
-        """Return the producer and the state of its transaction for the audit log."""
         planned = _planned(change)
         return {
             "producer_id": planned.producer_id,

@@ -249,7 +249,6 @@ class ProduceOperation(Operation[Produce]):
         )
 
     def parameters(self, plan: ChangePlan, change: Produce) -> Mapping[str, object]:
-        """Return the source of the records for the audit log."""
         return {"origin": change.origin}
 
     def _preconditions(self, change: Produce) -> Preconditions:

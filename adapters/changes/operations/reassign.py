@@ -262,7 +262,6 @@ class ReassignOperation(Operation[Reassign]):
         )
 
     def parameters(self, plan: ChangePlan, change: Reassign) -> Mapping[str, object]:
-        """Return the new assignments, up to a limit, the throttle and the rollback file for the audit log."""
         listed = list(change.moves.items())[:MAX_REASSIGNED_PARTITIONS]
         parameters = {
             "moves": {f"{topic}-{index}": list(new) for (topic, index), new in listed},

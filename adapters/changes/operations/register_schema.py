@@ -122,7 +122,6 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         )
 
     def parameters(self, plan: ChangePlan, change: RegisterSchema) -> Mapping[str, object]:
-        """Return the registry's URL, the plan's facts and the schema's file name for the audit log."""
         return {**super().parameters(plan, change), "file": change.file}
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: RegisterSchema) -> ChangeEvidence:

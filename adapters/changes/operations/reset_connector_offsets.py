@@ -33,5 +33,4 @@ class ResetConnectorOffsetsOperation(ConnectorOffsetsOperation[ResetConnectorOff
 
     def offsets_match(self, change: ResetConnectorOffsets, offsets: Offsets) -> bool:
         """Return whether all the connector's offsets have been cleared."""
-        del change
         return all(entry.offset is None for entry in offsets)

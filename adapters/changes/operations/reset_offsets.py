@@ -190,7 +190,6 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         return ApiKey.ALTER_SHARE_GROUP_OFFSETS if change.is_share_group else self.api
 
     def parameters(self, plan: ChangePlan, change: ResetOffsets) -> Mapping[str, object]:
-        """Return the reset target and each partition's old and new offset for the audit log."""
         return {
             "aim": change.aim.value,
             "value": change.value if change.aim in TARGETS_WITH_VALUE else None,
@@ -238,7 +237,6 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
 
     def refusal_reason(self, key: TopicPartition, told: ChangeResult) -> str | None:
         """Return a failure reason if the group has gained members, or None for other errors."""
-        del key
         return "it now has active members" if told.code in ACTIVE_GROUP_CODES else None
 
 

@@ -103,7 +103,6 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
         return await RestorePlanner(context, change, backup).plan()
 
     def parameters(self, plan: ChangePlan, change: RestoreTopic) -> Mapping[str, object]:
-        """Return the backup's identity, the new topic's settings and the groups for the audit log."""
         assert change.backup is not None
         assert change.target is not None
         header, create = change.backup.header, change.target.create

@@ -237,7 +237,6 @@ class SendBackOperation(Operation[SendBack]):
         )
 
     def parameters(self, plan: ChangePlan, change: SendBack) -> Mapping[str, object]:
-        """Return the topics, record counts, causes, rate and transactional ID for the audit log."""
         assert change.choice is not None
         return {
             "from": change.topic,

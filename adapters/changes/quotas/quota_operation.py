@@ -69,7 +69,6 @@ class QuotaOperation(Operation[Q]):
         return ChangeSubject(SubjectKind.QUOTA, (entity_text(change.entity),))
 
     def parameters(self, plan: ChangePlan, change: Q) -> Mapping[str, object]:
-        """Return the new and previous quotas for the audit log."""
         return {"limits": dict(change.limits), "before": dict(change.before or {})}
 
     @abstractmethod

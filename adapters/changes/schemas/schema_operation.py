@@ -12,8 +12,6 @@ from typing import TypeVar
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.plan import ChangePlan
-from ktui.adapters.common._request_errors import PreconditionError
-from ktui.adapters.common.errors import RequestError
 from ktui.adapters.schemas.subjects import SubjectRegistry, possible_topics, subject_topic
 from ktui.frozen import frozen
 
@@ -27,14 +25,6 @@ class SchemaChange(Change):
     registry: SubjectRegistry
     subject: str | None
     """The subject to change, or None for all subjects."""
-
-
-def subject_modified_error(subject: str, undone: str) -> RequestError:
-    """Return the error for a subject that was modified after the plan was made."""
-    text = (
-        f"{subject} was not {undone}: it has been modified since the plan was made. Review it and try again."
-    )
-    return PreconditionError("CHANGED_MEANWHILE", text)
 
 
 C = TypeVar("C", bound=SchemaChange)
@@ -57,5 +47,4 @@ class SchemaOperation(Operation[C]):
         return possible_topics(change.subject) if topic is None else (topic,)
 
     def parameters(self, plan: ChangePlan, change: C) -> Mapping[str, object]:
-        """Return the registry's URL and the plan's facts for the audit log."""
         return {"registry": change.registry.url, "facts": list(plan.facts)}

@@ -91,7 +91,6 @@ class CredentialsOperation(Operation[C]):
         return ChangeSubject(SubjectKind.USER, (change.user,))
 
     def parameters(self, plan: ChangePlan, change: C) -> Mapping[str, object]:
-        """Return the iteration counts before and after the change for the audit log."""
         return {
             "before": dict(change.before or {}),
             "after": dict(self.expected_iterations(change, change.mechanisms)),

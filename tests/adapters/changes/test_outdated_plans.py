@@ -162,8 +162,10 @@ async def test_fact_that_cannot_be_read_again_counts_as_unchanged(
 ) -> None:
     stage = Stage(tmp_path)
     InMemoryCluster(stage.admin)
+    monkeypatch.setattr(module, read, failing := AsyncMock(wraps=getattr(module, read)))
     plan = await stage.plan(change)
-    monkeypatch.setattr(module, read, failing := AsyncMock(side_effect=NoResponseError("timed out")))
+    failing.reset_mock()
+    failing.side_effect = NoResponseError("timed out")
     assert (await refusal(stage, plan), failing.called) == (None, True)
 
 

@@ -55,6 +55,14 @@ WITHOUT_PRECONDITIONS = {
     ),  # These lose no data.
     *("resume-balance", "cancel-balance"),  # These check each move when its turn comes.
 }
+COUNTS = {
+    **dict.fromkeys(("delete-topics", "alter-config", "reassign", "reset-offsets"), 3),
+    **dict.fromkeys(("delete-topic", "restore-topic", "alter-configs", "delete-records", "balance-disks"), 2),
+    **dict.fromkeys(("delete-group-offsets", "abort-transaction", "delete-schema", "edit-connector"), 2),
+    **dict.fromkeys(("set-connector-offsets", "reset-connector-offsets"), 2),
+    **dict.fromkeys(WITHOUT_PRECONDITIONS, 0),
+}
+"""The number of preconditions, if it is not one. ZooKeeper has no eligible leader replicas to check."""
 GUARDED_BY_KAFKA = {("reassign", "4.4"): {"min ISR", "in-sync replicas"}}
 """Kafka 3.7 caps the min ISR at the replica count, and KRaft keeps the last in-sync replica."""
 
@@ -76,9 +84,9 @@ class Review:
             case "delete-topic" | "delete-topics":
                 InMemoryGroups(self.admin)
             case "restore-topic":
-                InMemoryGroups(self.admin)
+                InMemoryGroups(self.admin, {"backup-billing": {}})
                 file = Path(shutil.copy(self.change.file, directory))
-                self.change = replace(self.change, file=file, groups=("billing",))
+                self.change = replace(self.change, file=file, all_groups=True)
             case "delete-records":
                 self.change = DeleteRecords("orders", time_ms=5)
             case "finalize-upgrade":
@@ -149,7 +157,7 @@ VIOLATIONS: dict[str, Callable[[Review], object]] = {
     "eligible leaders": strand_partition,
     "file": lambda r: r.change.file.write_bytes(b""),
     "free name": lambda r: r.admin.put("orders", ((1,),)),
-    "group": lambda r: r.groups.members.update(billing=[MEMBER]),
+    "group": lambda r: r.groups.members.update({max(r.groups.offsets): [MEMBER]}),
     "group offsets": lambda r: r.groups.offsets["billing"].update({("orders", 0): 9}),
     "hanging producer": lambda r: r.patch.setattr(r.fake(ApiKey.DESCRIBE_PRODUCERS), "coordinator_epoch", 5),
     "in-sync replicas": lambda r: r.set_partition(leader=3, isr=(3,)),
@@ -214,7 +222,7 @@ def test_only_a_violated_precondition_refuses_a_reviewed_plan(name, age, tmp_pat
         await review.confirm()
         assert [phase for phase, _ in phases(review.paths)] == ["intent", "result"]
         facts = {each.name for each in review.plan._preconditions}
-        assert bool(facts) != (name in WITHOUT_PRECONDITIONS)
+        assert len(facts) == COUNTS.get(name, 1) - ((name, age) == ("alter-config", "old"))
         for fact in sorted(facts - GUARDED_BY_KAFKA.get((name, release), set())):
             with monkeypatch.context() as patch:
                 await expect_refusal(Review(name, release, tmp_path / fact, patch), fact)

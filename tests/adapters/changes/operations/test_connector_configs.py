@@ -113,7 +113,7 @@ async def test_connector_edit_is_refused_if_someone_else_changed_the_config_afte
     worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
     plan = await operator.plan(EditConnector(worker, "to-s3", {"topics": Secret("a")}))
     stub.connectors["to-s3"]["info"]["config"]["topics"] = "theirs"
-    with pytest.raises(RequestError, match="someone else has modified it"):
+    with pytest.raises(RequestError, match="configuration changed"):
         await operator.apply(plan, typed=plan.confirmation.expected)
     assert stub.changes == []
 

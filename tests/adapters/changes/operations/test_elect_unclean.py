@@ -228,7 +228,7 @@ async def test_unclean_election_is_refused_if_the_state_of_the_replicas_changed_
     cluster = with_offline_orders(admin)
     plan = await operator_of().plan(SEEN)
     event(admin, cluster)
-    with pytest.raises(GuardError, match="The plan is out of date"):
+    with pytest.raises(GuardError, match="since the plan was made"):
         await operator_of().apply(plan, typed="orders")
     assert admin.link.changes == []
     assert phases(paths)[-1][0] == "refused"

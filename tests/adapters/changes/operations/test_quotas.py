@@ -210,7 +210,7 @@ async def test_quota_change_is_refused_if_the_quotas_changed_after_planning(
 ) -> None:
     plan = await operator.plan(DeleteQuota(OF_ALICE))
     quotas.quotas[ALICE] = {PRODUCER: 7e6}
-    with pytest.raises(RequestError, match="Review them and try again"):
+    with pytest.raises(RequestError, match="quotas changed"):
         await operator.apply(plan, typed="alice")
     assert quotas.quotas[ALICE] == {PRODUCER: 7e6}
 

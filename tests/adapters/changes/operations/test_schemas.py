@@ -136,7 +136,7 @@ async def test_subject_deletion_is_refused_if_a_version_was_added_after_planning
     server.add("orders-value", '"string"')
     server.changes.clear()
     with pytest.raises(
-        RequestError, match="orders-value was not deleted: it has been modified since the plan was made"
+        RequestError, match="orders-value was not deleted: its versions changed since the plan was made"
     ):
         await operator.apply(plan, typed="orders-value")
     assert server.changes == []
@@ -240,7 +240,7 @@ async def test_compatibility_change_is_refused_if_someone_else_changed_the_level
 ) -> None:
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "NONE"))
     server.rules["orders-value"] = "FULL"
-    with pytest.raises(RequestError, match="it has been modified since the plan was made"):
+    with pytest.raises(RequestError, match="level changed since the plan was made"):
         await operator.apply(plan, typed="yes")
     assert server.rules["orders-value"] == "FULL"
 
@@ -327,7 +327,7 @@ async def test_reference_blocks_a_deletion_unless_it_is_deleted_too(
 async def test_deletion_is_refused_if_a_version_disappeared_after_planning(registry, operator) -> None:
     plan = await operator.plan(DeleteSchema(registry, "orders-value"))
     registry.delete("orders-value", 3)
-    with pytest.raises(RequestError, match="modified"):
+    with pytest.raises(RequestError, match="versions changed"):
         await operator.apply(plan, typed="orders-value")
 
 

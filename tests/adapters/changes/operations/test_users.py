@@ -170,7 +170,7 @@ async def test_scram_user_change_is_refused_if_credentials_changed_after_plannin
 ) -> None:
     plan = await operator.plan(change)
     users.users[change.user] = {"SCRAM-SHA-512": (4096, OLD)}
-    with pytest.raises(RequestError, match="credentials have changed since the plan was made"):
+    with pytest.raises(RequestError, match="credentials changed since the plan was made"):
         await operator.apply(plan, typed=plan.confirmation.expected)
     assert users.admin.link.changes == []
 

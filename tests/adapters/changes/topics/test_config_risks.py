@@ -53,7 +53,8 @@ async def test_plan_warns_if_a_high_risk_config_is_set_to_a_dangerous_value_or_d
         AlterConfig(owner, deletes=(key,)),
         AlterConfig(owner, {key: harmless}),
     )
-    assert [len((await operator_of().plan(change)).warnings) for change in changes] == [1, 1, 0]
+    plans = [await operator_of().plan(change) for change in changes]
+    assert [sum(not text.startswith("orders") for text in plan.warnings) for plan in plans] == [1, 1, 0]
 
 
 @pytest.mark.parametrize("topics", [["orders"], ["others", "orders"]])

@@ -203,15 +203,15 @@ def test_an_empty_probe_is_not_damage(slow_fetch: int, monkeypatch) -> None:
 
 
 class ColdCluster(LogCluster):
-    """A server that overrides fields of its Fetch responses for the first three seconds."""
+    """A server that overrides fields of its Fetch responses for a while."""
 
-    def __init__(self, fields: dict[str, object]) -> None:
+    def __init__(self, fields: dict[str, object], cold_s: float) -> None:
         super().__init__()
-        self._fields, self._ready_at = fields, None
+        self._fields, self._cold_s, self._ready_at = fields, cold_s, None
 
     def _read(self, broker, name, wanted, request):
         now = asyncio.get_running_loop().time()
-        self._ready_at = self._ready_at or now + 3
+        self._ready_at = self._ready_at or now + self._cold_s
         part = super()._read(broker, name, replace(wanted, partition_max_bytes=1), request)
         return part if now >= self._ready_at else {**part, **self._fields}
 
@@ -224,7 +224,7 @@ NO_WATERMARK = {"high_watermark": -1, "last_stable_offset": -1}
 def test_a_response_without_records_or_a_watermark_does_not_end_the_log(
     fields, name: str, monkeypatch
 ) -> None:
-    cluster = ColdCluster(fields)
+    cluster = ColdCluster(fields, 0.5 if "high_watermark" in fields else 3)
     (log,) = cluster.create(TOPIC)
     for _ in range(3):
         append(log, 10)

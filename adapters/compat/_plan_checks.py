@@ -1,0 +1,22 @@
+"""Released checks of plans, which preconditions have replaced."""
+
+from __future__ import annotations
+
+from ktui.adapters.changes.groups.readers import read_topic_use
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common._request_errors import PreconditionError
+from ktui.adapters.common.errors import RequestError
+
+
+async def read_consumer_warnings(context: PlanContext, topic: TopicDescription) -> tuple[str, ...]:
+    """Return the warnings about a topic's users before it is deleted."""
+    return (await read_topic_use(context, topic))[0]
+
+
+def subject_modified_error(subject: str, undone: str) -> RequestError:
+    """Return the error for a subject that was modified after the plan was made."""
+    text = (
+        f"{subject} was not {undone}: it has been modified since the plan was made. Review it and try again."
+    )
+    return PreconditionError("CHANGED_MEANWHILE", text)
