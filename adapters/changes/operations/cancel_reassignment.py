@@ -317,9 +317,5 @@ def _throttle_warnings(involved: Collection[int], throttles: ThrottleStatus | Un
 def _plan_lines(moves: Mapping[TopicPartition, Reassignment]) -> Iterator[str]:
     """Yield a line per partition with the brokers that it stops copying to and those that it stays on."""
     for (topic, index), move in moves.items():
-        staying = tuple(broker for broker in move.replicas if broker not in move.adding)
-        yield f"{topic}-{index}   stops copying to {_format_ids(move.adding)}   stays on {_format_ids(staying)}"
-
-
-def _format_ids(brokers: Replicas) -> str:
-    return ids(brokers) or "none"
+        staying = ids(tuple(broker for broker in move.replicas if broker not in move.adding))
+        yield f"{topic}-{index}   stops copying to {ids(move.adding) or 'none'}   stays on {staying or 'none'}"

@@ -6,7 +6,7 @@ import hashlib
 import json
 import shutil
 import sys
-from collections import defaultdict
+from collections import Counter, defaultdict
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -22,6 +22,7 @@ from tests.tools.mutation.verdict import catching_test
 REQUIRED: Final = "not thorough and not matrix and not bench and not integration"
 DECLARATION_TESTS: Final = ("tests/adapters/changes/test_registry.py", "tests/test_old_names.py")
 """Tests that inspect classes and constants without running their code, which leaves no trace."""
+CLOSEST_FILES, CLOSEST_TESTS = 3, 60
 SLOWDOWN: Final = 10
 """How many times longer than in its trace a test may take before it counts as hanging."""
 PASSED: Final = (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED)
@@ -82,7 +83,10 @@ class Workspace:
                 own.append(test)
             elif lines.intersection(run.get(mutant.path, ())):
                 (near if test.startswith(f"tests/adapters/{path.parts[1]}/") else far).append(test)
-        return [own, declarations, near, far]
+        files = Counter(test.partition("::")[0] for test in near)
+        closest = tuple(file for file, _ in files.most_common(CLOSEST_FILES))
+        nearest = [test for test in near if test.startswith(closest)][:CLOSEST_TESTS]
+        return [own, declarations, nearest, [test for test in near if test not in nearest], far]
 
     def _run_mutated(self, mutant: Mutant, tests: list[str]) -> list[str]:
         file = self._copy / mutant.path
