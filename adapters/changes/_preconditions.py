@@ -12,7 +12,6 @@ from typing import Any, Generic, TypeVar
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.guard import GuardRefusal
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
-from ktui.adapters.changes.topic_checks import check_topic_unchanged
 from ktui.adapters.common._request_errors import PreconditionError
 from ktui.frozen import frozen
 
@@ -58,11 +57,6 @@ def unchanged(name: str, seen: T, read: Read[T], not_done: str) -> Precondition[
             raise PreconditionError("CHANGED_MEANWHILE", text)
 
     return Precondition(name, seen, read, check)
-
-
-def same_topic(name: str, topic_id: bytes | None) -> Precondition[object]:
-    """Require that a topic was neither deleted nor recreated."""
-    return Precondition("topic", topic_id, lambda admin: check_topic_unchanged(admin, name, topic_id))
 
 
 async def verify_all(admin: AdminClient, preconditions: Preconditions) -> None:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import field
 from enum import StrEnum
 from pathlib import Path
-from typing import TYPE_CHECKING
 
+from ktui.adapters.changes._preconditions import Preconditions
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation
 from ktui.adapters.changes.guard import GuardRefusal
 from ktui.adapters.changes.topics.definition import TopicDefinition
@@ -14,9 +14,6 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.placement.model import DEFAULT_LIMIT, BrokerUsage, Concentration
 from ktui.frozen import frozen
-
-if TYPE_CHECKING:
-    from ktui.adapters.changes._preconditions import Preconditions
 
 
 @frozen

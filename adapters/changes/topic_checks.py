@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.adapters.changes._preconditions import Precondition
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client._confirmation.topics import undisputed
@@ -60,6 +61,11 @@ async def check_topic_unchanged(
             raise (
                 topic_recreated_error(name, topic_id, others[0]) if others else _brokers_disagree_error(name)
             )
+
+
+def same_topic(name: str, topic_id: bytes | None) -> Precondition[object]:
+    """Require that a topic was neither deleted nor recreated."""
+    return Precondition("topic", topic_id, lambda admin: check_topic_unchanged(admin, name, topic_id))
 
 
 def _topic_missing_error(name: str, doubt: Doubt | None = None) -> RequestError:

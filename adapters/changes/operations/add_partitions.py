@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from ktui.adapters.changes._preconditions import Preconditions, same_topic
+from ktui.adapters.changes._preconditions import Preconditions
 from ktui.adapters.changes._user_warnings import read_partition_warnings
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
@@ -24,7 +24,7 @@ from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContex
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.reassignments._moving_topic import is_known_to_move
 from ktui.adapters.changes.refusals import refusal_error
-from ktui.adapters.changes.topic_checks import require_topic
+from ktui.adapters.changes.topic_checks import require_topic, same_topic
 from ktui.adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
 from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,

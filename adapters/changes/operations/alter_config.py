@@ -9,8 +9,9 @@ from dataclasses import field, replace
 from decimal import Decimal
 from functools import partial
 
+from ktui.adapters.changes._inheritors import inheritor_warnings
 from ktui.adapters.changes._outdated_plans import outdated_plan_error
-from ktui.adapters.changes._preconditions import Precondition, Preconditions, safeguard, same_topic
+from ktui.adapters.changes._preconditions import Precondition, Preconditions, safeguard
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     PROMPTED_YES,
@@ -38,9 +39,8 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_t
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS
 from ktui.adapters.changes.refusals import broker_message_suffix, refusal_error
-from ktui.adapters.changes.topic_checks import require_topic
+from ktui.adapters.changes.topic_checks import require_topic, same_topic
 from ktui.adapters.changes.topics._config_warnings import format_risks
-from ktui.adapters.changes.topics._inheritors import inheritor_warnings
 from ktui.adapters.changes.topics.config_risks import REMOTE_STORAGE, ConfigWarning, config_warnings
 from ktui.adapters.changes.topics.configs import (
     ALL_BROKERS,

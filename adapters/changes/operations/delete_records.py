@@ -8,7 +8,7 @@ from datetime import UTC, tzinfo
 from typing import Final
 
 from ktui.adapters.changes._offsets_at_time import require_offsets_at_time
-from ktui.adapters.changes._preconditions import Precondition, Preconditions, same_topic
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
@@ -25,7 +25,7 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_t
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.refusals import refusal_error
-from ktui.adapters.changes.topic_checks import require_topic
+from ktui.adapters.changes.topic_checks import require_topic, same_topic
 from ktui.adapters.changes.topics._settings import read_settings
 from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,

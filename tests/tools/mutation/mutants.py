@@ -23,7 +23,7 @@ TARGETS: Final = {
         " changes/operations/elect_unclean.py changes/operations/abort_transaction.py"
         " changes/operations/reset_offsets.py changes/operations/cancel_reassignment.py"
         " changes/_offsets_at_time.py changes/groups/offsets_operation.py"
-        " changes/operations/alter_config*.py changes/elections/_config_effects.py changes/topics/_inheritors.py"
+        " changes/operations/alter_config*.py changes/elections/_config_effects.py changes/_inheritors.py"
         " changes/operations/reassign.py changes/operations/balance.py changes/reassignments/fewer_replicas.py"
         " changes/reassignments/current_replicas.py changes/operations/restore_*.py changes/restores/target.py"
         " changes/operations/unregister_broker.py changes/operations/_remove_voter.py changes/_quorum/voter_*.py"
