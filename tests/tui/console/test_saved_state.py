@@ -15,10 +15,13 @@ from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.console._saved import store
+from ktui.tui.console._saved.fingerprint import Fingerprint
 from ktui.tui.console._saved.history import MAX_AGE_S, Gap, join_runs, with_history
 from ktui.tui.console._saved.run_file import MAX_GROUPS, Run, decode_run, encode_run
 from ktui.tui.console._saved.store import RunStore
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
+from tests.support import broker_faults
+from tests.tui import builders
 from tests.tui.builders import NOW, small
 from tests.tui.harness import console
 
@@ -242,3 +245,29 @@ def test_saved_state_file_in_format_version_1_round_trips_without_loss(tmp_path)
     assert (group.head.kind, group.head.broker, group.size) == (EventKind.BROKER_LEFT, 2, 5)
     assert (run.sorts["topics"].sort, list(run.commands)) == (("partitions", True), ["brokers"])
     assert json.loads(encode_run(run)) == json.loads(FORMAT_1.read_bytes())
+
+
+async def test_recreated_cluster_with_the_same_id_does_not_inherit_events():
+    old = broker_faults.cluster(replicas=[broker_faults.replica(1)])
+    new = replace(old, quorum=replace(old.quorum, voters=(broker_faults.replica(101, "new"),), observers=()))
+    async with started(snapshot=old, loses_broker=True):
+        pass
+    for snapshot, is_listed in ((new, False), (old, True)):
+        async with started(HOUR, snapshot=snapshot) as running:
+            assert bool(running.app.state.timeline.stories) is is_listed
+
+
+@pytest.mark.parametrize(
+    ("earlier", "is_same"),
+    [
+        (Fingerprint(), True),
+        (Fingerprint(topic_ids=("01" * 16, "ff"), addresses=("other-listener:1",)), True),
+        (Fingerprint(topic_ids=("ff",), directory_ids=("disk-1", "replaced")), True),
+        (Fingerprint(topic_ids=("ff",)), False),
+        (Fingerprint(addresses=("elsewhere:1",)), False),
+        (Fingerprint(metadata_offset=10**12), False),
+    ],
+)
+def test_earlier_run_belongs_to_the_cluster_unless_its_fingerprint_differs(earlier, is_same):
+    snapshot = broker_faults.cluster(builders.topic("orders", id=b"\1" * 16))
+    assert earlier.may_belong_to(snapshot) is is_same

@@ -7,7 +7,9 @@ from concurrent.futures import Future, ThreadPoolExecutor, wait
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, EventGroup, TimelineSnapshot
+from ktui.tui.console._saved.fingerprint import Fingerprint
 from ktui.tui.console._saved.history import join_runs, with_history
 from ktui.tui.console._saved.run_file import Run, Sort, SortChoice
 from ktui.tui.console._saved.store import RunStore
@@ -38,6 +40,7 @@ class ConsoleMemory:
         self._started_at = self._saved_at = 0.0
         self._has_changes = False
         self._live = EMPTY_TIMELINE
+        self._snapshot = ClusterSnapshot()
         self._history: tuple[EventGroup, ...] = ()
         self._joined = (EMPTY_TIMELINE, EMPTY_TIMELINE)
         self._sorts: dict[str, SortChoice] = {}
@@ -46,18 +49,23 @@ class ConsoleMemory:
 
     def follow(self, state: ClusterState) -> None:
         """Note the newest events, and start loading the earlier runs once the cluster is identified."""
-        cluster_id, since = state.snapshot.cluster_id, state.timeline.since
+        snapshot = state.snapshot
+        cluster_id, since = snapshot.cluster_id, state.timeline.since
         if self._root is None or cluster_id is None or since is None:
             return
         if cluster_id != self._cluster_id:
+            if not (snapshot.is_loaded and (snapshot.controller or snapshot.controller_reason)):
+                return  # The fingerprints are compared with the topics and the quorum.
             if self._cluster_id is not None:  # The address now reaches another cluster.
                 self._save(has_ended=True)
                 since, self._sorts, self._commands = max(since, self._clock()), {}, {}
             store = self._store = RunStore(self._root, cluster_id)
             self._cluster_id, self._started_at, self._history = cluster_id, since, ()
-            self._loading = self._worker.submit(_load, store, since)
+            self._loading = self._worker.submit(_load, store, since, snapshot)
         self._has_changes |= state.timeline is not self._live
         self._live = state.timeline
+        if not snapshot.is_unanswered:  # A cluster is often stopped before its console.
+            self._snapshot = snapshot
 
     def poll(self) -> bool:
         """Save the run if that is due, and return whether the earlier runs have just been loaded."""
@@ -98,7 +106,13 @@ class ConsoleMemory:
         self._saved_at, self._has_changes = self._clock(), False
         commands = {text: self._commands[text] for text in self.commands}
         run = Run(
-            self._started_at, self._saved_at, has_ended, self._live.stories, dict(self._sorts), commands
+            self._started_at,
+            self._saved_at,
+            has_ended,
+            self._live.stories,
+            dict(self._sorts),
+            commands,
+            Fingerprint.of(self._snapshot),
         )
         self._saving = self._worker.submit(self._store.save, run)
 
@@ -127,6 +141,6 @@ class ConsoleMemory:
         return self._sorts_to_restore.get(table)
 
 
-def _load(store: RunStore, until: float) -> _Loaded:
+def _load(store: RunStore, until: float, snapshot: ClusterSnapshot) -> _Loaded:
     runs = store.load()
-    return runs, join_runs(runs, until)
+    return runs, join_runs([run for run in runs if run.fingerprint.may_belong_to(snapshot)], until)

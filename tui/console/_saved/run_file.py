@@ -12,6 +12,7 @@ from ktui.adapters.timeline.entries import EntryCause, EntryValue, TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.frozen import frozen
+from ktui.tui.console._saved.fingerprint import NO_FINGERPRINT, Fingerprint
 
 FORMAT: Final = 1
 MAX_GROUPS: Final = 500
@@ -45,6 +46,7 @@ class Run:
     """The sort orders by table, including those of earlier runs."""
     commands: Mapping[str, float] = field(default_factory=dict)
     """The time when each command was last entered, including those of earlier runs."""
+    fingerprint: Fingerprint = NO_FINGERPRINT
 
 
 def encode_run(run: Run) -> bytes:
@@ -56,6 +58,7 @@ def encode_run(run: Run) -> bytes:
         "ended": run.has_ended,
         "sorts": run.sorts,
         "commands": run.commands,
+        **({"fingerprint": run.fingerprint._asdict()} if any(run.fingerprint) else {}),
         "events": list(_encode_groups(reversed(run.groups[-MAX_GROUPS:])))[::-1],
     }
     return json.dumps(document, separators=(",", ":")).encode()
@@ -122,9 +125,17 @@ def decode_run(data: bytes) -> Run:
                 for table, (at, sort) in document["sorts"].items()
             },
             {text: _time(at) for text, at in document["commands"].items() if text.isprintable()},
+            _optional(_decode_fingerprint, document.get("fingerprint")) or NO_FINGERPRINT,
         )
     except (AttributeError, LookupError, OverflowError, RecursionError, TypeError) as error:
         raise ValueError(f"unexpected content: {error!r}") from error
+
+
+def _decode_fingerprint(document: Mapping[str, Any]) -> Fingerprint:
+    topics, directories, addresses = (
+        tuple(map(str, document[key])) for key in ("topic_ids", "directory_ids", "addresses")
+    )
+    return Fingerprint(topics, directories, addresses, int(document["metadata_offset"]))
 
 
 def _decode_group(document: Mapping[str, Any]) -> EventGroup:
