@@ -26,6 +26,7 @@ from ktui.adapters.sandbox.layout import (
     check_new,
     check_spec,
     controller_servers,
+    is_quorum_dynamic,
     kafka_nodes,
     new_id,
     new_state,
@@ -198,6 +199,11 @@ class Sandbox:
             if changes_port and node.role is not Role.BROKER:
                 raise SandboxError(
                     f"{name} cannot change its port, because the other nodes have it in their config"
+                )
+            if list(state.voters) == [node] and is_quorum_dynamic(state):
+                raise SandboxError(
+                    f"{name} has the only copy of the metadata, so it cannot start with an empty disk; use a sandbox "
+                    "with --controllers 3"
                 )
             faults.kill(node)
             port = claim_ports(self._data_dir, 1, keeps=True)[0] if changes_port else node.port

@@ -93,3 +93,5 @@ def test_replacing_the_disk_of_a_sandbox_broker_deletes_its_data_and_changes_its
     assert f"directory.id={after.nodes[0].directory_id}" in (directory / "meta.properties").read_text()
     with pytest.raises(SandboxError, match="cannot change its port"):
         sandbox.replace_disk("controller-101", changes_port=True)
+    with pytest.raises(SandboxError, match="only copy"):
+        sandbox.replace_disk("controller-101")
