@@ -148,7 +148,7 @@ def _leaderless_reason(topic: TopicDescription, live: Collection[int]) -> str:
     shown = ", ".join(map(str, indexes[:10])) + (", …" if len(indexes) > 10 else "")
     holders = {broker for p in topic.partitions if p.index in indexes for broker in p.replicas}
     down = sorted(holders - set(live))
-    cause = f" ({brokers_with_verb(down)} down)" if down else ""
+    cause = f" ({brokers_with_verb(down)} down or not on this listener)" if down else ""
     if len(indexes) == 1:
         return f"partition {shown} has no leader{cause}"
     return f"{len(indexes)} partitions have no leader{cause}: {shown}"

@@ -11,8 +11,9 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import NamedTuple
 
+from ktui.adapters.cluster._misreported_brokers import absent_brokers
 from ktui.adapters.cluster.health import PartitionClass, PartitionHealth, _is_isr_short
-from ktui.adapters.cluster.model import REASSIGNMENTS, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import REASSIGNMENTS, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, Partition, column, partitions
 from ktui.adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
 from ktui.adapters.cluster.problems.stalls import Stalls
@@ -70,7 +71,7 @@ def are_all_ok(snapshot: ClusterSnapshot) -> bool:
 
 def described_partitions(topic: Topic, snapshot: ClusterSnapshot) -> Iterator[Partition]:
     """Yield a topic's partitions, with the replicas on missing brokers offline even if no controller says so."""
-    missing = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING}
+    missing = absent_brokers(snapshot.brokers, snapshot.faults)
     for row in partitions(topic.table):
         if row.offline is None or missing.isdisjoint(row.replicas):
             yield row

@@ -50,6 +50,10 @@ class ClusterModeTracker:
             migration=self._migration,
         )
 
+    def _forget_zookeeper(self) -> None:
+        self._modes.pop(SourceName.ZOOKEEPER, None)
+        self._migration = None
+
     def to_events(self, held: ClusterSnapshot) -> Iterator[ClusterIdentified]:
         """Yield the events that restore this state in another tracker, ending with the source whose mode is in
         effect.

@@ -194,6 +194,10 @@ _CUT_OFF: Final = "current metadata"
 """The `what` of the failure reported when a broker responds with stale metadata. Its `where` is the broker."""
 HUNG: Final = "hung broker"
 """The `what` of the warning that a broker accepts connections but does not respond. Its `where` is the broker."""
+MISSING_LISTENER: Final = "missing listener"
+"""The `what` of the warning that a running broker may lack ktui's listener. It is urgent if that is proven."""
+LEFT_ZOOKEEPER: Final = ("authority", "zookeeper")
+"""The `what` and `where` with which ZooKeeper reports that the brokers have left it. No snapshot contains it."""
 _ZOOKEEPER_ROUTE: Final = "route to ZooKeeper"
 """The `what` of the failure that accompanies `NO_ZOOKEEPER` if nothing else suggests an outage."""
 _ROUTE_UNCHECKED: Final = "ZooKeeper is either down or unreachable from this machine"
@@ -217,6 +221,7 @@ _LISTED_AS_PROBLEMS: Final = (
     _ZOOKEEPER_SERVER,
     _SHARED_ADDRESS,
     HUNG,
+    MISSING_LISTENER,
 )
 """The `what` of the failures that the problem list shows, and that leave no data unread."""
 OWN_CERTIFICATE: Final = "of this client"

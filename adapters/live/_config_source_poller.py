@@ -54,7 +54,8 @@ class ConfigSourcePoller(Poller):
         self._has_names = False
 
     def period_s(self) -> float:
-        return (60.0 if self.state.mode is Mode.KRAFT else 1.0) / self.state.pace
+        # A cluster that has had a reader may only be restarting its last ZooKeeper-mode broker.
+        return (60.0 if self.state.mode is Mode.KRAFT and self._source is None else 1.0) / self.state.pace
 
     def read_from_broker(self) -> str:
         """Read all topic configs again at the user's request, and return a message that says what happens."""
@@ -98,6 +99,7 @@ class ConfigSourcePoller(Poller):
             self._note_age(None)
             await reader.close()
             self._readers.current = None
+            self._settings.refresh_all()  # The displayed configs may be saved values.
             return
         self._end_finished_pass()
         with suppress(AdapterError):

@@ -108,13 +108,14 @@ class ZooKeeperAccess:
         """Return the addresses of the brokers that are registered with a listener for our security protocol.
 
         These are advertised addresses, so `identity` is pinned to the cluster ID stored in ZooKeeper. Raises
-        ConnectError if there is no such broker.
+        ConnectError if there is no such broker, and ConfigError if the cluster has left ZooKeeper.
         """
         from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
 
         found = await look_up_cluster(
             self._ensemble, self._config, security_protocol=self._protocol, timeout_s=self._timeout_s
         )
+        found._require_zookeeper_mode()
         if not found.brokers:
             raise ConnectError(
                 str(self._ensemble),

@@ -267,16 +267,21 @@ class LiveCluster(Generic[Maker]):
         """Return whether ZooKeeper holds the metadata, as far as is known. Once a migration starts, it has at
         most a copy.
         """
-        return self.poll.state.mode in (Mode.ZOOKEEPER, Mode.UNKNOWN)
+        return self._zookeeper_in_use is not None and self.poll.state.mode in (Mode.ZOOKEEPER, Mode.UNKNOWN)
+
+    @property
+    def _zookeeper_in_use(self) -> ZooKeeperSource | None:
+        """Return the ZooKeeper source, unless the brokers have left ZooKeeper."""
+        return None if self.zookeeper is None or self.zookeeper._is_deserted else self.zookeeper
 
     def last_error(self) -> str | None:
         """Return a message that explains why the cluster cannot be read, or None while any source works."""
         error = self.poll.last_error()
         if isinstance(error, WrongClusterError):
             return with_advice(error)
-        if self.zookeeper is None:
+        if (zookeeper := self._zookeeper_in_use) is None:
             return None if error is None else with_advice(error)
-        zookeeper_error = self.zookeeper.last_error()
+        zookeeper_error = zookeeper.last_error()
         if isinstance(error, ZooKeeperConnectError) and (
             zookeeper_error or error.step is ConnectStep.PERMISSION
         ):

@@ -16,6 +16,11 @@ from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.cluster._misreported_brokers import (
+    absent_brokers,
+    brokers_without_listener,
+    possibly_fenced_brokers,
+)
 from ktui.adapters.cluster.model import (
     _CUT_OFF,
     HUNG,
@@ -208,11 +213,14 @@ class OpenCluster:
             self._is_cross_checked = self.poll_state.scope.follows_changes  # The pollers then keep checking.
         refusing = await self._cluster.poll.kind.find_refusing_brokers()
         dead = refusing if refusing and await self._is_metadata_frozen(snapshot) else frozenset()
+        if not dead and not snapshot.is_metadata_frozen and await self._has_broker_left(snapshot, refusing):
+            snapshot = await self._poll_again()  # Its partitions have new leaders by now.
         # Without a quorum, the broker poller marks dead brokers too, and they are then no longer probed above.
         dead |= _missing_brokers(self.newest()) - _missing_brokers(snapshot)
         failed = {fault.broker for fault in snapshot.faults if fault.what == VERSIONS} - dead
         suspects = [broker.id for broker in snapshot.brokers if broker.id in failed]
         silent = await self._cluster.poll.liveness.confirm(suspects) if suspects else {}
+        dead |= possibly_fenced_brokers(snapshot).intersection(silent)
         corrected = _with_probe_results(snapshot, dead, silent)
         if not corrected.topics.health.unjudged:
             return corrected
@@ -220,6 +228,15 @@ class OpenCluster:
         return await self._with_min_isr(
             corrected, [topic.name for topic in corrected.topics if topic.health.unjudged]
         )
+
+    async def _has_broker_left(self, snapshot: ClusterSnapshot, refusing: Collection[int]) -> bool:
+        """Return whether a broker has left since the snapshot, as one that refuses connections may just have."""
+        if refusing:
+            with suppress(TimeoutError):
+                async with network_timeout(GRACE_S, self.pool.network):
+                    await self._cluster.poll.brokers._poll_again()
+        newest = self.newest()
+        return not newest.is_unanswered and not _missing_brokers(newest) <= _missing_brokers(snapshot)
 
     async def _with_leader_candidates(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add the eligible leader replicas of offline partitions, which decide the order in which to start brokers."""
@@ -231,7 +248,12 @@ class OpenCluster:
         """Add the faults that only a comparison of nodes reveals."""
         poll = self._cluster.poll
         await poll._cross_check()
-        return self._with_newest_faults(snapshot, {poller.what for poller in poll._cross_checks})
+        snapshot = self._with_newest_faults(snapshot, {poller.what for poller in poll._cross_checks})
+        if snapshot.reported_topics is None or not brokers_without_listener(snapshot.faults):
+            return snapshot
+        return replace(
+            snapshot, topics=ServedTopics().follow(snapshot.reported_topics, _missing_brokers(snapshot))
+        )
 
     def _with_newest_faults(self, snapshot: ClusterSnapshot, subjects: Container[str]) -> ClusterSnapshot:
         """Return the snapshot with its faults about these subjects brought up to date."""
@@ -339,7 +361,7 @@ class OpenCluster:
         """Return the error if no source is responding, in which case the latest snapshot is stale. Otherwise
         return None.
         """
-        has_zookeeper = self._cluster.zookeeper is not None and self._cluster.last_error() is None
+        has_zookeeper = self._cluster._zookeeper_in_use is not None and self._cluster.last_error() is None
         return None if has_zookeeper else self._cluster.poll.last_error()
 
     @property
@@ -403,7 +425,7 @@ class OpenCluster:
         snapshot = self._publisher.snapshot()
         is_mode_known = snapshot.mode is not Mode.UNKNOWN or self._cluster.poll.state.is_kind_told
         is_loaded = snapshot.is_loaded and snapshot.brokers_loaded and is_mode_known
-        zookeeper = self._cluster.zookeeper
+        zookeeper = self._cluster._zookeeper_in_use
         if self._cluster.poll.state.log.is_pending:
             return False
         if zookeeper is None or zookeeper.last_error() is not None:
@@ -412,7 +434,7 @@ class OpenCluster:
 
     def _has_only_zookeeper(self) -> bool:
         """Return whether ZooKeeper is reachable while the brokers are not."""
-        zookeeper = self._cluster.zookeeper
+        zookeeper = self._cluster._zookeeper_in_use
         return (
             zookeeper is not None
             and zookeeper.last_error() is None
@@ -445,7 +467,7 @@ class OpenCluster:
 
 
 def _missing_brokers(snapshot: ClusterSnapshot) -> frozenset[int]:
-    return frozenset(broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING)
+    return absent_brokers(snapshot.brokers, snapshot.faults)
 
 
 def _with_probe_results(

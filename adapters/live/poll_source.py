@@ -18,6 +18,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live._config_readers import ConfigReaders
 from ktui.adapters.live._config_source_poller import ConfigSourcePoller
 from ktui.adapters.polling._cut_off import CutOffPoller
+from ktui.adapters.polling._missing_listeners import MissingListenerPoller
 from ktui.adapters.polling._shared_addresses import SharedAddressPoller
 from ktui.adapters.polling._stale_views import StaleViewPoller
 from ktui.adapters.polling._topics_first import TopicsFirst
@@ -172,6 +173,7 @@ class PollSource:
         self._cross_checks: list[Poller] = []
         self._zookeeper_witness = ZooKeeperWitnessPoller(self.state, self._snapshot)
         self._add_cross_check(SharedAddressPoller(self.state))
+        self._add_cross_check(MissingListenerPoller(self.state, self._snapshot))
 
     def _hurry_after_stale_view(self) -> None:
         for poller in (self.brokers, self.controller, self.topics):
@@ -195,6 +197,8 @@ class PollSource:
     def _use_config_readers(self, readers: ConfigReaders) -> None:
         """Follow the pool's source of ZooKeeper-mode topic configs. Call this before `run`."""
         self._zookeeper_witness.policy = readers.policy
+        self.controller._read_znode = lambda: readers.get().controller_znode(self.state.any_broker())
+        self.controller._modes_read = self.kind.first_round
         self._config_source = ConfigSourcePoller(self.state, readers, self.settings, self.topics)
         if self.state.scope.follows_changes and self.state.scope.has_health:
             self._pollers.append(self._config_source)
@@ -273,7 +277,7 @@ class PollSource:
         self.state.sink = sink
         if self.state.target.bootstrap_controllers:
             self.state.mode = Mode.KRAFT
-        if self._find_brokers is not None:
+        if self._find_brokers is not None and self.state.heard_at is None:
             self.state.pool.set_bootstrap(await self._find_bootstrap_addresses(self._find_brokers))
         async with asyncio.TaskGroup() as group:
             with self.state.pool._starting():

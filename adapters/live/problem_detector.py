@@ -14,6 +14,7 @@ from ktui.adapters.cluster.model import (
     VERSIONS,
     BrokerState,
     ClusterSnapshot,
+    Mode,
     is_same_except_quorum,
 )
 from ktui.adapters.cluster.problems._catching_up import CatchUpProblems
@@ -26,6 +27,7 @@ from ktui.adapters.cluster.problems.brokers import (
     check_cluster_mismatch,
     check_cluster_unreachable,
     check_down_brokers,
+    check_missing_listeners,
     check_silent_brokers,
     mark_if_starting,
 )
@@ -68,6 +70,7 @@ CLUSTER_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]
     check_silent_brokers,
     check_cluster_mismatch,
     check_down_brokers,
+    check_missing_listeners,
     _check_cut_off_brokers,
     _check_shared_addresses,
     check_log_directories,
@@ -189,6 +192,8 @@ def _unchecked_parts(snapshot: ClusterSnapshot) -> Sequence[str]:
         gaps.append(MIN_ISR)
     if snapshot.controller is None and not snapshot.has_no_controller:
         gaps.append("controller")
+    elif snapshot.mode is Mode.MIGRATING and snapshot.controller is not None and snapshot.quorum is None:
+        gaps.append("quorum")  # `/controller` keeps naming a KRaft controller that has died.
     if _is_zookeeper_suspected(snapshot):
         gaps.append("ZooKeeper")
     if snapshot._has_timed_out:

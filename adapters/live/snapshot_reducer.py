@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final, assert_never
 
+from ktui.adapters.cluster._misreported_brokers import absent_brokers
 from ktui.adapters.cluster._reassigning import AddingReplicas
 from ktui.adapters.cluster.broker_registry import BrokerRegistry, merge_polled_brokers
 from ktui.adapters.cluster.cluster_mode import ClusterModeTracker
@@ -59,6 +60,7 @@ from ktui.adapters.common.ui_priority import ScreenPriority
 
 CONTROLLER_SOURCE_PRIORITY: Final = ("quorum", "zookeeper", "metadata")
 ZOOKEEPER_CONTROLLER_SOURCE_PRIORITY: Final = ("zookeeper", "metadata", "quorum")
+_CANNOT_ASK: Final = (FailureKind.UNSUPPORTED, FailureKind.DENIED)
 
 
 @dataclass(slots=True)
@@ -124,11 +126,7 @@ class SnapshotReducer:
         mode = snapshot.mode
         match event:
             case ClusterIdentified():
-                if self._modes.is_another_cluster(event):
-                    self._reset_for_new_cluster(event.stamp)
-                updated = self._modes.take(snapshot, event)
-                self._observer.identity(event.stamp, snapshot, updated)
-                return updated
+                return self._apply_identity(event, snapshot)
             case TopicsReplaced() | PartitionsChanged():
                 self._apply_topics(event)
             case MovingChanged():
@@ -161,6 +159,17 @@ class SnapshotReducer:
             case _:
                 assert_never(event)
         return snapshot
+
+    def _apply_identity(self, event: ClusterIdentified, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+        if self._modes.is_another_cluster(event):
+            self._reset_for_new_cluster(event.stamp)
+        if event.mode is Mode.KRAFT and self._sources.is_stale(SourceName.ZOOKEEPER, "cluster id"):
+            self._modes._forget_zookeeper()  # It cannot report the end of the migration any more.
+        updated = self._modes.take(snapshot, event)
+        if (snapshot.mode, updated.mode) == (Mode.MIGRATING, Mode.ZOOKEEPER):
+            self._controllers.pop("quorum", None)  # The migration was rolled back.
+        self._observer.identity(event.stamp, snapshot, updated)
+        return updated
 
     def _reset_for_new_cluster(self, stamp: Stamp) -> None:
         """Forget the old cluster's brokers and quorum epoch when another cluster replaces it.
@@ -279,6 +288,8 @@ class SnapshotReducer:
     def _apply_controller(self, event: ControllerChanged, mode: Mode) -> None:
         """Store a report about the active controller, unless it is from an older quorum epoch."""
         origin = event.controller.source if event.controller else _controller_origin(event.stamp.source, mode)
+        if origin == "zookeeper" and event.stamp.source is SourceName.POLL:
+            origin = "quorum"  # A poller reads `/controller` only in place of the quorum.
         previous = self._controllers.get(origin)
         if (
             previous
@@ -321,8 +332,8 @@ class SnapshotReducer:
         if brokers_owner is SourceName.POLL and registered is not None and self._are_all_brokers_down(before):
             registered = tuple(replace(broker, state=BrokerState.MISSING) for broker in registered)
         brokers = self._brokers.update(registered, reported_topics.shares if is_loaded else {}, seen_at)
-        missing = {broker.id for broker in brokers if broker.state is BrokerState.MISSING}
-        topics = self._served.follow(reported_topics, missing)
+        faults = self._sources._current_faults()
+        topics = self._served.follow(reported_topics, absent_brokers(brokers, faults))
         self._problems.follow(topics, seen_at, is_first_look=not before.is_loaded)
         if forgotten := {broker.id for broker in before.brokers}.difference(broker.id for broker in brokers):
             self._observer.brokers_forgotten(forgotten)
@@ -338,9 +349,9 @@ class SnapshotReducer:
             controller_reason=report.reason,
             controller_failure_kind=report.kind,
             has_no_controller=report.is_absent,
-            sources=tuple(sorted({*self._sources.views, *self._sources.registered})),
+            sources=tuple(sorted(self._sources._in_use({*self._sources.views, *self._sources.registered}))),
             sizes=self._sizes.follow(reported_topics),
-            faults=tuple(sorted(self._sources.faults.values(), key=lambda fault: (fault.what, fault.where))),
+            faults=faults,
             problem_since=self._problems.current,
             leader_candidates=self._candidates,
             unclean_elections=self._observer.unclean_elections,
@@ -371,12 +382,14 @@ class SnapshotReducer:
     def _best_controller_report(self, mode: Mode) -> _ControllerReport:
         """Return the most authoritative controller report. A quorum that has not taken over yet ranks last."""
         order = ZOOKEEPER_CONTROLLER_SOURCE_PRIORITY if mode is Mode.ZOOKEEPER else CONTROLLER_SOURCE_PRIORITY
-        for origin in order:
-            report = self._controllers.get(origin)
-            is_stale = origin == "zookeeper" and self._sources.is_stale(SourceName.ZOOKEEPER, "controller")
-            if report is not None and not is_stale:
-                return report
-        return _NO_REPORT
+        reports = dict(self._controllers)
+        if self._sources.is_stale(SourceName.ZOOKEEPER, "controller"):
+            reports.pop("zookeeper", None)
+        if mode is Mode.MIGRATING:
+            reports.pop("metadata", None)
+            if "zookeeper" in reports and reports.get("quorum", _NO_REPORT).kind in _CANNOT_ASK:
+                del reports["quorum"]
+        return next((reports[origin] for origin in order if origin in reports), _NO_REPORT)
 
     def _complete_controller(
         self, controller: Controller, previous: Controller | None, brokers: Sequence[Broker], seen_at: float

@@ -14,7 +14,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.groups.log_offsets import LeaderRanges
 from ktui.adapters.metrics.text import MetricFamily, PageWriter, SampleSubject, format_labels
 
-BROKERS: Final = MetricFamily("kafka_brokers", "Number of brokers that are up.")
+BROKERS: Final = MetricFamily("kafka_brokers", "Number of brokers that Kafka lists as active.")
 BROKER: Final = MetricFamily("kafka_broker_info", "1 for each broker that is up.")
 DISK_SIZE: Final = MetricFamily("ktui_log_directory_size_bytes", "Total bytes on the log directory's volume.")
 DISK_FREE: Final = MetricFamily("ktui_log_directory_free_bytes", "Free bytes on the log directory's volume.")

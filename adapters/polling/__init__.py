@@ -20,8 +20,9 @@ checks for silent, cut-off, stale and wrongly advertised brokers.
 quorum's leader instead, directly from the controllers if they are reachable. Without a response, the controller
 is reported as unknown with a reason, and is never guessed. In ZooKeeper mode, it comes from `/controller` with
 its epoch, or from Metadata. During a migration ZooKeeper takes precedence: a KRaft controller in `/controller`
-makes the mode `migrating`, whatever the brokers report. While the quorum is unhealthy, each controller is
-queried separately (`each_controller.py`).
+makes the mode `migrating`, whatever the brokers report. Without access to ZooKeeper, the mode is `migrating` and the
+controller unknown once all brokers have the migration enabled. While the quorum is unhealthy,
+each controller is queried separately (`each_controller.py`).
 
 A one-off command requests all topics before it imports the code that decodes the response (`head_start.py`).
 While the metadata log is followed, brokers are not polled for the data that it holds (`log_coverage.py`).

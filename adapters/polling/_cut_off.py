@@ -15,7 +15,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.api_versions import api_versions
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
 from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, Mode, Quorum, broker_location
-from ktui.adapters.cluster.problems._quorum_replicas import is_fetching
+from ktui.adapters.cluster.problems._quorum_replicas import has_lost_majority, is_fetching, replicas_of
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
@@ -64,6 +64,14 @@ class CutOffPoller(Poller):
         if (quorum := self._quorum) is None or self.state.mode is not Mode.KRAFT:
             return False
         return all(broker == quorum.leader_id or is_fetching(quorum, broker) for broker in self.state.up)
+
+    def is_caught_up(self, broker: int) -> bool:
+        """Return whether a leader with a majority has just seen this follower at the end of the metadata log."""
+        quorum = self._quorum
+        if quorum is None or self.state.mode is not Mode.KRAFT or broker == quorum.leader_id:
+            return False
+        ages = (replica.caught_up_age_s for replica in replicas_of(quorum, broker))
+        return not has_lost_majority(quorum) and any(age is not None and age <= PERIOD_S for age in ages)
 
     async def poll(self) -> None:
         """Test the brokers that do not fetch. This takes `CONFIRM_S` only if one does not reach the leader."""

@@ -66,7 +66,11 @@ class MissedUpdates:
     async def find(self, current: BrokerView, snapshot: ClusterSnapshot) -> set[int]:
         """Return the brokers whose view of a topic differs from the controller's, and does not move."""
         controller, self.authority = current.metadata.header.controller_id, None
-        if self._state.mode is not Mode.ZOOKEEPER or controller is None or controller not in current.brokers:
+        if (
+            self._state._cluster_mode is not Mode.ZOOKEEPER
+            or controller is None
+            or controller not in current.brokers
+        ):
             return set()
         # A broker that has just started is slow to take its first updates, but leads nothing.
         leading = {

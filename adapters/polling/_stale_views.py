@@ -7,7 +7,7 @@ dropped. A ZooKeeper-mode broker can also stay registered and miss the controlle
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from itertools import count
 from typing import Final
 
@@ -24,6 +24,8 @@ from ktui.adapters.polling._missed_updates import MissedUpdates, read_view
 from ktui.adapters.polling.poller import BEAT_S, QUICK_TIMEOUT_S, Poller, PollState
 
 _PERIOD_S: Final = 5.0
+_SETTLE_S: Final = 0.5
+"""The time between the two sightings of a single check. A broker that starts or stops differs only briefly."""
 
 
 class StaleViewPoller(Poller):
@@ -76,13 +78,13 @@ class StaleViewPoller(Poller):
         async with self._is_following:
             rejoined = self._rejoined_brokers()
             dropped, uninformed = await asyncio.gather(
-                self._find_dropped(confirmation, confirmation.view),
+                self._find_dropped(confirmation, confirmation.view, is_routine=is_routine),
                 self._missed_updates.find(confirmation.view, self._snapshot()),
             )
             authority = self._missed_updates.authority if uninformed else None
             if authority is not None and authority.brokers != confirmation.view.brokers:
                 # Stale brokers have outvoted the controller.
-                dropped = await self._find_dropped(confirmation, authority)
+                dropped = await self._find_dropped(confirmation, authority, is_routine=is_routine)
             suspects = {*self._inactive_brokers(), *self.state.silent}
             report_hung_brokers(self.state, suspects, confirmation.view.brokers.values())
             has_news, self.uninformed = not uninformed <= self._stale, uninformed
@@ -115,15 +117,38 @@ class StaleViewPoller(Poller):
     def _inactive_brokers(self) -> list[int]:
         return [broker.id for broker in self._snapshot().brokers if broker.state is not BrokerState.UP]
 
-    async def _find_dropped(self, confirmation: Confirmation, current: BrokerView) -> set[int]:
+    async def _find_dropped(
+        self, confirmation: Confirmation, current: BrokerView, *, is_routine: bool
+    ) -> set[int]:
         """Return the brokers that list themselves as active, although the current metadata omits them."""
         pool, compared = self.state.pool, (confirmation.view, *confirmation.stale)
         addresses: set[Address] = {at for view in compared for at in view.brokers.values()}
         known = [pool.address_of(each) for each in {*self._inactive_brokers(), *self.state.brokers}]
         addresses.update(filter(None, known), self.state.target.bootstrap_servers if None in known else ())
-        unlisted = addresses.difference(current.brokers.values())
-        views = filter(None, await asyncio.gather(*(read_view(pool, address) for address in unlisted)))
-        return {view.broker for view in views if view.broker is not None and _is_behind(view, current)}
+        behind = await self._read_behind(addresses.difference(current.brokers.values()), current)
+        if behind and not is_routine:
+            await asyncio.sleep(_SETTLE_S)
+            behind = await self._read_behind(behind.values(), current)
+        # A broker that has returned since `current` was read looks the same, so the reference must be the later read.
+        listed = await self._listed_now(current) if behind else ()
+        return {
+            broker for broker in behind if broker not in listed and not self._cut_off.is_caught_up(broker)
+        }
+
+    async def _read_behind(self, addresses: Collection[Address], current: BrokerView) -> dict[int, Address]:
+        views = await asyncio.gather(*(read_view(self.state.pool, address) for address in addresses))
+        return {
+            view.broker: address
+            for address, view in zip(addresses, views, strict=True)
+            if view is not None and view.broker is not None and _is_behind(view, current)
+        }
+
+    async def _listed_now(self, current: BrokerView) -> Collection[int]:
+        """Ask a view's sender for the active brokers again, or else another broker that it lists."""
+        for broker in sorted(current.brokers, key=lambda each: each != current.broker)[:2]:
+            if (view := await read_view(self.state.pool, current.brokers[broker])) is not None:
+                return view.brokers.keys()
+        return current.brokers.keys()
 
 
 def _is_behind(view: BrokerView, current: BrokerView) -> bool:

@@ -20,6 +20,7 @@ from ktui.adapters.client.requests.describe_cluster import (
     describe_cluster,
 )
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
+from ktui.adapters.cluster._misreported_brokers import possibly_fenced_brokers
 from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified
 from ktui.adapters.cluster.model import (
     DISCOVERED_ZOOKEEPER,
@@ -126,7 +127,7 @@ class BrokersPoller(Poller):
         self.state.cluster_id = response.cluster_id
         was_unreachable, known = self.last_error is not None, self.state.brokers
         if was_unreachable:
-            self.state.silent = {}  # While no broker was reachable, a broker's silence proved nothing.
+            await self._recheck_silent()
         self.last_error = None
         self.state.clear_faults_except(self.what, ())
         self.state.pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.brokers})
@@ -147,19 +148,27 @@ class BrokersPoller(Poller):
         if before != (self._responding, self._dead):
             self._report_brokers(response)
 
+    async def _recheck_silent(self) -> None:
+        """Clear the brokers that respond again, so that they do not seem to outlast a failure of ktui's network."""
+        silent = list(self.state.silent)
+        responds = dict(zip(silent, await asyncio.gather(*map(self._is_responding, silent)), strict=True))
+        self.state.silent = {each: at for each, at in self.state.silent.items() if not responds.get(each)}
+
     async def _find_dead(self, active: Collection[int]) -> Mapping[int, float]:
         """Return the brokers that refused a connection without a quorum or ZooKeeper, and have not responded since.
 
         With combined nodes, a dead broker is the usual cause of a lost quorum. After the quorum is back, a dead
         broker stays listed until its session expires, so probing continues. A broker that is still listed after
-        that is alive, and only unreachable from this machine.
+        that is alive, and only unreachable from this machine. During a migration, fenced brokers stay listed too.
         """
-        has_no_quorum = self._may_be_frozen()
+        has_no_quorum, fenced = self._may_be_frozen(), possibly_fenced_brokers(self._snapshot())
         if has_no_quorum:
             self._no_quorum_at = time.monotonic()
         elif time.monotonic() - self._no_quorum_at > FENCED_WITHIN_S:
-            return {}
-        suspects = [broker for broker in active if has_no_quorum or broker in self._dead]
+            alive = {each: at for each, at in self._dead.items() if each in active and each not in fenced}
+            self.state.silent = {**alive, **self.state.silent}
+            self._dead = {each: at for each, at in self._dead.items() if each in fenced}
+        suspects = [broker for broker in active if has_no_quorum or broker in self._dead or broker in fenced]
         errors = await asyncio.gather(*map(self._probe, suspects))
         if has_no_quorum and None not in errors:
             return self._dead  # the advertised addresses may be unreachable from here
@@ -169,6 +178,8 @@ class BrokersPoller(Poller):
                 dead.pop(broker, None)
             elif isinstance(error, ConnectError) and error.is_refused:
                 dead.setdefault(broker, time.time())
+            elif broker in fenced and broker in self.state.silent:
+                dead.setdefault(broker, self.state.silent[broker])
         return dead
 
     def _may_be_frozen(self) -> bool:

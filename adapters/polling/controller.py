@@ -9,11 +9,11 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from enum import Enum, auto
 from math import inf
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.timeouts import network_timeout
@@ -23,7 +23,7 @@ from ktui.adapters.client.requests.describe_quorum import QuorumResponse, descri
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
 from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
 from ktui.adapters.cluster.compatible import NO_MODE_REPORTED
-from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, QuorumObserved
+from ktui.adapters.cluster.events import ClusterEvent, ClusterIdentified, ControllerChanged, QuorumObserved
 from ktui.adapters.cluster.model import Controller, Mode
 from ktui.adapters.cluster.problems._quorum_replicas import has_lost_majority
 from ktui.adapters.common.addresses import Address
@@ -40,6 +40,9 @@ from ktui.adapters.polling._controller_roles import ControllerRolesPoller
 from ktui.adapters.polling.configured_controllers import fetch_configured_controllers
 from ktui.adapters.polling.mismatches import RECHECK_PERIOD_S
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+
+if TYPE_CHECKING:
+    from ktui.adapters.zookeeper.decode import ControllerNode
 
 PERIOD_S: Final = 1.0
 SEARCH_PERIOD_S: Final = 0.25
@@ -65,7 +68,9 @@ _PERMANENT_ERRORS: Final = (AuthorizationError, NotSupportedError)
 _ADDRESS_FAULT: Final = "controller address"
 NO_LEADER: Final = "no quorum leader"
 NO_NODE_RESPONDING: Final = "no broker or controller is responding"
+_NO_CONTROLLER_RESPONDING: Final = "the KRaft controllers are down or unreachable"
 _CANNOT_AUTHENTICATE: Final = "ktui cannot authenticate"
+_HIDDEN_BY_MIGRATION: Final = "brokers do not report it during a migration; pass -z or --bootstrap-controller"
 QuorumTarget = int | Address
 """A node to send DescribeQuorum to: a broker ID or a controller's address."""
 
@@ -120,6 +125,8 @@ class ControllerPoller(Poller):
         self._errors: dict[QuorumTarget, AdapterError] = {}
         self._rounds = 0
         self._direct_tried_at: dict[Address, float] = {}
+        self._read_znode: Callable[[], Awaitable[ControllerNode | None]] | None = None
+        self._modes_read: asyncio.Event | None = None
 
     def period_s(self) -> float:
         is_searching = self.state.mode is Mode.KRAFT and self._preferred_node is None
@@ -139,29 +146,76 @@ class ControllerPoller(Poller):
     async def poll(self) -> None:
         """Query and report the active controller in the way that suits the cluster's mode."""
         await self.state.is_oriented.wait()
+        if self.state._is_migration_enabled and self._modes_read is not None:
+            await self._modes_read.wait()  # The first broker's mode need not be that of the others.
         if not self.first_round.is_set():
             self._responded_at = time.monotonic()
         if self.state.mode is Mode.UNKNOWN:
             self._emit_without_refresh(
                 ControllerChanged(self.state.stamp(), None, NO_MODE_REPORTED, kind=FailureKind.UNSUPPORTED)
             )
-        elif self.state.mode is Mode.ZOOKEEPER and not self.state.target.bootstrap_controllers:
-            await self._poll_metadata()
+        elif self.state.mode is Mode.ZOOKEEPER:
+            await self._poll_with_zookeeper_brokers()
         else:
+            self.state.is_controller_told.set()
+            self.forget()
             await self._poll_quorum()
+
+    async def _poll_with_zookeeper_brokers(self) -> None:
+        """Report the controller while no broker runs in KRaft mode, and so none can forward DescribeQuorum."""
+        state = self.state
+        try:
+            claim = await self._read_claim()
+            await self._poll_metadata()
+        except AdapterError:
+            if not state.target.bootstrap_controllers:  # These respond without any broker.
+                raise
+        if state.target.bootstrap_controllers:
+            await self._poll_quorum()
+            return
+        self._forget_quorum()
+        if state._cluster_mode is Mode.MIGRATING:
+            # With -z, the ZooKeeper source reports the same controller, along with its epoch.
+            if claim is None or state.target.zookeeper is not None:
+                event = ControllerChanged(
+                    state.stamp(), None, _HIDDEN_BY_MIGRATION, kind=FailureKind.UNSUPPORTED
+                )
+            else:
+                event = ControllerChanged(state.stamp(), Controller(claim.broker_id, None, "zookeeper"))
+            self._emit_without_refresh(event)
+
+    async def _read_claim(self) -> ControllerNode | None:
+        """Read `/controller` if a KRaft controller may have taken over, and report the resulting mode."""
+        state, claim = self.state, None
+        if state._is_migration_enabled and self._read_znode is not None:
+            claim = await self._read_znode()
+        before, state._is_claimed_by_kraft = state._cluster_mode, None if claim is None else claim.is_kraft
+        if state._cluster_mode is not before:
+            state.sink([ClusterIdentified(state.stamp(), None, state._cluster_mode)])
+        return claim
+
+    def _forget_quorum(self) -> None:
+        """Withdraw the quorum once the last KRaft broker is gone. After a rollback, its epochs start again."""
+        if self._last is not None:
+            self._cancel_pending()
+            self._last = self._preferred_node = None
+            self.state.sink([QuorumObserved(self.state.stamp(), None)])
 
     async def _poll_metadata(self) -> None:
         """Read the controller ID from a Metadata response, and report it if the response changed."""
         raw = await fetch_metadata(self.state.any_broker(), [])
-        if raw == self._last_metadata:
+        is_random = self.state._cluster_mode is Mode.MIGRATING  # Brokers never name a KRaft controller.
+        if raw == self._last_metadata and not is_random:
             self.state.emit()
             return
-        self._last_metadata = raw
+        self._last_metadata = None if is_random else raw
         controller_id = (await run_steps(MetadataDecoder().decode_named(raw))).header.controller_id
         self.state.controller_id = controller_id
         self.state.is_controller_told.set()
         stamp = self.state.stamp()
-        if controller_id is None:
+        if is_random:
+            self.state.emit()
+        elif controller_id is None:
             self._emit_from_broker(
                 ControllerChanged(stamp, None, "no controller: the brokers report none", is_absent=True)
             )
@@ -235,6 +289,8 @@ class ControllerPoller(Poller):
                 self._errors[node] = error
             else:
                 break
+        for broker in self.state._zookeeper_brokers:
+            self._errors.pop(broker, None)  # Its refusal says nothing about the other nodes.
         if self._preferred_node is None and self._pending:
             await self._look_up_controllers()
         if self._preferred_node is None and (
@@ -309,7 +365,7 @@ class ControllerPoller(Poller):
             address for address in self.state.target.bootstrap_controllers if address not in self.foreign
         ]
         controllers = [*named, *self._endpoints.values(), *self._configured]
-        up = self.state.up
+        up = [broker for broker in self.state.up if broker not in self.state._zookeeper_brokers]
         if not (self._rounds or self.state.scope.follows_changes) and self.state.pool._pipelines_reads:
             # The other brokers are still connecting, and cancelling their requests would close those connections.
             up = self.state.nearest_first(up)[:1]
@@ -439,7 +495,8 @@ class ControllerPoller(Poller):
         if cause is _UnknownCause.NO_RESPONSE:
             self._last = None  # The cluster may come back recreated, with epochs starting at 1.
         event = self._leaderless_event() if is_absent else ControllerChanged(stamp, None, reason, kind=kind)
-        self._emit_without_refresh(event, QuorumObserved(stamp, None))
+        is_in_control = self.state._cluster_mode is not Mode.ZOOKEEPER
+        self._emit_without_refresh(*([event] if is_in_control else []), QuorumObserved(stamp, None))
 
     def _leaderless_event(self) -> ControllerChanged:
         """Return the event for a quorum without a leader, which is electing one unless its majority is gone."""
@@ -482,7 +539,8 @@ class ControllerPoller(Poller):
             return _UnknownCause.NO_ACCESS, FailureKind.OTHER, _CANNOT_AUTHENTICATE
         if (reached or self._pending) and not self._is_cut_off():
             return _UnknownCause.NO_LEADER, FailureKind.OTHER, NO_LEADER
-        return _UnknownCause.NO_RESPONSE, FailureKind.OTHER, NO_NODE_RESPONDING
+        reason = _NO_CONTROLLER_RESPONDING if self.state._zookeeper_brokers else NO_NODE_RESPONDING
+        return _UnknownCause.NO_RESPONSE, FailureKind.OTHER, reason
 
     def _is_cut_off(self) -> bool:
         """Return whether nothing responds at all, so that unanswered requests say nothing about the quorum."""

@@ -17,7 +17,7 @@ from ktui.adapters.client.requests.describe_cluster import controllers_by_id
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.client.requests.metadata_log import known_leader
 from ktui.adapters.cluster.events import ControllersAsked
-from ktui.adapters.cluster.model import ControllerProbe, Quorum
+from ktui.adapters.cluster.model import ControllerProbe, Mode, Quorum
 from ktui.adapters.cluster.problems._quorum_replicas import is_fetching, replaced_voters
 from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers, quorum_majority
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
@@ -107,6 +107,10 @@ class EachControllerPoller(Poller):
     async def poll(self) -> None:
         """Wait until the quorum is unhealthy, then query all controllers and report the results if they changed."""
         await self._is_needed.wait()
+        if self.state.mode is Mode.ZOOKEEPER and not self.state.target.bootstrap_controllers:
+            self.is_troubled = (
+                False  # The last KRaft broker has been rolled back, so no leader will report again.
+            )
         if not self.is_troubled:
             self._is_needed.clear()
         if None in self._voters.values() or not self._voters:

@@ -49,7 +49,9 @@ class LivenessPoller(Poller):
         if routine and self.state.may_rest and not self._failing_since:
             await self._probe_unless_heard(routine[0])
         else:
-            await asyncio.gather(*map(self._probe, {*self._failing_since, *routine}))
+            await asyncio.gather(
+                *map(self._probe, {*self._failing_since, *self.state.silent, *routine}.intersection(up))
+            )
         self._report({broker: at for broker, at in self.state.silent.items() if broker in self.state.up})
 
     async def confirm(self, suspects: Collection[int]) -> Mapping[int, float]:
@@ -68,7 +70,10 @@ class LivenessPoller(Poller):
 
     async def _probe(self, broker: int, timeout_s: float | None = None) -> None:
         since, sent_at = self._failing_since.get(broker), time.time()
-        if not await self._is_silent(broker, timeout_s or QUICK_TIMEOUT_S):
+        is_silent = await self._is_silent(broker, timeout_s or QUICK_TIMEOUT_S)
+        if is_silent is None and broker in self.state.silent:
+            return  # Only a response ends a silence.
+        if not is_silent:
             self._failing_since.pop(broker, None)
             self._report({other: at for other, at in self.state.silent.items() if other != broker})
         elif since is None:
@@ -76,14 +81,16 @@ class LivenessPoller(Poller):
         else:
             self._report({broker: since, **self.state.silent})
 
-    async def _is_silent(self, broker: int, timeout_s: float) -> bool:
-        """Send a probe. A timeout counts only as silence, which excludes latency, logins and ktui's own pauses."""
+    async def _is_silent(self, broker: int, timeout_s: float) -> bool | None:
+        """Send a probe. Return None if it failed because of latency, a login, a tunnel or a pause of ktui."""
         pool = self.state.pool
         try:
             await ping(pool.link(broker, Lane.READ, timeout_s=timeout_s, is_urgent=True))
         except AdapterError as error:
             is_rejected = isinstance(error, ConnectError) and not error.is_silent
-            return is_node_responding(error) is False and (is_rejected or pool.silence_s(broker) > 0)
+            if responds := is_node_responding(error):
+                return False
+            return True if responds is False and (is_rejected or pool.silence_s(broker) > 0) else None
         return False
 
     def _report(self, silent: Mapping[int, float]) -> None:

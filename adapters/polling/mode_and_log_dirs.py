@@ -98,13 +98,13 @@ class ReassignmentsPoller(Poller):
     async def _link_to_controller(self) -> Link:
         """Return a link on which the controller can be queried. Raises NoResponseError if there is no controller.
 
-        KRaft brokers forward the request. In ZooKeeper mode, only the controller itself serves it.
+        Brokers forward the request to a KRaft controller. A ZooKeeper-mode controller must get it directly.
         """
         await self.state.is_oriented.wait()
-        # Named controllers mean a migration, in which ZooKeeper-mode brokers forward the request too.
-        if self.state.mode is not Mode.ZOOKEEPER or self.state.target.bootstrap_controllers:
+        if self.state.mode is Mode.ZOOKEEPER:
+            await self.state.is_controller_told.wait()
+        if self.state.mode is not Mode.ZOOKEEPER or self.state._is_claimed_by_kraft:
             return self.state.any_broker(Lane.FORWARD)
-        await self.state.is_controller_told.wait()
         if self.state.controller_id is None:
             raise NoResponseError("no controller is available")
         return self.state.pool.link(self.state.controller_id, Lane.FORWARD, timeout_s=QUICK_TIMEOUT_S)
@@ -193,6 +193,7 @@ class ModePoller(EachBrokerPoller):
         self._on_releases = on_releases
         self._releases: dict[int, str] = {}
         self._modes: dict[int, Mode] = {}
+        self._is_migrating: dict[int, bool] = {}
         self._refusing: set[int] = set()
         self._first_versions: ApiVersions | None = None
 
@@ -258,7 +259,11 @@ class ModePoller(EachBrokerPoller):
         """Return a broker's API versions, and record whether it refused the connection."""
         link = self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_TIMEOUT_S)
         try:
-            if self.state.scope.follows_changes or self._first_versions is None:
+            if (
+                self.state.scope.follows_changes
+                or self._first_versions is None
+                or self._first_versions.is_migrating
+            ):
                 versions = await api_versions(link)
             else:  # The connection is new, and its handshake has the versions. Features are the same on all brokers.
                 versions = replace(self._first_versions, ranges=await link.versions())
@@ -295,7 +300,11 @@ class ModePoller(EachBrokerPoller):
         """Update and report the cluster's mode and metadata version from one broker's API versions."""
         mode = detect_mode(versions)
         if broker is not None:
-            self._modes[broker] = mode
+            self._modes[broker], self._is_migrating[broker] = mode, versions.is_migrating
+        self.state._zookeeper_brokers = {each for each, own in self._modes.items() if own is Mode.ZOOKEEPER}
+        self.state._is_migration_enabled = versions.is_migrating and all(
+            map(self._is_migrating.get, self._modes)
+        )
         modes = {*self._modes.values(), mode} - {Mode.UNKNOWN}
         mode = Mode.MIGRATING if len(modes) > 1 else next(iter(modes), Mode.UNKNOWN)
         level = versions.finalized_features.get("metadata.version")
@@ -304,7 +313,7 @@ class ModePoller(EachBrokerPoller):
         self.state.metadata_version = text or self.state.metadata_version
         self.state.is_kind_told = True
         self.state.orient()
-        self.state.emit(ClusterIdentified(self.state.stamp(), None, mode, text))
+        self.state.emit(ClusterIdentified(self.state.stamp(), None, self.state._cluster_mode, text))
 
 
 class LogDirsPoller(EachBrokerPoller):

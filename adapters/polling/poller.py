@@ -101,6 +101,12 @@ class PollState:
     """The epoch of the quorum's leader, or 0 while no leader is known."""
     may_zookeeper_work: bool = False
     """Whether ktui's own failure to reach ZooKeeper is no evidence: a broker reaches it, or is yet to be asked."""
+    _zookeeper_brokers: Collection[int] = ()
+    """The brokers that are known to run in ZooKeeper mode."""
+    _is_migration_enabled: bool = False
+    """Whether all brokers would let a KRaft controller take over. They do not report whether one has."""
+    _is_claimed_by_kraft: bool | None = None
+    """Whether a KRaft controller then holds `/controller`, or None if ZooKeeper has not been read."""
 
     def __post_init__(self) -> None:
         gate = gate_of(self.pool)
@@ -109,6 +115,12 @@ class PollState:
             self.allowance = TrafficLimiter(self.target.traffic_bytes_per_s)
         if self.allowance is not None:
             gate.budget = self.allowance._budget
+
+    @property
+    def _cluster_mode(self) -> Mode:
+        """Return the mode of the cluster. `mode` is that of its brokers, which decides the requests they accept."""
+        may_be_claimed = self._is_migration_enabled and self._is_claimed_by_kraft is not False
+        return Mode.MIGRATING if self.mode is Mode.ZOOKEEPER and may_be_claimed else self.mode
 
     @property
     def may_rest(self) -> bool:

@@ -221,6 +221,8 @@ class SuggestedAction(StrEnum):
     """Restore a ZooKeeper-mode broker's network path to ZooKeeper and the controller."""
     FIX_ADDRESS = "fix-address"
     """Give each broker its own address in `advertised.listeners`."""
+    ADD_LISTENER = "add-listener"
+    """Give a broker the listener that ktui uses, or connect through another one."""
 
 
 @method_aliases(colours="affects_health")

@@ -119,7 +119,7 @@ class TimelineFeed(ReducerObserver):
         brokers.
         """
         source = event.stamp.source
-        is_stale = self.held.is_stale(source, "topics")
+        is_stale = self.held.is_stale(source, "topics") and bool(self.held._in_use([source]))
         view = self.held.views.get(source)
         if is_stale is not (source in self._stale) and view is not None and view.is_complete:
             self._stale ^= {source}

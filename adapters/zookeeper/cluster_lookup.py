@@ -10,6 +10,7 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AuthorizationError,
+    ConfigError,
     ConnectStep,
     FailureKind,
     NoResponseError,
@@ -44,6 +45,15 @@ class FoundCluster:
     brokers: tuple[Address, ...]
     """The listeners for the client's security protocol, ordered by broker ID. Empty if no broker is registered."""
     mode: Mode
+    """KRaft if its controller has taken over and no broker is registered. A total outage would then look the same."""
+
+    def _require_zookeeper_mode(self) -> None:
+        """Raise ConfigError if the brokers can no longer be found through ZooKeeper."""
+        if self.mode is Mode.KRAFT:
+            raise ConfigError(
+                "a KRaft controller has taken over, and no broker is registered in ZooKeeper. The brokers have "
+                "migrated to KRaft, or are down. Connect with -b HOST:PORT instead of -z."
+            )
 
 
 async def look_up_cluster(
@@ -125,5 +135,5 @@ async def _read_cluster(session: ZkSession, ensemble: Ensemble, protocol: str) -
     return FoundCluster(
         parse_cluster_id(node.data) if node else None,
         tuple(addresses),
-        Mode.MIGRATING if is_kraft else Mode.ZOOKEEPER,
+        (Mode.MIGRATING if broker_ids else Mode.KRAFT) if is_kraft else Mode.ZOOKEEPER,
     )

@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import Final, TypeAlias
 
 from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified, ControllerChanged, Stamp
-from ktui.adapters.cluster.model import Broker, Controller, Migration, Mode
+from ktui.adapters.cluster.model import LEFT_ZOOKEEPER, Broker, Controller, Migration, Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
 from ktui.adapters.zookeeper.connection.protocol import ZkSession
@@ -144,6 +144,8 @@ class MembersFollower:
                 unreadable[str(broker)] = str(error)
                 current[broker] = previous.get(broker) or BrokerNode(broker, (), None, None, node.czxid)
         self._report.set_fault("broker nodes", summarize_unreadable(unreadable, "broker nodes"))
+        if not current:  # The controller decides whether this is an outage, or the end of a migration.
+            await self._read_part("controller", self._read_controller, session)
         self._update_brokers(current)
         return None
 
@@ -152,6 +154,8 @@ class MembersFollower:
         previous, self._nodes = self._nodes, current
         if current == previous:
             return
+        if not current:
+            self._update_authority_fault()
         self._report.emit(
             BrokersChanged(_broker_change_stamp(previous or {}, current), self._registered_brokers())
         )
@@ -186,6 +190,9 @@ class MembersFollower:
         self._controller_stamp = (node.written_at, node.mzxid) if node else (None, None)
         self._report_controller()
         if previous is not None and previous != self._controller:
+            self._copied = self._advanced_at = (
+                None  # After a rollback, earlier progress is no sign of a migration.
+            )
             self._on_membership_change()
         return None
 
@@ -282,7 +289,7 @@ class MembersFollower:
             "a KRaft controller has taken over and no broker is registered in ZooKeeper, so ZooKeeper's data "
             "may be out of date"
         )
-        self._report.set_fault("authority", reason if self._has_left_zookeeper() else None, blocks=True)
+        self._report.set_fault(LEFT_ZOOKEEPER[0], reason if self._has_left_zookeeper() else None, blocks=True)
 
 
 def _decode_registration(broker: int, node: ZNode) -> BrokerNode:

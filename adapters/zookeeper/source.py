@@ -12,7 +12,7 @@ from typing import Any, Final, NoReturn, Protocol
 
 from ktui.adapters.client.connections.blocking.guard import Registrations
 from ktui.adapters.cluster.events import Gap, SourceName
-from ktui.adapters.cluster.model import NO_ZOOKEEPER, ZOOKEEPER_NOT_RESPONDING
+from ktui.adapters.cluster.model import LEFT_ZOOKEEPER, NO_ZOOKEEPER, ZOOKEEPER_NOT_RESPONDING
 from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import AdapterError, NoResponseError
@@ -138,6 +138,11 @@ class ZooKeeperSource:
     def _is_disconnected(self) -> bool:
         return self._session is not None and self._connection_failure_reason(self._session) is not None
 
+    @property
+    def _is_deserted(self) -> bool:
+        """Whether a KRaft controller has taken over, and no broker is registered any more."""
+        return self._report is not None and self._report.reason(LEFT_ZOOKEEPER[0]) is not None
+
     async def _has_stopped(self) -> bool:
         """Return whether the ensemble has served this process, and now every server refuses connections or hangs."""
         if not self._has_read:
@@ -254,7 +259,7 @@ class ZooKeeperSource:
 
     async def pending_deletions(self) -> Collection[str] | None:
         """Return the topics that are marked for deletion, or None if they cannot be read."""
-        if self._session is None or self.wrong_cluster() is not None:
+        if self._session is None or self._is_deserted or self.wrong_cluster() is not None:
             return None
         try:
             return await self._session.children(DELETE_TOPICS) or []

@@ -80,6 +80,7 @@ class BrokerStates:
         lacks = "a controller" if snapshot.has_no_controller else "ZooKeeper"
         return replace(
             states,
+            up=states.up and states.up | brokers_in(snapshot, NodeCondition.NO_LISTENER),
             candidates=snapshot.leader_candidates,
             silent=brokers_in(snapshot, NodeCondition.NOT_RESPONDING),
             stopping=brokers_in(snapshot, NodeCondition.SHUTTING_DOWN),

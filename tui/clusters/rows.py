@@ -117,7 +117,7 @@ def figures(glance: ClusterSummary) -> Mapping[str, TextRun]:
     if not glance.is_answering:
         unknown = dict.fromkeys(("brokers", "quorum", "partitions", "groups", "rate", "disk"), _UNKNOWN_CELL)
         return {**unknown, "kafka": _version_cell(snapshot)}
-    up = count_brokers_up(snapshot)
+    up = count_brokers_up(snapshot, glance.picture.problems.problems)
     return {
         "brokers": TextRun(
             f"{up}/{len(snapshot.brokers)}", Tone.NORMAL if up == len(snapshot.brokers) else Tone.WARN

@@ -270,6 +270,7 @@ class ConsoleState:
                 title_width=title_width,
             ),
             self.rates,
+            problems=self.problems.problems,
         )
 
     def _age_line(self, response_age_s: float | None, period_s: float) -> Line:

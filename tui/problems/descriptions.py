@@ -227,6 +227,7 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
 }
 _TITLES_BY_ACTION: Final[Mapping[SuggestedAction, Callable[[Problem], str]]] = {
     SuggestedAction.RESTART_BROKER: _broker_title("runs unregistered"),
+    SuggestedAction.ADD_LISTENER: _broker_title("lacks ktui's listener"),
     SuggestedAction.CHECK_QUORUM_ACCESS: _TITLES[ProblemKind.BROKER_CUT_OFF],
     SuggestedAction.CHECK_CONTROLLER_ACCESS: _broker_title("serves stale metadata"),
     SuggestedAction.REPLACE_VOTER: lambda problem: f"{_controller_label(problem)} has a new disk",
@@ -323,6 +324,7 @@ _FIXED_STEPS: Final = {
     SuggestedAction.CHECK_MIRROR: NextStep("check MirrorMaker", "open"),
     SuggestedAction.ADD_BROKERS: NextStep("add brokers or lower the RF"),
     SuggestedAction.CHECK_LISTENERS: NextStep("check advertised.listeners"),
+    SuggestedAction.ADD_LISTENER: NextStep("check advertised.listeners"),
     SuggestedAction.FIX_ADDRESS: NextStep("check advertised.listeners"),
 }
 """The next steps whose words do not depend on the problem."""

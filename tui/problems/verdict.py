@@ -10,7 +10,7 @@ from typing import Final
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.formats import counted
-from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.tui.problems.descriptions import (
     MIN_NAME_WIDTH,
@@ -129,7 +129,7 @@ def headline(problem: Problem, times: TimeFormatter, now: float, most: int = MAX
     Examples are `audit is offline` and `broker 3 is missing`. Names are shortened to fit in `most` cells.
     """
     effect = problem.effect
-    if problem.about.advertised is not None:
+    if problem.about.advertised is not None or problem.next is SuggestedAction.ADD_LISTENER:
         return problem_title(problem)
     if problem.kind is ProblemKind.CLUSTER_UNREACHABLE:
         since = "" if problem.since is None else f" since {times.short(problem.since, now)}"

@@ -18,6 +18,10 @@ if TYPE_CHECKING:
 
 def offline_commands(snapshot: ClusterSnapshot, topic: str | None = None) -> frozenset[str]:
     """Return the names of the commands to offer while the topic, or else the cluster, has an offline partition."""
+    from ktui.adapters.cluster._misreported_brokers import brokers_without_listener
+
+    if brokers_without_listener(snapshot.faults):  # A partition may have a leader that ktui cannot see.
+        return frozenset()
     scope = snapshot.topics if topic is None else snapshot.topics.get(topic)
     is_needed = scope is not None and scope.health.offline and not snapshot.is_unanswered
     return frozenset({"elect-unclean"} if is_needed else ())

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -9,6 +10,7 @@ from ktui.adapters.client.connections.config import is_production
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import Problem
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.text.application_rate import split_produce_rate
@@ -50,6 +52,7 @@ class HeaderContext:
     age: Line = ()
     verdict: HealthIndicator = CONNECTING
     rates: RatesSnapshot = EMPTY_RATES
+    problems: Sequence[Problem] = ()
 
 
 def header_segments(
@@ -65,7 +68,7 @@ def header_segments(
     if lock is not None:
         parts.append(StatusSegment((lock,), grow_right=True))
     if snapshot.brokers_loaded or snapshot.is_loaded:
-        parts.append(StatusSegment(_broker_count(snapshot), rank=1, grow_right=True))
+        parts.append(StatusSegment(_broker_count(snapshot, around.problems), rank=1, grow_right=True))
     if snapshot.controller is not None and not snapshot.is_unanswered:
         controller = _muted_line(f"controller {snapshot.controller.id}")
         parts.append(StatusSegment(controller, rank=5, grow_right=True))
@@ -151,12 +154,12 @@ def _badge(text: str, context: HeaderContext) -> TextRun:
     return TextRun(safe(text), Tone.ACCENT if context.environment else Tone.TITLE)
 
 
-def _broker_count(snapshot: ClusterSnapshot) -> Line:
+def _broker_count(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Line:
     """Format the number of live and known brokers, such as `2/3 brokers`, highlighted if any are down or unknown."""
     if not snapshot.brokers_loaded:
         return _muted_line(f"{UNKNOWN} brokers")
     known = len(snapshot.brokers)
     if snapshot.is_unanswered or snapshot.listener_fault:
         return (TextRun(f"{UNKNOWN}/{known} brokers", Tone.BAD),)
-    up = count_brokers_up(snapshot)
+    up = count_brokers_up(snapshot, problems)
     return (TextRun(f"{up}/{known} brokers", Tone.MUTED if up == known else Tone.BAD),)

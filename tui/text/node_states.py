@@ -19,6 +19,7 @@ _SYMBOLS: Final = {
     NodeCondition.CUT_OFF: TextRun("✕", Tone.BAD),
     NodeCondition.ISOLATED: TextRun("✕", Tone.BAD),
     NodeCondition.STALE: TextRun("▲", Tone.WARN),
+    NodeCondition.NO_LISTENER: TextRun("▲", Tone.WARN),
     NodeCondition.REPLACED: TextRun("✕", Tone.BAD),
     NodeCondition.FENCED: TextRun("▲", Tone.WARN),
     NodeCondition.SHUTTING_DOWN: TextRun("▼", Tone.WARN),

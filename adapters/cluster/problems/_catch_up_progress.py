@@ -25,6 +25,8 @@ class CatchUpProgress:
         self._sizes: dict[_Replica, tuple[int, int]] = {}
         """The size of each lagging replica, and the bytes that it lacked when that size was first seen."""
         self._progress_at: Mapping[int, float] = {}
+        self._leaving: set[int] = set()
+        """The brokers that have given up leaderships along with ISRs. During a shutdown, their replicas still grow."""
 
     @property
     def brokers(self) -> Set[int]:
@@ -42,12 +44,17 @@ class CatchUpProgress:
         """Compare a snapshot with the previous one. `subjects` names the partitions whose sizes are compared."""
         gained = self._bytes_gained(snapshot, subjects)
         progress_at = {}
+        self._leaving &= lagging
         for broker in lagging:
             share = snapshot.shares.get(broker, EMPTY_SHARE)
             before = self._shares.get(broker, share)
             # A new topic starts with a full ISR, and a deleted one takes its lagging replicas along.
             rejoined = share.in_sync - before.in_sync if share.replicas == before.replicas else 0
-            if rejoined >= 0:
+            if rejoined > 0:
+                self._leaving.discard(broker)
+            elif rejoined < 0 and share.leaders < before.leaders:
+                self._leaving.add(broker)
+            if rejoined >= 0 and broker not in self._leaving:
                 has_advanced = rejoined or gained.get(broker, 0) > 0
                 progress_at[broker] = now if has_advanced else self._progress_at.get(broker, -inf)
         self._progress_at = {broker: at for broker, at in progress_at.items() if 0 <= now - at < VALID_S}

@@ -47,6 +47,7 @@ ESTABLISHED_AFTER_S: Final = 20.0
 No alert fires earlier. Each switch between the broker and a topic would restart the alert's pending period.
 """
 _COMMON_END: Final = "check its network, inter-broker listener and load, and do not restart its peers"
+_IN_TRANSITION: Final = "it may be shutting down or starting"
 _EITHER_END: Final = "either broker, or the network between them, may be at fault"
 
 
@@ -102,9 +103,13 @@ class CatchUpProblems:
         for broker in sorted(suspects):
             if own := [topic for topic in explained if broker in topic.brokers]:
                 self._running[broker] = before[broker] if broker in before else _earliest_start(own)
-                yield self._with_advice(
-                    _broker_problem(snapshot, broker, own, self._running[broker]), {broker}
-                )
+                problem = _broker_problem(snapshot, broker, own, self._running[broker])
+                if (
+                    not snapshot.shares.get(broker, EMPTY_SHARE).in_sync
+                    and broker not in self.progress.brokers
+                ):
+                    problem = replace(problem, reason=f"{problem.reason}; {_IN_TRANSITION}")
+                yield self._with_advice(problem, {broker})
         for topic in explained:
             problems[topic.problem.key] = _with_causes(problems[topic.problem.key], topic.deficits, suspects)
         yield from problems.values()

@@ -10,7 +10,6 @@ from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.problems._quorum_replicas import is_fetching
 from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
-    NodeHealth,
     _cut_off_since,
     broker_health,
 )
@@ -30,6 +29,8 @@ def witnesses_of(snapshot: ClusterSnapshot, broker: Broker, problems: Iterable[P
     condition = broker_health(snapshot, broker).condition
     if condition is NodeCondition.UNKNOWN:
         return Witnesses(None, None, None)
+    if condition is NodeCondition.NO_LISTENER:
+        return Witnesses(False, True, None)
     responds = condition not in (
         NodeCondition.NOT_RESPONDING,
         NodeCondition.UNREACHABLE,
@@ -44,17 +45,6 @@ def witnesses_of(snapshot: ClusterSnapshot, broker: Broker, problems: Iterable[P
     return Witnesses(
         responds, _is_seen_by_controller(snapshot, broker), False if is_isolated else follows or None
     )
-
-
-def diagnosed_health(snapshot: ClusterSnapshot, broker: Broker, problems: Iterable[Problem]) -> NodeHealth:
-    """Return the state of a broker, with the blame for broken links placed as in the problems."""
-    health = broker_health(snapshot, broker)
-    if health.condition is NodeCondition.CUT_OFF and (controller := snapshot.controller) is not None:
-        is_victim = any(
-            each.about.broker == controller.id and broker.id in each.about.peers for each in problems
-        )
-        return health._replace(condition=NodeCondition.STALE) if is_victim else health
-    return NodeHealth(NodeCondition.ISOLATED) if health.is_up and _is_isolated(broker, problems) else health
 
 
 def _is_isolated(broker: Broker, problems: Iterable[Problem]) -> bool:

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.cluster._misreported_brokers import brokers_without_listener
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.health import PartitionClass
@@ -14,6 +15,7 @@ from ktui.adapters.cluster.model import (
     _SHARED_ADDRESS,
     CLUSTER_MISMATCH,
     HUNG,
+    MISSING_LISTENER,
     NO_BROKER,
     VERSIONS,
     Broker,
@@ -82,8 +84,8 @@ _UNINFORMED: Final = (
 )
 _SILENT: Final = "still registered, but hung, stopped or cut off from this machine"
 _REFUSING: Final = (
-    "still registered, but refuses connections from this machine; if it is running, check advertised.listeners or "
-    "use --via"
+    "still registered, but refuses connections from this machine; unless it is starting or stopping, check "
+    "advertised.listeners or use --via"
 )
 CLUSTER_UNREACHABLE_KEY: Final = problem_key(ProblemKind.CLUSTER_UNREACHABLE, ProblemSubject())
 
@@ -161,7 +163,8 @@ def check_cluster_mismatch(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each missing or fenced broker, with its effect on partitions and a safe start order."""
-    down = [broker for broker in snapshot.brokers if broker.state in DOWN_BROKER_KINDS]
+    unlisted = brokers_without_listener(snapshot.faults)
+    down = [each for each in snapshot.brokers if each.state in DOWN_BROKER_KINDS and each.id not in unlisted]
     if not down:
         return
     down_ids = frozenset(broker.id for broker in down)
@@ -211,6 +214,24 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         )
 
 
+def check_missing_listeners(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+    """Yield a problem for each broker that lacks ktui's listener. Its partitions are offline for that listener."""
+    for fault in snapshot.faults:
+        if fault.what == MISSING_LISTENER and fault.is_urgent and (broker := fault.broker) is not None:
+            affected = _deficits_by_broker(count_deficits(snapshot.topics), frozenset({broker}))[broker]
+            effect = summarize_deficits(affected)
+            yield Problem(
+                ProblemKind.BROKER_MISSING,
+                ProblemSubject(broker=broker),
+                Severity.RED if effect.offline or effect.refuse_writes else Severity.AMBER,
+                effect=effect,
+                next=SuggestedAction.ADD_LISTENER,
+                reason=fault.reason,
+                may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
+                may_be_running=True,
+            )
+
+
 def _advice_for_stale(snapshot: ClusterSnapshot, broker: Broker) -> tuple[SuggestedAction, str]:
     """Return the next step and the reason for a broker that responds with stale metadata."""
     if snapshot.mode is Mode.KRAFT:
@@ -223,9 +244,9 @@ def _advice_for_stale(snapshot: ClusterSnapshot, broker: Broker) -> tuple[Sugges
 
 def _mark_if_zookeeper_suspected(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
     """Mark a missing broker as blocked if ZooKeeper may be down and ktui cannot query it directly."""
-    is_stopped = (
-        problem.kind is ProblemKind.BROKER_MISSING
-        and problem.next is not SuggestedAction.CHECK_CONTROLLER_ACCESS
+    is_stopped = problem.kind is ProblemKind.BROKER_MISSING and problem.next not in (
+        SuggestedAction.CHECK_CONTROLLER_ACCESS,
+        SuggestedAction.ADD_LISTENER,
     )
     if not is_stopped or not _is_zookeeper_suspected(snapshot):
         return problem
@@ -239,9 +260,14 @@ def mark_if_starting(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
     if problem.kind is not ProblemKind.BROKER_MISSING or problem.about.broker is None:
         return problem
     broker = snapshot.broker(problem.about.broker)
-    if broker is None:
+    if broker is None or problem.next is SuggestedAction.ADD_LISTENER:
         return problem
     is_running = _has_fetched_while_missing(snapshot, broker)
+    doubts = (
+        each.reason for each in snapshot.faults if (each.what, each.broker) == (MISSING_LISTENER, broker.id)
+    )
+    if is_running and (doubt := next(doubts, None)):
+        return replace(problem, may_be_running=True, reason="; ".join(filter(None, (doubt, problem.reason))))
     if is_running and broker.is_unregistered:
         return replace(problem, next=SuggestedAction.RESTART_BROKER, reason=problem.reason or _UNREGISTERED)
     if (sign := _sign_of_life(snapshot, broker)) is not None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.cluster.events import SourceName
@@ -19,8 +20,12 @@ from ktui.adapters.cluster.model import (
     Quorum,
     QuorumReplica,
 )
-from ktui.adapters.cluster.problems._quorum_replicas import controllers_to_add, replacement_of
+from ktui.adapters.cluster.problems._quorum_replicas import (
+    controllers_to_add,
+    replacement_of,
+)
 from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down_broker_keys
+from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
 from ktui.adapters.cluster.problems.stalls import count_stalled
 from ktui.adapters.problems.model import (
@@ -36,6 +41,8 @@ from ktui.adapters.problems.model import (
 NO_CONTROLLER_KEY: Final = problem_key(ProblemKind.NO_CONTROLLER, ProblemSubject())
 ZOOKEEPER_UNREACHABLE_KEY: Final = problem_key(ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemSubject())
 
+_BROKER_CHECK_S: Final = 12.0
+"""The time within which ktui or the controller notices that the broker of a combined node is silent."""
 _RECORDED_PREFIX: Final = "ZooKeeper does not answer; "
 """The wording of `ZOOKEEPER_NOT_RESPONDING` in older recordings."""
 
@@ -165,11 +172,11 @@ def _has_elected_leader(probes: Sequence[ControllerProbe]) -> bool:
 
 
 def _may_be_hung(snapshot: ClusterSnapshot, probe: ControllerProbe) -> bool:
-    """Return whether the controller or the broker of its combined node is hung, or is registered but silent."""
+    """Return whether the controller or the broker of its combined node is hung, or that broker is still active."""
     if probe._is_hung or any(fault.what == HUNG and fault.broker == probe.id for fault in snapshot.faults):
         return True
     broker = None if probe.id is None else snapshot.broker(probe.id)
-    return broker is not None and broker.state is BrokerState.UP and broker.silent_since is not None
+    return broker is not None and broker.state is BrokerState.UP
 
 
 def _majority_lost_at(probes: Sequence[ControllerProbe], down: Sequence[ControllerProbe]) -> float | None:
@@ -204,8 +211,14 @@ def _combined_node_keys(snapshot: ClusterSnapshot, controller: int | None) -> tu
     """Return the keys of the broker with the same node ID, if any, so that a combined node is reported once."""
     if controller is None or snapshot.broker(controller) is None:
         return ()
-    cut_off = problem_key(ProblemKind.BROKER_CUT_OFF, ProblemSubject(broker=controller))
-    return (*down_broker_keys(snapshot.brokers, (controller,))[1:], cut_off)
+    kinds, about = (
+        (ProblemKind.BROKER_CUT_OFF, ProblemKind.BROKER_NOT_RESPONDING),
+        ProblemSubject(broker=controller),
+    )
+    return (
+        *down_broker_keys(snapshot.brokers, (controller,))[1:],
+        *(problem_key(kind, about) for kind in kinds),
+    )
 
 
 def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
@@ -220,16 +233,34 @@ def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     may_fail = running - majority if running < majority else max(0, caught_up - majority)
     effect = ProblemImpact(may_fail=may_fail)
     for voter in lagging:
-        probe = _failed_probe(snapshot, voter)
-        if probe is not None:
-            yield _missing_controller_problem(snapshot, probe, effect)
-        elif (replacement := replacement_of(quorum, voter)) is not None:
-            yield _replaced_voter_problem(snapshot, voter, replacement, effect)
-        else:
-            about, causes = ProblemSubject(controller=voter.id), _combined_node_keys(snapshot, voter.id)
-            yield Problem(
-                ProblemKind.CONTROLLER_MISSING, about, Severity.AMBER, effect=effect, may_follow_from=causes
-            )
+        problem = _lagging_voter_problem(snapshot, quorum, voter, effect)
+        is_early = (
+            may_fail >= 0 and _awaits_broker_check(snapshot, voter) and not replacement_of(quorum, voter)
+        )
+        yield replace(problem, severity=Severity.NOTE) if is_early else problem
+
+
+def _lagging_voter_problem(
+    snapshot: ClusterSnapshot, quorum: Quorum, voter: QuorumReplica, effect: ProblemImpact
+) -> Problem:
+    if (probe := _failed_probe(snapshot, voter)) is not None:
+        return _missing_controller_problem(snapshot, probe, effect)
+    if (replacement := replacement_of(quorum, voter)) is not None:
+        return _replaced_voter_problem(snapshot, voter, replacement, effect)
+    about, causes = ProblemSubject(controller=voter.id), _combined_node_keys(snapshot, voter.id)
+    return Problem(
+        ProblemKind.CONTROLLER_MISSING, about, Severity.AMBER, effect=effect, may_follow_from=causes
+    )
+
+
+def _awaits_broker_check(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:
+    """Return whether a combined node has only just fallen behind, so that its broker may be the real subject."""
+    broker, leader, silent_s = snapshot.broker(voter.id), snapshot.controller, voter.caught_up_age_s
+    if broker is None or not broker_health(snapshot, broker).is_up:
+        return False
+    if voter.log_end_offset is None and leader is not None and leader.since is not None:
+        silent_s = snapshot.taken_at - leader.since
+    return silent_s is not None and silent_s <= _BROKER_CHECK_S
 
 
 def _count_caught_up(snapshot: ClusterSnapshot, quorum: Quorum) -> int:

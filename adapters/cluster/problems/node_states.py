@@ -10,6 +10,7 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import Final, NamedTuple
 
+from ktui.adapters.cluster._misreported_brokers import brokers_without_listener
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import (
     _CUT_OFF,
@@ -29,6 +30,7 @@ from ktui.adapters.cluster.problems._quorum_replicas import (
 )
 from ktui.adapters.cluster.problems.quorum_lag import MAX_VOTER_LAG_S, has_current_log
 from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.problems.model import Problem
 
 _FETCH_INTERVAL_S: Final = 1.0
 """The longest time between two metadata fetches of a healthy node."""
@@ -46,6 +48,8 @@ class NodeCondition(StrEnum):
     """The broker is up, but does not replicate with its peers. Only the problems reveal this."""
     STALE = "stale"
     """The broker misses metadata updates only because the controller is isolated."""
+    NO_LISTENER = "no-listener"
+    """The broker is active, but lacks the listener through which ktui connects."""
     FENCED = "fenced"
     SHUTTING_DOWN = "shutting-down"
     MISSING = "missing"
@@ -74,18 +78,31 @@ class NodeHealth(NamedTuple):
         return self.condition is NodeCondition.UP
 
 
-def broker_health(snapshot: ClusterSnapshot, broker: Broker) -> NodeHealth:
-    """Return the state of a broker."""
-    if broker.state is BrokerState.UP:
-        if snapshot.authentication_fault is not None:
-            return NodeHealth(NodeCondition.UNKNOWN)
-        if snapshot.listener_fault is not None:
-            return NodeHealth(NodeCondition.UNREACHABLE)
-        if snapshot.is_unanswered or broker.silent_since is not None:
-            return NodeHealth(NodeCondition.NOT_RESPONDING, broker.silent_since)
-        if (since := _cut_off_since(snapshot, broker.id)) is not None:
-            return NodeHealth(NodeCondition.CUT_OFF, since)
-    return NodeHealth(NodeCondition(broker.state), broker.since)
+def broker_health(snapshot: ClusterSnapshot, broker: Broker, problems: Sequence[Problem] = ()) -> NodeHealth:
+    """Return the state of a broker. Pass the `problems` to display it, since they place the blame for broken links."""
+    if broker.id in brokers_without_listener(snapshot.faults):
+        return NodeHealth(NodeCondition.NO_LISTENER)
+    if broker.state is not BrokerState.UP:
+        return NodeHealth(NodeCondition(broker.state), broker.since)
+    health = _observed_health(snapshot, broker)
+    lost_peers = {each.about.broker: each.about.peers for each in problems if each.about.peers}
+    if health.condition is NodeCondition.CUT_OFF and snapshot.controller is not None:
+        is_victim = broker.id in lost_peers.get(snapshot.controller.id, ())
+        return health._replace(condition=NodeCondition.STALE) if is_victim else health
+    return NodeHealth(NodeCondition.ISOLATED) if health.is_up and broker.id in lost_peers else health
+
+
+def _observed_health(snapshot: ClusterSnapshot, broker: Broker) -> NodeHealth:
+    """Return what ktui's own connections show about a broker that the cluster lists as active."""
+    if snapshot.authentication_fault is not None:
+        return NodeHealth(NodeCondition.UNKNOWN)
+    if snapshot.listener_fault is not None:
+        return NodeHealth(NodeCondition.UNREACHABLE)
+    if snapshot.is_unanswered or broker.silent_since is not None:
+        return NodeHealth(NodeCondition.NOT_RESPONDING, broker.silent_since)
+    if (since := _cut_off_since(snapshot, broker.id)) is not None:
+        return NodeHealth(NodeCondition.CUT_OFF, since)
+    return NodeHealth(NodeCondition.UP, broker.since)
 
 
 def _cut_off_since(snapshot: ClusterSnapshot, broker: int) -> float | None:
@@ -110,9 +127,9 @@ def brokers_in(snapshot: ClusterSnapshot, condition: NodeCondition) -> frozenset
     )
 
 
-def count_brokers_up(snapshot: ClusterSnapshot) -> int:
-    """Return the number of brokers that are active and respond."""
-    return len(brokers_in(snapshot, NodeCondition.UP))
+def count_brokers_up(snapshot: ClusterSnapshot, problems: Sequence[Problem] = ()) -> int:
+    """Return the number of brokers that are displayed as up."""
+    return sum(broker_health(snapshot, broker, problems).is_up for broker in snapshot.brokers)
 
 
 def voter_health(snapshot: ClusterSnapshot, voter: QuorumReplica) -> NodeHealth:
@@ -124,13 +141,16 @@ def voter_health(snapshot: ClusterSnapshot, voter: QuorumReplica) -> NodeHealth:
         return replication  # A combined node votes long before its broker has recovered its logs.
     probe = next((probe for probe in snapshot.controllers if probe.id == voter.id), None)
     is_lagging = replication.condition is NodeCondition.LAGGING
+    broker = snapshot.broker(voter.id)
+    own = NodeHealth(NodeCondition.UNKNOWN) if broker is None else broker_health(snapshot, broker)
+    if is_lagging and own.condition is NodeCondition.NOT_RESPONDING:
+        return own
     if is_lagging and probe is not None and probe.answers is False and _reaches_any(snapshot.controllers):
         return probed_voter_health(snapshot, probe)
     if replication.condition is NodeCondition.REPLACED:
         return replication
-    broker = snapshot.broker(voter.id)
-    if broker is not None and broker.state is BrokerState.MISSING and not (probe and probe.answers):
-        return NodeHealth(NodeCondition.DOWN, broker.since)
+    if own.condition is NodeCondition.MISSING and not (probe and probe.answers):
+        return NodeHealth(NodeCondition.DOWN, own.since)
     return replication
 
 

@@ -43,7 +43,7 @@ from ktui.adapters.zookeeper._configs.znodes import read_topic_configs
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
 from ktui.adapters.zookeeper.connection.protocol import ZkSession
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig, load_target_zk_config
-from ktui.adapters.zookeeper.decode import BROKER_IDS
+from ktui.adapters.zookeeper.decode import BROKER_IDS, CONTROLLER, ControllerNode, parse_controller
 
 if TYPE_CHECKING:
     from ktui.adapters.zookeeper.source import ZooKeeperSource
@@ -166,6 +166,13 @@ class TopicConfigReader:
             link, lambda session: asyncio.wait_for(session.children(BROKER_IDS), self._timeout_s)
         )
         return None if ids is None else frozenset(int(broker) for broker in ids if broker.isdecimal())
+
+    async def controller_znode(self, link: Link) -> ControllerNode | None:
+        """Return the holder of `/controller`, or None if there is none or ZooKeeper is not readable."""
+        node = await self._with_session(
+            link, lambda session: asyncio.wait_for(session.get(CONTROLLER), self._timeout_s)
+        )
+        return None if node is None else parse_controller(node.data)
 
     async def changed_topics(self, link: Link) -> set[str]:
         """Return the topics whose configs are known to have changed since the last call."""

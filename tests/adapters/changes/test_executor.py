@@ -123,7 +123,7 @@ async def test_create_topic_is_incomplete_while_a_partition_has_no_leader(
     admin.on_change = lambda: admin.put("orders", ((1,), (3,)), leaderless=(1,))
     outcome = await operator.apply(plan)
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert "partition 1 has no leader (broker 3 is down)" in outcome.sentence
+    assert "partition 1 has no leader (broker 3 is down or not on this listener)" in outcome.sentence
 
 
 async def test_create_topic_succeeds_without_describe_permission(admin: FakeAdmin, operator_of: Make) -> None:

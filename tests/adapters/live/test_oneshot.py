@@ -86,6 +86,7 @@ async def test_cluster_snapshot_waits_for_zookeeper_to_report_the_controller() -
     cluster: Any = SimpleNamespace(
         sources=[zookeeper],
         zookeeper=zookeeper,
+        _zookeeper_in_use=zookeeper,
         poll=poll,
         pool=BrokerPool(()),
         target=ConnectionConfig(),
@@ -129,7 +130,12 @@ async def test_partial_snapshot_lists_the_data_that_was_still_missing_at_the_tim
     polling.state.is_kind_told = True
     target = ConnectionConfig(timeout_s=0.01)
     cluster: Any = SimpleNamespace(
-        sources=[SlowSettings()], zookeeper=None, poll=polling, pool=BrokerPool(()), target=target
+        sources=[SlowSettings()],
+        _zookeeper_in_use=None,
+        zookeeper=None,
+        poll=polling,
+        pool=BrokerPool(()),
+        target=target,
     )
     cluster.close, cluster.last_error = _nothing, lambda: None
     opened = open_fake_cluster(cluster)
@@ -162,7 +168,12 @@ async def test_snapshot_is_partial_if_a_stale_view_could_not_be_replaced(failing
             side_effect=NoResponseError("closed") if name == failing else None
         )
     cluster: Any = SimpleNamespace(
-        sources=[SlowSettings()], zookeeper=None, poll=polling, pool=BrokerPool(()), target=target
+        sources=[SlowSettings()],
+        _zookeeper_in_use=None,
+        zookeeper=None,
+        poll=polling,
+        pool=BrokerPool(()),
+        target=target,
     )
     cluster.close, cluster.last_error = _nothing, lambda: None
     opened = open_fake_cluster(cluster)

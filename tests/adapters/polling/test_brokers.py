@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import asyncio
 from typing import Any
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -188,7 +189,7 @@ async def test_poll_timeout_is_not_an_outage_if_a_broker_responds_on_another_con
     assert poller.last_error is None
 
 
-async def test_brokers_are_no_longer_marked_unresponsive_once_a_total_network_outage_ends(
+async def test_only_brokers_that_respond_are_cleared_once_a_total_network_outage_ends(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     Silent(monkeypatch, 3)
@@ -198,8 +199,9 @@ async def test_brokers_are_no_longer_marked_unresponsive_once_a_total_network_ou
         await poller.poll()
     poller.on_failure(caught.value)
     poll_state.silent = {1: 100.0, 2: 100.0}
+    monkeypatch.setattr(module, "api_versions", AsyncMock(side_effect=[None, NoResponseError("hung")]))
     await poller.poll()
-    assert not poll_state.silent
+    assert poll_state.silent == {2: 100.0}
 
 
 async def test_broker_poller_notifies_other_pollers_once_when_it_recovers_from_a_connection_failure(

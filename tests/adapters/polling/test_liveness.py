@@ -59,3 +59,10 @@ async def test_liveness_check_probes_healthy_brokers_round_robin(monkeypatch) ->
     for _ in range(3 * ROUTINE_EVERY):
         await brokers.poller.poll()
     assert sorted(brokers.probed) == [1, 2, 3]
+
+
+async def test_inconclusive_probe_does_not_end_a_silence(monkeypatch) -> None:
+    brokers = Brokers(monkeypatch, TIMEOUT, 0)
+    brokers.state.silent = {2: 100.0}
+    await brokers.poller.poll()
+    assert (brokers.probed, brokers.state.silent) == ([2], {2: 100.0})

@@ -216,3 +216,27 @@ async def test_old_evidence_expires_while_ktui_cannot_reach_the_controller(
     assert await check.find(view(3), snapshot) == {1}
     monkeypatch.setattr(_missed_updates, "_EVIDENCE_VALID_S", 0)
     assert await check.find(view(3), snapshot) == set()
+
+
+@pytest.mark.parametrize(
+    ("reads", "is_stale"),
+    [
+        pytest.param([view(1), view(1), view(2, (2, 3))], True, id="cut-off"),
+        pytest.param([view(1), view(1), view(2)], False, id="just-returned"),
+        pytest.param([view(1), None], False, id="shutting-down"),
+    ],
+)
+async def test_single_check_compares_a_suspect_with_a_later_reference(
+    reads: list[BrokerView | None], is_stale: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_stale_views, "read_view", AsyncMock(side_effect=reads))
+    monkeypatch.setattr(_stale_views, "_SETTLE_S", 0)
+    polled, _ = state(Mode.KRAFT)
+    polled.pool.learn(ADDRESSES)
+    polled.pool.choice = Mock()
+
+    await StaleViewPoller(polled, cluster, CutOffPoller(polled), lambda: None).follow(
+        Confirmation(view(2, (2, 3)), {})
+    )
+
+    assert bool(polled.fault_locations(_CUT_OFF)) is is_stale

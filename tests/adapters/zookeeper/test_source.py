@@ -246,7 +246,7 @@ async def test_cluster_is_reported_as_migrating_if_the_controller_znode_names_a_
     for broker in (1, 2, 3):
         watched.tree.delete(f"/brokers/ids/{broker}")
     await watched.until(lambda: "authority" in watched.faults)
-    assert watched.of(ClusterIdentified)[-1].mode is None
+    await watched.until(lambda: watched.of(ClusterIdentified)[-1].mode is None)
     assert watched.of(ClusterIdentified)[-1].migration is None
     assert next(event.blocks for event in watched.of(SourceState) if event.what == "authority")
 

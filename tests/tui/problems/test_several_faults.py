@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
@@ -284,7 +285,7 @@ def test_partition_is_shown_as_offline_if_its_leader_is_dead_and_a_follower_hang
 
 def test_status_of_all_profiles_does_not_count_an_unresponsive_broker_as_up() -> None:
     snapshot = cluster(1, 2, replace(up(3), silent_since=START)).reducer.snapshot
-    assert _broker_counts(snapshot) == {"up": 2, "known": 3}
+    assert _broker_counts(Mock(snapshot=snapshot, wrong=Mock(problems=()))) == {"up": 2, "known": 3}
 
 
 @pytest.mark.parametrize(("behind_s", "state"), [(0.1, "caught up"), (60, "down")])

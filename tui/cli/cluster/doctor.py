@@ -143,6 +143,8 @@ async def _check_zookeeper(
     config = load_target_zk_config(target)
     protocol = str(target.security_for_brokers().protocol)
     found = await look_up_cluster(ensemble, config, security_protocol=protocol, timeout_s=target.timeout_s)
+    if not target.bootstrap_servers:
+        found._require_zookeeper_mode()
     emit(
         f"  zookeeper  {ensemble}: cluster {found.cluster_id or 'ID unknown'}, "
         f"{counted(len(found.brokers), 'broker')} with a {protocol} listener"

@@ -130,7 +130,7 @@ def finding_lines(finding: DiagnosticResult, *, is_coloured: bool) -> Iterator[s
     if finding.reason is not None:
         yield colourise(f"  cluster    {safe(finding.reason)}", Tone.BAD, is_coloured=is_coloured)
         return
-    yield f"  cluster    ID {finding.cluster_id or 'unknown'}, {counted(finding.brokers, 'broker')}"
+    yield f"  cluster    ID {finding.cluster_id or 'unknown'}, {counted(finding.brokers, 'broker')} on this listener"
     if finding.operations is None:
         yield "  access     unknown: the brokers do not report this principal's permissions"
     else:

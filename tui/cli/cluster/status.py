@@ -175,7 +175,9 @@ def _unchecked_areas(snapshot: ClusterSnapshot, target: ConnectionConfig, **chec
 
     checked["disks"] = bool(snapshot.sizes.directories)
     # Checking ZooKeeper through a broker would block one of the broker's threads during an outage.
-    checked["zookeeper"] = snapshot.mode is not Mode.ZOOKEEPER or target.zookeeper is not None
+    checked["zookeeper"] = (
+        snapshot.mode not in (Mode.ZOOKEEPER, Mode.MIGRATING) or target.zookeeper is not None
+    )
     return [area for area, is_checked in checked.items() if not is_checked]
 
 
@@ -190,7 +192,10 @@ def _print_report(
 
     snapshot, connectors, problems = report.snapshot, report.connectors, report.wrong
     if as_json:
-        document = {**status_document(snapshot, limit=limit), **problems_document(problems, unchecked)}
+        document = {
+            **status_document(snapshot, limit=limit, problems=problems.problems),
+            **problems_document(problems, unchecked),
+        }
         print_json({**document, "connectors": None if connectors is None else connectors.document()})
     else:
         text_limit = MAX_TEXT_PROBLEMS if limit is not None else None

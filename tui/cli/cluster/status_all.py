@@ -17,7 +17,6 @@ import click
 
 from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import AdapterError, ConfigError, FailureKind, PromptRequiredError
@@ -264,11 +263,11 @@ def _overall_exit_code(clusters: Sequence[ProfileStatus], *, is_strict: bool) ->
     return worst_code(codes) if len(codes) == len(clusters) else ExitCode.NO_CONNECTION
 
 
-def _broker_counts(snapshot: ClusterSnapshot) -> dict[str, int]:
+def _broker_counts(report: StatusReport) -> dict[str, int]:
     """Return the number of brokers that are up and the number that are known."""
     return {
-        "up": count_brokers_up(snapshot),
-        "known": len(snapshot.brokers),
+        "up": count_brokers_up(report.snapshot, report.wrong.problems),
+        "known": len(report.snapshot.brokers),
     }
 
 
@@ -279,7 +278,7 @@ def _profile_document(status: ProfileStatus) -> dict[str, Any]:
         "profile": status.profile.name,
         "environment": status.profile.environment,
         "worst": worst and problem_document(worst),
-        "brokers": report and _broker_counts(report.snapshot),
+        "brokers": report and _broker_counts(report),
         "controller": report and controller_document(report.snapshot),
         "counts": report and partition_counts(report.snapshot),
         "not_known": report and list(report.wrong.not_known),
@@ -317,7 +316,7 @@ def _status_row(status: ProfileStatus) -> tuple[str, ...]:
     no_controller = "none" if snapshot.has_no_controller else UNKNOWN
     return (
         *first,
-        "{up}/{known}".format_map(_broker_counts(snapshot)),
+        "{up}/{known}".format_map(_broker_counts(status.look)),
         no_controller if snapshot.controller is None else str(snapshot.controller.id),
         number(partition_counts(snapshot)["partitions"]),
         "" if worst is None else problem_duration(worst, time.time()),

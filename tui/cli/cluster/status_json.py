@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from datetime import UTC, datetime
 from itertools import chain, islice
 from typing import Any
@@ -16,15 +16,18 @@ from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.problems.model import Problem
 from ktui.tui.text.times import MAX_TIMESTAMP_S
 from ktui.tui.text.unsupported import unsupported_data
 
 Json = dict[str, Any]
 
 
-def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
+def status_document(
+    snapshot: ClusterSnapshot, *, limit: int | None, problems: Sequence[Problem] = ()
+) -> Json:
     """Return the JSON status of a cluster, listing at most `limit` unhealthy partitions, or all if it is None."""
-    problems = list(islice(unhealthy_partitions(snapshot), limit))
+    unhealthy = list(islice(unhealthy_partitions(snapshot), limit))
     return {
         "taken_at": iso_timestamp(snapshot.taken_at),
         "complete": not snapshot.is_partial and snapshot.listener_fault is None,
@@ -36,9 +39,9 @@ def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
         "controller": controller_document(snapshot),
         "quorum": _quorum_document(snapshot),
         **_migration_fields(snapshot),
-        "brokers": [_broker_document(broker, snapshot) for broker in snapshot.brokers],
+        "brokers": [_broker_document(broker, snapshot, problems) for broker in snapshot.brokers],
         "counts": partition_counts(snapshot),
-        "problems": _partition_documents(snapshot, problems),
+        "problems": _partition_documents(snapshot, unhealthy),
         "problems_total": count_unhealthy_partitions(snapshot) if snapshot.knows_topics else None,
         "faults": [*_controller_faults(snapshot), *map(_fault_document, snapshot.faults)],
         "unsupported": unsupported_data(snapshot),
@@ -189,7 +192,7 @@ def _quorum_replica_document(replica: QuorumReplica) -> Json:
     }
 
 
-def _broker_document(broker: Broker, snapshot: ClusterSnapshot) -> Json:
+def _broker_document(broker: Broker, snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Json:
     """Return the JSON representation of a broker, with its leader and replica counts."""
     share = snapshot.shares.get(broker.id, BrokerShare()) if snapshot.knows_topics else None
     return {
@@ -198,7 +201,7 @@ def _broker_document(broker: Broker, snapshot: ClusterSnapshot) -> Json:
         "port": broker.port,
         "rack": broker.rack,
         "state": str(broker.state),
-        "health": str(broker_health(snapshot, broker).condition),
+        "health": str(broker_health(snapshot, broker, problems).condition),
         "cordoned": is_broker_cordoned(snapshot, broker.id),
         "version": broker.release,
         "leaders": share.leaders if share else None,

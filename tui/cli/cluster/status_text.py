@@ -14,13 +14,16 @@ from ktui.adapters.cluster.model import (
     CERTIFICATE,
     THROTTLE,
     Broker,
-    BrokerState,
     ClusterSnapshot,
     Mode,
     ReadFailure,
 )
-from ktui.adapters.cluster.problems._witnesses import diagnosed_health
-from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
+from ktui.adapters.cluster.problems.node_states import (
+    NodeCondition,
+    broker_health,
+    brokers_in,
+    count_brokers_up,
+)
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem
@@ -121,10 +124,7 @@ def _broker_lines(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Ite
     if not snapshot.brokers_loaded:
         yield "Brokers     unknown"
         return
-    up = sum(1 for broker in snapshot.brokers if broker.state is BrokerState.UP)
-    up -= len(
-        brokers_in(snapshot, NodeCondition.NOT_RESPONDING) | brokers_in(snapshot, NodeCondition.CUT_OFF)
-    )
+    up = count_brokers_up(snapshot, problems) + len(brokers_in(snapshot, NodeCondition.UNREACHABLE))
     if snapshot.authentication_fault is not None:
         yield "Brokers     unknown, because ktui cannot authenticate"
     elif snapshot.is_unanswered and not snapshot.brokers:
@@ -151,10 +151,10 @@ def _broker_lines(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Ite
 
 def _broker_state_text(broker: Broker, snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> str:
     """Return the broker's state as text."""
-    condition = diagnosed_health(snapshot, broker, problems).condition
+    condition = broker_health(snapshot, broker, problems).condition
     if condition is NodeCondition.UP and is_broker_cordoned(snapshot, broker.id):
         return CORDONED_LABEL
-    return "not responding" if condition is NodeCondition.NOT_RESPONDING else str(condition)
+    return condition.replace("-", " ")
 
 
 def _partition_count_lines(snapshot: ClusterSnapshot) -> Iterator[str]:

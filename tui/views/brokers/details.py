@@ -8,7 +8,8 @@ from typing import Final
 from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState
-from ktui.adapters.cluster.problems._witnesses import diagnosed_health, witnesses_of
+from ktui.adapters.cluster.problems._witnesses import witnesses_of
+from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
 from ktui.tui.cells.loss_lines import _loss_lines
@@ -24,7 +25,6 @@ from ktui.tui.lists.partition_filters import (
 )
 from ktui.tui.text.events import describe_consequences
 from ktui.tui.text.formats import size
-from ktui.tui.text.labels import STATE_TONE
 from ktui.tui.text.names import short_name
 from ktui.tui.text.node_states import node_label, node_symbol
 from ktui.tui.text.sanitise import safe
@@ -142,14 +142,14 @@ def _witness_lines(broker: Broker, state: ConsoleState) -> Iterator[Line]:
 
 def _heading_runs(broker: Broker, state: ConsoleState) -> Iterator[TextRun]:
     """Yield the parts of a broker's heading, such as `✕ Broker 2 left at 18:39:44  127.0.0.1:9092, rack r2`."""
-    health = diagnosed_health(state.snapshot, broker, state.problems.problems)
+    health = broker_health(state.snapshot, broker, state.problems.problems)
     symbol = node_symbol(health)
     yield TextRun(f"{symbol.text} ", symbol.tone)
     yield TextRun(f"Broker {broker.id}", Tone.TITLE)
-    if broker.state is not BrokerState.UP:
-        yield TextRun(
-            f" {describe_broker_outage(broker, state.times, state.now())}", STATE_TONE[broker.state]
-        )
+    if health.condition is NodeCondition.NO_LISTENER:
+        yield TextRun(" lacks ktui's listener", symbol.tone)
+    elif broker.state is not BrokerState.UP:
+        yield TextRun(f" {describe_broker_outage(broker, state.times, state.now())}", symbol.tone)
     elif not health.is_up:
         yield TextRun(f" {node_label(health, state.now()).text}", symbol.tone)
     elif broker.registered_at is not None:

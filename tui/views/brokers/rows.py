@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final
@@ -9,12 +10,10 @@ from typing import Final
 from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage, broker_location
-from ktui.adapters.cluster.problems._witnesses import diagnosed_health
 from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     NodeHealth,
     broker_health,
-    brokers_in,
     voter_health,
 )
 from ktui.adapters.problems.model import Problem
@@ -218,7 +217,7 @@ def _broker_row(
     renderer: RateRenderer,
     problems: Sequence[Problem],
 ) -> Row:
-    health = diagnosed_health(snapshot, broker, problems)
+    health = broker_health(snapshot, broker, problems)
     cells = (
         TextRun(str(broker.id)),
         TextRun(broker_address(broker)),
@@ -350,19 +349,19 @@ def _rate_cells(broker: int, renderer: RateRenderer) -> tuple[Cell, ...]:
     )
 
 
-def title(snapshot: ClusterSnapshot) -> Line:
+def title(snapshot: ClusterSnapshot, problems: Sequence[Problem] = ()) -> Line:
     """Return the title of the broker list, such as `Brokers  3 known, 1 missing`."""
     if not snapshot.brokers_loaded:
         return line(TextRun("Brokers", Tone.TITLE), TextRun("  loading…", Tone.MUTED))
     parts = [f"{len(snapshot.brokers):,} known"]
-    for state in (BrokerState.MISSING, BrokerState.FENCED, BrokerState.SHUTTING_DOWN):
-        count = sum(1 for broker in snapshot.brokers if broker.state is state)
-        if count:
-            parts.append(f"{count:,} {BROKER_STATE_LABELS[state]}")
+    counts = Counter(broker_health(snapshot, broker, problems).condition for broker in snapshot.brokers)
+    implied = (NodeCondition.NOT_RESPONDING, NodeCondition.UNKNOWN) if snapshot.is_unanswered else ()
+    shown = (
+        each for each in reversed(NodeCondition) if counts[each] and each not in (NodeCondition.UP, *implied)
+    )
+    parts += (f"{counts[each]:,} {node_label(NodeHealth(each)).text}" for each in shown)
     if snapshot.is_unanswered:
         parts.append("state unknown" if snapshot.authentication_fault else "none responding")
-    elif silent := brokers_in(snapshot, NodeCondition.NOT_RESPONDING):
-        parts.append(f"{len(silent):,} not responding")
     tone = Tone.MUTED if len(parts) == 1 else Tone.BAD
     return line(TextRun("Brokers", Tone.TITLE), TextRun(f"  {', '.join(parts)}", tone))
 

@@ -287,7 +287,10 @@ class BrokersView(DetailedTableView):
         columns = list(brokers.columns(spark_width, has_counters=bool(self.state.rates.exact)))
         if measured := self.cluster_state.latency.brokers:
             snapshot, response = self.state.snapshot, response_column(_response_spark_width(spark_width))
-            if all(broker_health(snapshot, broker).is_up for broker in snapshot.brokers):
+            if all(
+                broker_health(snapshot, broker, self.state.problems.problems).is_up
+                for broker in snapshot.brokers
+            ):
                 has_cordon = any(is_broker_cordoned(snapshot, broker.id) for broker in snapshot.brokers)
                 state = CORDONED_LABEL if has_cordon else "STATE"
                 widths = {"id": max(3, len(str(max(measured)))), "state": len(state)}
@@ -334,7 +337,10 @@ class BrokersView(DetailedTableView):
 
     def title(self) -> Line:
         slow = slow_brokers_text(self.cluster_state.latency.brokers.values())
-        return (*brokers.title(self.state.snapshot), TextRun(slow and f"  {slow}", Tone.WARN))
+        return (
+            *brokers.title(self.state.snapshot, self.state.problems.problems),
+            TextRun(slow and f"  {slow}", Tone.WARN),
+        )
 
     def empty_text(self, model: RowModel) -> str:
         return "No brokers found yet."

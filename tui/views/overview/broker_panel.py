@@ -15,8 +15,7 @@ from ktui.adapters.cluster.model import (
     QuorumReplica,
     broker_location,
 )
-from ktui.adapters.cluster.problems._witnesses import diagnosed_health
-from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth, voter_health
+from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth, broker_health, voter_health
 from ktui.frozen import frozen
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.text.application_rate import split_produce_rate
@@ -104,7 +103,7 @@ def _internal_note(facts: OverviewFacts, width: int) -> Line:
 
 
 def _health(facts: OverviewFacts, broker: Broker) -> NodeHealth:
-    return diagnosed_health(facts.snapshot, broker, facts.problems.problems)
+    return broker_health(facts.snapshot, broker, facts.problems.problems)
 
 
 def _broker_location(broker: Broker) -> Location:
@@ -141,7 +140,11 @@ def _broker_line(
     state = (
         _healthy_state(snapshot, broker, widths.state) if health.is_up else (node_label(health, facts.now),)
     )
-    if broker.state is not BrokerState.UP and snapshot.knows_topics:
+    if (
+        broker.state is not BrokerState.UP
+        and snapshot.knows_topics
+        and health.condition is not NodeCondition.NO_LISTENER
+    ):
         state = (*state, TextRun(f"   {share.replicas - share.in_sync:,} out of sync", Tone.WARN))
     if broker.state is not BrokerState.UP or cell_width(state) > widths.state:
         return (*name, *state) if cell_width((*name, *state)) <= width else (*name[:-1], *state)

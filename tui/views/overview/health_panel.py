@@ -103,8 +103,12 @@ def _node_row(problem: Problem, width: int) -> PanelRow:
 
 
 def _is_broker_down(problem: Problem) -> bool:
-    """Return whether the problem is a missing or fenced broker, and not one that runs with stale metadata."""
-    if problem.next in (SuggestedAction.CHECK_CONTROLLER_ACCESS, SuggestedAction.CHECK_QUORUM_ACCESS):
+    """Return whether the problem is a missing or fenced broker, and not one that is known to be running."""
+    if problem.next in (
+        SuggestedAction.CHECK_CONTROLLER_ACCESS,
+        SuggestedAction.CHECK_QUORUM_ACCESS,
+        SuggestedAction.ADD_LISTENER,
+    ):
         return False
     return problem.kind in (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED)
 
@@ -133,7 +137,8 @@ def _impact_rows(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[P
 
     If it affects partitions, the rows name the topics that are unavailable or one failure away from it.
     """
-    if worst.kind is ProblemKind.CLUSTER_UNREACHABLE or not worst.effect.partitions:
+    is_partial_view = worst.next is SuggestedAction.ADD_LISTENER
+    if worst.kind is ProblemKind.CLUSTER_UNREACHABLE or is_partial_view or not worst.effect.partitions:
         for index, line in enumerate(impact_lines(worst, facts.snapshot, facts.times, width)):
             yield PanelRow(line, RowLink(problem_location(worst), index))
         return

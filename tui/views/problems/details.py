@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.cluster._misreported_brokers import brokers_without_listener
 from ktui.adapters.cluster.leaderless import has_electable_replica
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common.formats import counted
@@ -95,6 +96,8 @@ def offers_unclean_election(problem: Problem, snapshot: ClusterSnapshot) -> bool
     that is alive: on a broker that is up, and not in a failed log directory.
     """
     if not problem.effect.offline or problem.kind in _NO_ELECTIONS or snapshot.is_metadata_frozen:
+        return False
+    if brokers_without_listener(snapshot.faults):  # A partition may have a leader that ktui cannot see.
         return False
     up = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP}
     topic = None if problem.about.topic is None else snapshot.topics.get(problem.about.topic)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.cluster.topics import Topic
@@ -45,9 +44,7 @@ class PartitionDetails:
         """Build at most `height` lines, most important first."""
         state, partition = self._state, partition_at(topic.table, index)
         name = TextRun(short_partition(topic.name, index, (topic.name,), width // 2), Tone.TITLE)
-        replicas = [
-            run for broker in partition.replicas for run in _replica(state.snapshot, partition, broker)
-        ]
+        replicas = [run for broker in partition.replicas for run in _replica(state, partition, broker)]
         lines = [
             heading((name, TextRun(_describe_traffic(state.rates, topic.name, index))), width),
             _labelled("Replicas", replicas[:-1] or (TextRun(UNKNOWN, Tone.MUTED),)),
@@ -101,13 +98,14 @@ def _describe_traffic(rates: RatesSnapshot, topic: str, index: int) -> str:
     return f"  {rate(own)} msg/s{share}"
 
 
-def _replica(snapshot: ClusterSnapshot, partition: Partition, broker_id: int) -> Iterator[TextRun]:
+def _replica(state: ConsoleState, partition: Partition, broker_id: int) -> Iterator[TextRun]:
     """Yield a replica's broker, rack and state, and a gap. Kafka can keep a dead broker in the ISR."""
+    snapshot, problems = state.snapshot, state.problems.problems
     broker = snapshot.broker(broker_id)
     yield TextRun(f"{broker_id} ", Tone.TITLE)
     if broker is not None and broker.rack:
         yield TextRun(f"({safe(broker.rack)}) ", Tone.MUTED)
-    if broker is not None and not (health := broker_health(snapshot, broker)).is_up:
+    if broker is not None and not (health := broker_health(snapshot, broker, problems)).is_up:
         yield TextRun(f"{node_symbol(health).text} {node_label(health).text}", node_symbol(health).tone)
     elif broker_id == partition.leader:
         yield TextRun("leader", Tone.ACCENT)

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.tracker import ProblemsSnapshot
@@ -111,3 +111,14 @@ def test_followers_are_blamed_instead_of_the_leader_if_each_partition_has_a_foll
 
     assert problems.by_key["under-replicated:a"].reason == "out of sync on broker 3"
     assert problems.by_key["under-replicated:b"].reason == "out of sync on broker 2"
+
+
+def test_broker_that_is_shutting_down_is_not_catching_up_although_its_replicas_grow() -> None:
+    detector = ProblemDetector()
+    detector.check(cluster(*(with_isr(each.name) for each in LAGGING)), now=NOW)
+    for size in (100, 200):
+        sizes = DiskSizes(replicas={1: {"app-0": {0: size}}, 2: {"app-0": {0: 300}}})
+        (problem,) = detector.check(cluster(*LAGGING, sizes=sizes), now=NOW + 1).counted_problems
+
+    assert problem.next == "look"
+    assert "shutting down" in (problem.reason or "")

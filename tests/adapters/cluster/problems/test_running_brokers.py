@@ -13,9 +13,13 @@ from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.cli.cluster.status_check import health_exit_code
+from ktui.tui.cli.cluster.status_json import status_document
+from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.problems.recovery import describe_recovery
-from tests.support.broker_faults import cluster, counted, replica, with_isr
+from ktui.tui.text.header import HeaderContext, header_segments
+from ktui.tui.views.brokers.rows import title
+from tests.support.broker_faults import cluster, counted, network, replica, with_isr
 from tests.tui.builders import NOW, broker, partition, topic
 
 CUT_OFF = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW - 5),)
@@ -127,3 +131,33 @@ def test_advice_for_a_stale_replica_is_not_to_start_a_running_broker_first(what:
     problems = ProblemDetector().check(snapshot, now=NOW).counted_problems
 
     assert [shell_step(each) for each in problems if each.about.broker == 2] == [f"{step} broker 3 first"]
+
+
+@pytest.mark.parametrize(
+    ("silent_s", "node", "expected"),
+    [
+        (6, broker(3), []),
+        (7, broker(3, silent_since=NOW - 7), ["amber broker-not-responding:3"]),
+        (10, broker(3, BrokerState.MISSING), ["amber broker-missing:3"]),
+        (20, broker(3), ["amber controller-missing:3"]),
+    ],
+)
+def test_hung_combined_node_is_one_problem_of_its_broker(silent_s, node, expected) -> None:
+    snapshot = cluster(
+        with_isr("orders"), brokers=(broker(1), broker(2), node), voters=[replica(3, age_s=silent_s)]
+    )
+    snapshot = replace(snapshot, quorum=replace(snapshot.quorum, observers=()))
+
+    assert counted(ProblemDetector().check(snapshot, now=NOW)) == expected
+
+
+def test_isolated_broker_has_the_same_state_in_every_output() -> None:
+    snapshot = network(lambda leader, follower: 3 in (leader, follower))
+    problems = ProblemDetector().check(snapshot, now=NOW).problems
+
+    brokers = status_document(snapshot, limit=0, problems=problems)["brokers"]
+
+    assert (brokers[2]["state"], brokers[2]["health"]) == ("up", "isolated")
+    assert "2 of 3 up" in "".join(status_lines(snapshot, limit=0, problems=problems))
+    assert "2/3 brokers" in repr(header_segments(snapshot, HeaderContext("dev", problems=problems)))
+    assert "1 isolated" in title(snapshot, problems)[-1].text

@@ -77,7 +77,7 @@ def test_doctor_lists_granted_and_missing_cluster_permissions_if_brokers_report_
         )
     )
     assert lines == [
-        "  cluster    ID abc, 3 brokers",
+        "  cluster    ID abc, 3 brokers on this listener",
         "  access     cluster permissions: Describe",
         "             missing DescribeConfigs on Cluster, required for: upgrade readiness, broker configs, "
         "broker log levels, quotas",

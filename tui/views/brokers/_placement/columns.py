@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.model import Broker, ClusterSnapshot
-from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.cluster.problems.node_states import NodeHealth, broker_health
 from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import Problem
 from ktui.frozen import frozen
 from ktui.tui.text.node_states import node_symbol
 from ktui.tui.text.sanitise import safe
@@ -92,13 +93,14 @@ class Layout(NamedTuple):
         return next((index for index, each in enumerate(self.columns, 1) if broker in each.brokers), 0)
 
 
-def choose_layout(snapshot: ClusterSnapshot, width: int) -> Layout:
+def choose_layout(snapshot: ClusterSnapshot, width: int, problems: Sequence[Problem] = ()) -> Layout:
     """Fit the brokers into `width` cells. Topic names get the space that the cells can spare."""
     if not snapshot.brokers:
         return Layout()
     has_state = width >= _MIN_WIDTH_FOR_STATE
     room = width - GUTTER - (_STATE_WIDTH if has_state else 0)
-    columns = _choose_columns(snapshot, room - _NAME_WIDTHS[0])
+    health = {broker.id: broker_health(snapshot, broker, problems) for broker in snapshot.brokers}
+    columns = _choose_columns(snapshot, health, room - _NAME_WIDTHS[0])
     longest = max([_NAME_WIDTHS[0], *(chunk.longest_name + 1 for chunk in snapshot.topics.chunks)])
     wanted = max(
         _NAME_WIDTHS[0], min(longest, _NAME_WIDTHS[1], width // (3 if longest > _NAME_WIDTHS[1] else 4))
@@ -118,11 +120,13 @@ def _narrowest(columns: Sequence[BrokerColumn]) -> int:
     )
 
 
-def _choose_columns(snapshot: ClusterSnapshot, room: int) -> tuple[BrokerColumn, ...]:
+def _choose_columns(
+    snapshot: ClusterSnapshot, health: Mapping[int, NodeHealth], room: int
+) -> tuple[BrokerColumn, ...]:
     """Return the most detailed columns that fit, or else the coarsest."""
     columns: tuple[BrokerColumn, ...] = ()
-    for groups in _groupings(snapshot):
-        columns = tuple(_column(snapshot, brokers, name) for brokers, name in groups)
+    for groups in _groupings(snapshot, health):
+        columns = tuple(_column(health, brokers, name) for brokers, name in groups)
         if len(columns) * (_narrowest(columns) + GAP) <= room:
             break
     return columns
@@ -131,7 +135,7 @@ def _choose_columns(snapshot: ClusterSnapshot, room: int) -> tuple[BrokerColumn,
 _Group = tuple[Sequence[Broker], str]
 
 
-def _groupings(snapshot: ClusterSnapshot) -> Iterator[list[_Group]]:
+def _groupings(snapshot: ClusterSnapshot, health: Mapping[int, NodeHealth]) -> Iterator[list[_Group]]:
     """Yield ways to group the brokers, most detailed first: singly, by rack, and by ever larger ranges of IDs."""
     by_id = sorted(snapshot.brokers, key=lambda broker: broker.id)
     by_rack = sorted(by_id, key=lambda broker: (not broker.rack, broker.rack or ""))
@@ -141,17 +145,17 @@ def _groupings(snapshot: ClusterSnapshot) -> Iterator[list[_Group]]:
     yield [((broker,), "") for broker in (by_rack if has_shared_racks else by_id)]
     if sum(bool(rack) for _, rack in racks) > 1:
         groups: list[_Group] = [(members, safe(rack) or "?") for members, rack in racks]
-        yield _single_out_failures(snapshot, groups)
+        yield _single_out_failures(health, groups)
         yield groups
     for size in range(2, len(by_id) + 1):
         yield [(by_id[start : start + size], "") for start in range(0, len(by_id), size)]
 
 
-def _single_out_failures(snapshot: ClusterSnapshot, racks: Sequence[_Group]) -> list[_Group]:
+def _single_out_failures(health: Mapping[int, NodeHealth], racks: Sequence[_Group]) -> list[_Group]:
     """Give a rack's brokers that are not up their own columns, if they are few."""
     groups: list[_Group] = []
     for members, name in racks:
-        failed = [broker for broker in members if not broker_health(snapshot, broker).is_up]
+        failed = [broker for broker in members if not health[broker.id].is_up]
         if len(failed) > _MAX_SINGLED_OUT:
             failed = []
         if rest := [broker for broker in members if broker not in failed]:
@@ -160,10 +164,10 @@ def _single_out_failures(snapshot: ClusterSnapshot, racks: Sequence[_Group]) -> 
     return groups
 
 
-def _column(snapshot: ClusterSnapshot, brokers: Sequence[Broker], rack_name: str) -> BrokerColumn:
+def _column(health: Mapping[int, NodeHealth], brokers: Sequence[Broker], rack_name: str) -> BrokerColumn:
     """Describe the column of one broker, of a rack, or of a range of brokers."""
     ids = tuple(broker.id for broker in brokers)
-    failed = [health for broker in brokers if not (health := broker_health(snapshot, broker)).is_up]
+    failed = [health[broker] for broker in ids if not health[broker].is_up]
     rack = safe(brokers[0].rack or "") if rack_name or len(ids) == 1 else ""
     names: tuple[str, ...]
     if len(ids) == 1:

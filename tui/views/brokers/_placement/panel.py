@@ -115,7 +115,7 @@ class PlacementMap(Vertical):
         """Incrementally sort the topics and count the replicas of the rows that are likely to be visible."""
         snapshot = self._state.snapshot
         states = BrokerStates.from_snapshot(snapshot)
-        layout = choose_layout(snapshot, self._width - _SCROLLBAR_WIDTH)
+        layout = choose_layout(snapshot, self._width - _SCROLLBAR_WIDTH, self._state.problems.problems)
         self._update_selector()
         if self._selector is None:
             source = MapInput(snapshot.topics, states, layout, (yield from count_cluster(snapshot, states)))

@@ -1,0 +1,63 @@
+"""Which source decides in each phase of a migration to KRaft."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+from unittest.mock import AsyncMock, Mock
+
+import pytest
+
+from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified, ControllerChanged, SourceState
+from ktui.adapters.cluster.model import LEFT_ZOOKEEPER, NO_ZOOKEEPER, Controller, Mode
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.polling import controller
+from ktui.adapters.zookeeper.decode import ControllerNode
+from ktui.adapters.zookeeper.reporter import zookeeper_stamp
+from tests.adapters.polling.poll_states import state
+
+
+async def test_broker_named_in_metadata_is_the_controller_only_if_kraft_has_not_taken_over(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    (polled, _), reducer = state(Mode.ZOOKEEPER), SnapshotReducer()
+    polled.sink, polled._is_migration_enabled = reducer.apply, True
+    monkeypatch.setattr(controller, "fetch_metadata", AsyncMock(return_value=b"unchanged"))
+    monkeypatch.setattr(controller, "MetadataDecoder", Mock())
+    decoded = SimpleNamespace(header=SimpleNamespace(controller_id=2))
+    monkeypatch.setattr(controller, "run_steps", AsyncMock(return_value=decoded))
+    poller, seen = controller.ControllerPoller(polled), []
+
+    for znode in (ControllerNode(2), ControllerNode(3000, 1), None, ControllerNode(2)):
+        poller._read_znode = AsyncMock(return_value=znode)
+        await poller.poll()
+        seen.append((reducer.snapshot.mode, reducer.snapshot.controller and reducer.snapshot.controller.id))
+
+    assert seen == [("zookeeper", 2), ("migrating", 3000), ("migrating", None), ("zookeeper", 2)]
+
+
+def test_zookeeper_supplies_nothing_once_the_brokers_have_left_it() -> None:
+    stamp = zookeeper_stamp()
+
+    snapshot = SnapshotReducer().apply([
+        ControllerChanged(stamp, Controller(3000, 7, "zookeeper")),
+        SourceState(stamp, *LEFT_ZOOKEEPER, "migrated", blocks=True),
+        BrokersChanged(stamp, []),
+        SourceState(stamp, *NO_ZOOKEEPER, "shut down", blocks=True),
+    ])  # fmt: skip
+
+    assert (snapshot.brokers_loaded, snapshot.controller, snapshot.faults, snapshot.sources) == (
+        False,
+        None,
+        (),
+        (),
+    )
+
+
+def test_migration_ends_even_if_zookeeper_was_lost_before_the_last_broker_moved() -> None:
+    snapshot = SnapshotReducer().apply([
+        ClusterIdentified(zookeeper_stamp(), "id", Mode.MIGRATING),
+        SourceState(zookeeper_stamp(), *NO_ZOOKEEPER, "shut down", blocks=True),
+        ClusterIdentified(state()[0].stamp(), "id", Mode.KRAFT),
+    ])  # fmt: skip
+
+    assert (snapshot.mode, snapshot.is_metadata_frozen) == (Mode.KRAFT, False)

@@ -1,0 +1,90 @@
+"""Broker 3 is absent from the list of brokers, either because it lacks ktui's listener or because it is down."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
+
+import pytest
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.events import BrokersChanged, QuorumObserved, TopicsReplaced, TopicState
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.polling import _missing_listeners as module
+from ktui.tui.problems.descriptions import shell_step
+from ktui.tui.resources.partitions import offline_commands
+from ktui.tui.views.problems.details import offers_unclean_election
+from tests.adapters.polling.poll_states import UnconnectedLink, state
+from tests.support.broker_faults import cluster, replica
+from tests.tui.builders import NOW, partition, topic
+
+
+async def checked(monkeypatch, mode, isr, offline, *, age_s=0.2, inter_broker="INTERNAL") -> ClusterSnapshot:
+    (polled, _), reducer = state(mode, (1, 2)), SnapshotReducer()
+    polled.sink, brokers = reducer.apply, list(polled.brokers.values())
+    row = replace(partition(0, (3, 1), isr, leader=-1), offline=offline)
+    topics = [TopicState("orders", None, False, topic("orders", [row]).table)]
+    configs = {
+        "listeners": "INTERNAL://:1, EXTERNAL://host1:9092",
+        "inter.broker.listener.name": inter_broker,
+    }
+    responses = {
+        "describe_broker_configs": {key: SimpleNamespace(value=value) for key, value in configs.items()},
+        "read_named_metadata": SimpleNamespace(topics=topics, header=SimpleNamespace(brokers=brokers)),
+    }
+    for name, response in responses.items():
+        monkeypatch.setattr(module, name, AsyncMock(return_value=response))
+    is_kraft = mode is Mode.KRAFT
+    monkeypatch.setattr(
+        UnconnectedLink, "versions", AsyncMock(return_value=() if is_kraft else {ApiKey.LEADER_AND_ISR})
+    )
+    monkeypatch.setattr(module, "CONFIRM_S", 0)
+    polled.emit(
+        BrokersChanged(polled.stamp(), brokers, is_whole=is_kraft),
+        TopicsReplaced(polled.stamp(), topics, is_complete=True),
+        QuorumObserved(
+            polled.stamp(), cluster(replicas=[replica(3, age_s=age_s)]).quorum if is_kraft else None
+        ),
+    )
+    await module.MissingListenerPoller(polled, lambda: reducer.snapshot).poll()
+    return reducer.snapshot
+
+
+@pytest.mark.parametrize(("mode", "offline"), [(Mode.KRAFT, (3,)), (Mode.ZOOKEEPER, ())])
+async def test_unlisted_isr_member_lacks_the_listener_and_needs_no_restart_or_election(
+    monkeypatch, mode, offline
+):
+    snapshot = await checked(monkeypatch, mode, (3, 1), offline)
+
+    (problem,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
+
+    assert (problem.key, shell_step(problem)) == ("broker-missing:3", "check advertised.listeners")
+    assert "EXTERNAL" in problem.reason
+    assert (broker_health(snapshot, snapshot.broker(3)).condition, snapshot.shares[3].in_sync) == (
+        "no-listener",
+        1,
+    )
+    assert not offers_unclean_election(problem, snapshot)
+    assert not offline_commands(snapshot)
+
+
+@pytest.mark.parametrize(
+    ("mode", "isr", "options", "step"),
+    [
+        pytest.param(Mode.KRAFT, (3,), {}, "check broker 3", id="either-cause"),
+        pytest.param(Mode.KRAFT, (3,), {"inter_broker": "EXTERNAL"}, "restart broker 3", id="unregistered"),
+        pytest.param(Mode.KRAFT, (3, 1), {"age_s": 60}, "start broker 3", id="dead"),
+        pytest.param(Mode.ZOOKEEPER, (3, 1), {}, "start broker 3", id="dead-in-zookeeper-mode"),
+    ],
+)
+async def test_listener_is_not_blamed_without_proof(monkeypatch, mode, isr, options, step):
+    snapshot = await checked(monkeypatch, mode, isr, (3,), **options)
+
+    problem = ProblemDetector().check(snapshot, now=NOW).by_key["broker-missing:3"]
+
+    assert (shell_step(problem), broker_health(snapshot, snapshot.broker(3)).condition) == (step, "missing")
+    assert ("EXTERNAL" in (problem.reason or "")) is step.startswith("check")

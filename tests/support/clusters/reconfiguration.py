@@ -1,0 +1,67 @@
+"""Changes to a running sandbox that it does not offer itself: a migration's rollback, and a new listener."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+
+from kazoo.client import KazooClient
+
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.layout import node_data_dir
+from ktui.adapters.sandbox.nodes.faults import find_node
+from ktui.adapters.sandbox.nodes.ports import claim_ports
+from ktui.adapters.sandbox.spec import HOST, FaultAction, Role
+from ktui.adapters.sandbox.state import save_state
+from tests.support.patience import SERVER_PATIENCE_S
+
+DEFAULT_TIMEOUTS = {
+    "zookeeper.session.timeout.ms": "18000",
+    "broker.session.timeout.ms": "9000",
+    "replica.lag.time.max.ms": "30000",
+    "initial.broker.registration.timeout.ms": "60000",
+}
+"""Kafka's own timeouts. With those of the sandbox, a busy machine would cause real faults."""
+
+
+@contextmanager
+def zookeeper_client(sandbox: Sandbox) -> Iterator[KazooClient]:
+    assert str(sandbox.zookeeper).startswith(f"{HOST}:")
+    client = KazooClient(hosts=sandbox.zookeeper, timeout=30)
+    client.start(SERVER_PATIENCE_S)
+    try:
+        yield client
+    finally:
+        client.stop()
+        client.close()
+
+
+def roll_back_migration(sandbox: Sandbox) -> None:
+    """Leave dual-write mode as Kafka's guide says. Each broker drops its migration settings at its next restart."""
+    state, directory = sandbox._require_migration(), sandbox.status().data_dir
+    (controller,) = state.nodes_with_role(Role.CONTROLLER)
+    sandbox.inject_fault(FaultAction.KILL, controller.name)
+    shutil.rmtree(node_data_dir(directory, controller))
+    save_state(directory, replace(state, nodes=tuple(node for node in state.nodes if node is not controller)))
+    with zookeeper_client(sandbox) as client:
+        client.delete("/controller")
+        client.delete("/migration")
+
+
+def add_listener(sandbox: Sandbox, name: str) -> str:
+    """Restart a broker with the listener EXTERNAL, and return its address. The next restart removes it."""
+    state, directory = sandbox._require_state(), sandbox.status().data_dir
+    node, (port,) = find_node(state, name), claim_ports(directory, 1, keeps=True)
+    ports = {"PLAINTEXT": node.port, "EXTERNAL": port, "CONTROLLER": node.controller_port}
+    settings = {
+        "listeners": ",".join(f"{listener}://{HOST}:{at}" for listener, at in ports.items() if at),
+        "listener.security.protocol.map": ",".join(f"{listener}:PLAINTEXT" for listener in ports),
+    }
+    save_state(directory, replace(state, broker_properties={**state.broker_properties, **settings}))
+    try:
+        sandbox.inject_fault(FaultAction.RESTART, name)
+    finally:
+        sandbox.set_broker_properties(state.broker_properties)
+    return f"{HOST}:{port}"
