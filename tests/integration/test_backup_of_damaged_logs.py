@@ -92,7 +92,7 @@ def test_damage_is_a_gap_that_keeps_the_topic_from_being_deleted(
     assert real.client.topic(topic)
 
 
-def test_a_topic_that_was_once_compacted_is_complete(real: Real) -> None:
+def test_a_topic_that_was_once_compacted_is_read_completely_and_deleted_only_on_request(real: Real) -> None:
     topic = create(real, cleanup_policy="compact", segment_ms="1", min_cleanable_dirty_ratio="0")
     fill(real, topic, "abaacaa")
     fill(real, topic, "z")
@@ -102,7 +102,9 @@ def test_a_topic_that_was_once_compacted_is_complete(real: Real) -> None:
     assert offsets == [*range(40, 50), *range(60, 80)]
     assert (summary["complete"], summary["offsets"]["compacted"]) == (True, 25)
     assert [gap["kind"] for gap in summary["gaps"]] == ["start-compacted"]
-    ran = real.ktui("topic", "delete", topic, "--backup", str(real.state), "--confirm", topic)
+    delete = ("topic", "delete", topic, "--confirm", topic, "--backup")
+    assert "40 offsets" in real.refused(3, *delete, str(real.state / "refused"))
+    ran = real.ktui(*delete, str(real.state), "--assume-compacted")
     assert (ran.returncode, "40 records" in ran.stderr, "40 offsets" in ran.stderr) == (0, True, True), (
         ran.stderr
     )
