@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.topic_spec import CreateTopic
@@ -46,6 +46,7 @@ def create_warnings(
     brokers = replica_brokers(spec.assignment or ()) or {*live_brokers, *(fenced or ())}.difference(cordoned)
     warnings += _partition_count_warnings(partitions * (factor or 1), len(brokers))
     warnings += format_risks(new_topic_risks(spec.configs))
+    warnings += _ignored_retention_warnings(spec.configs)
     if "." in spec.name and "_" in spec.name:
         warnings.append("The name contains both '.' and '_', which can collide in Kafka's metric names.")
     return tuple(warnings)
@@ -133,6 +134,13 @@ def _durability_warnings(
         )
     elif warning := min_isr_warning(factor, min_isr, is_strict=is_strict):
         yield warning
+
+
+def _ignored_retention_warnings(configs: Mapping[str, str]) -> Iterator[str]:
+    """Warn if a retention limit is set on a topic whose cleanup policy never applies it."""
+    has_limit = any(configs.get(key, "-1").strip() != "-1" for key in ("retention.ms", "retention.bytes"))
+    if has_limit and configs.get("cleanup.policy", "").strip() == "compact":
+        yield "Retention has no effect with cleanup.policy=compact. Use compact,delete to expire old records."
 
 
 def _partition_count_warnings(replicas: int, brokers: int) -> Iterator[str]:

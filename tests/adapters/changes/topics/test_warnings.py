@@ -59,7 +59,7 @@ def test_create_topic_gives_the_same_risky_config_warning_as_a_config_change(key
             "max.message.bytes": "10485760",
             "unclean.leader.election.enable": "FALSE",
         },
-        {"cleanup.policy": "compact", "retention.ms": "7"},
+        {"cleanup.policy": "compact"},
         {"retention.ms": "soon"},
     ],
 )
@@ -109,3 +109,12 @@ def test_topic_creation_warns_if_a_replica_on_a_fenced_broker_would_block_writes
     spec = CreateTopic("a", 4, factor, {"min.insync.replicas": str(min_isr)})
     warnings = create_warnings(spec, DEFAULTS, (2, 3, 4), fenced=(1,))
     assert any("under min ISR" in warning for warning in warnings) == warns
+
+
+@pytest.mark.parametrize(
+    ("policy", "retention_ms", "count"),
+    [("compact", "7", 1), ("compact", "-1", 0), ("compact,delete", "604800000", 0)],
+)
+def test_retention_that_compaction_ignores_gets_a_warning(policy: str, retention_ms: str, count: int) -> None:
+    spec = CreateTopic("a", configs={"cleanup.policy": policy, "retention.ms": retention_ms})
+    assert len(create_warnings(spec, DEFAULTS, (1, 2, 3))) == count
