@@ -50,3 +50,11 @@ def test_topic_that_stops_is_listed_last_with_a_rate_of_zero_for_a_while() -> No
         listed[second] = run_steps_sync(busiest_topics(cluster.view, 5))
     assert listed[62] == listed[70] == (("stays", 5, 5), ("stops", 0, 500))
     assert listed[99] == (("stays", 5, 5),)
+
+
+def test_earlier_rate_ignores_the_backlog_that_follows_a_failover() -> None:
+    cluster = Cluster(topic("clicks"))
+    for second in range(150):
+        written = 500 * (60 if 70 <= second < 72 else second)
+        cluster.tick({"clicks": [None if 60 < second < 70 else written]})
+    assert run_steps_sync(busiest_topics(cluster.view, 1)) == (("clicks", 500, 500),)
