@@ -592,7 +592,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     @on(FilterBar.FilterChanged)
     def _handle_filter_changed(self, event: FilterBar.FilterChanged) -> None:
         """Preview the filter on the view while the user types."""
-        if self._filtered_view.is_shown and self._has_filter:
+        if self._filtered_view.is_shown and self._has_filter and not self._has_typed_ahead:
             self._filtered_view.preview_filter(event.text)
 
     @on(FilterBar.FilterClosed)

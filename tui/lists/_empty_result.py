@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
@@ -36,6 +37,7 @@ _STATES: Final = {
     ),
     Kind.CONNECTOR: ("failed", "paused", "stopped", "running"),
 }
+_LEADER: Final = re.compile(r"\bleader[:= ]+([0-9]+)", re.IGNORECASE)
 _MAX_STATE_WORDS: Final = 3
 _MIN_STATE_LENGTH: Final = 3
 
@@ -46,6 +48,8 @@ def explain_empty_result(matcher: Matcher, searched: str, kind: Kind | None) -> 
     if kind is None:
         words = matcher.query.name_filter.text.split()
         return f"Searched {searched}." + (f" Try /{safe('*'.join(words))}" if len(terms) > 1 else "")
+    if leader := _LEADER.search(matcher.query.name_filter.text):
+        return f"To list a broker's leaders, type :broker {leader[1]} and then :leaders-only."
     states = (PROBLEM, *_STATES.get(kind, _PARTITION_STATES))
     listed = f"States include {', '.join(states)}."
     for term in (each for each in terms if each.qualifier and not each.is_negated):

@@ -60,6 +60,11 @@ class OrderedKeysApp(App[Result]):
         return any(isinstance(event, InputEvent) for event in self._keys)
 
     @property
+    def _has_typed_ahead(self) -> bool:
+        """Return whether the next input is a character, which will outdate a preview of the text so far."""
+        return bool(self._keys) and isinstance(self._keys[0], events.Key) and self._keys[0].is_printable
+
+    @property
     def _is_handling_input(self) -> bool:
         """Return whether the effect of the last key or click may not be on the screen yet."""
         return self._drain_task is not None

@@ -8,7 +8,7 @@ from typing import ClassVar
 
 from textual import events
 from textual.binding import Binding, BindingType
-from textual.geometry import Size
+from textual.geometry import Region, Size
 from textual.message import Message
 from textual.scroll_view import ScrollView
 from textual.strip import Strip
@@ -387,10 +387,15 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._tones.invalidate()
         self._clear_line_caches()
 
-    def render_line(self, y: int) -> Strip:
+    def render_lines(self, crop: Region) -> list[Strip]:
+        """Check the width once for all lines, because Textual derives it from the whole layout."""
         self._invalidate_if_resized(self._content_size.width)
+        return super().render_lines(crop)
+
+    def render_line(self, y: int) -> Strip:
         painted = self._painted.get(y)
         if painted is None:
+            self._invalidate_if_resized(self._content_size.width)
             painted = self._painted[y] = self._paint(y, None)
         return painted.strip
 

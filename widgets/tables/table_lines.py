@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from functools import cache
 from typing import Final
 
 from ktui.widgets.tables._names import TableNames, title_with_prefix
@@ -66,9 +67,14 @@ def row_runs(
         yield from _fit_cell(as_line(cell), column_width, placed, clipped, names)
         used += column_width
         gap = min(placed.gap, width - used)
-        yield TextRun(" " * gap)
+        yield _spaces(gap)
         used += gap
-    yield TextRun(" " * (width - used))
+    yield _spaces(width - used)
+
+
+@cache
+def _spaces(count: int) -> TextRun:
+    return TextRun(" " * count)
 
 
 def _gutter_symbol(row: Row) -> TextRun:

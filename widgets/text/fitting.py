@@ -19,7 +19,9 @@ def text_width(text: str) -> int:
 
 def cell_width(cell: Cell) -> int:
     """Return the width of a run or line in terminal cells."""
-    return sum(text_width(run.text) for run in as_line(cell))
+    if isinstance(cell, TextRun):
+        return text_width(cell.text)
+    return text_width(cell[0].text) if len(cell) == 1 else sum([text_width(run.text) for run in cell])
 
 
 def head(text: str, width: int) -> str:
@@ -92,8 +94,10 @@ def fit_line(cell: Cell, width: int, align: Align = Align.LEFT) -> Line:
     """Pad or truncate a run or line to exactly `width` cells."""
     if isinstance(cell, TextRun) and cell.tone is not Tone.CHANGED:
         return (TextRun(fit(cell.text, width, align), cell.tone),)
-    shown = cut_line(as_line(cell), width)
-    missing = width - cell_width(shown)
+    shown = as_line(cell)
+    if (missing := width - cell_width(shown)) < 0:
+        shown = cut_line(shown, width)
+        missing = width - cell_width(shown)
     if missing <= 0:
         return shown
     padding = TextRun(" " * missing)

@@ -23,7 +23,9 @@ def build_strip(pieces: Iterable[tuple[str, Style]], width: int) -> Strip:
     for text, style in pieces:
         if not text:
             continue
-        if styles and (styles[-1] == style or _is_same_whitespace(text, style, styles[-1])):
+        if styles and (
+            styles[-1] is style or _is_same_whitespace(text, style, styles[-1]) or styles[-1] == style
+        ):
             texts[-1] += text
         elif len(styles) == 1 and _is_same_whitespace(texts[0], styles[0], style):
             texts[0] += text

@@ -1,9 +1,11 @@
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from itertools import takewhile
 
 import pytest
+from textual import events
 
 from ktui.adapters.cluster.model import DiskSizes, ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
@@ -72,6 +74,36 @@ async def test_topic_sparklines_share_one_scale_until_the_user_presses_the_equal
         assert "▁" not in ui.line_with("invoices")
         await ui.press("equals_sign")
         assert "████████" in ui.line_with("orders")
+
+
+async def test_topics_that_the_filter_hides_do_not_set_the_sparkline_scale() -> None:
+    async with console(small()) as ui:
+        await ui.press("3")
+        await ui.move(rates({"payments": (8_000.0,) * 8, "orders": (20.0,) * 8}))
+        await ui.press("slash", *"ord", "enter")
+        assert "████████" in ui.line_with("orders")
+
+
+async def test_keys_that_arrive_together_are_previewed_once(monkeypatch) -> None:
+    async with console(small()) as ui:
+        await ui.press("3", "slash")
+        previews = []
+        monkeypatch.setattr(ui.app.pages.view, "preview_filter", previews.append)
+        for letter in "payments":
+            ui.app.post_message(events.Key(letter, letter))
+        await ui.until(lambda: "payments" in previews)
+        assert len(previews) <= 2
+
+
+async def test_advice_for_a_leader_filter_lists_that_brokers_leaders() -> None:
+    async with console(small()) as ui:
+        await ui.press("4", "slash")
+        await ui.type("leader:2")
+        await ui.press("enter")
+        for command in re.findall(r" :([a-z-]+(?: \d+)?)", ui.line_with("leaders")):
+            await ui.command(command)
+        assert "Broker 2" in ui.text
+        assert "as leader" in ui.text
 
 
 async def test_topic_list_is_filtered_as_the_user_types() -> None:

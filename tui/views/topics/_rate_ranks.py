@@ -15,6 +15,8 @@ class RateRanks:
 
     def rank(self, rates: RatesSnapshot, topic: str) -> int:
         """Return a topic's busiest-first sort key. An unknown or partial rate never moves an active topic down."""
+        if topic not in rates.topics.slots:  # Most topics have never had traffic.
+            return 0 if topic in rates.quiet else 1
         rate, rank = rates.with_lower_bounds.per_s(topic), rate_sort_key(rates, topic)
         if rate is None or isinstance(rate, LowerBound):
             return min(rank, self._measured.get(topic, rank))

@@ -369,7 +369,8 @@ def is_listed(topic: Topic) -> bool:
 
 def _is_unwritable(topic: Topic) -> bool:
     """Return whether the topic has a partition that is offline or under min ISR."""
-    return bool(topic.health.offline or topic.health.under_min_isr)
+    health = topic.health
+    return bool(health.offline or health.under_min_isr)
 
 
 def _busiest_first_key(topic: Topic, rate_rank: int) -> int:

@@ -70,7 +70,7 @@ class TopicsView(DetailedTableView):
             ("RETENTION", "retention time; compact keeps each key's latest record"),
             ("BYTES/S", "est. means estimated from the growth of the leaders' logs"),
             ("SIZE", "total size of the leader replicas"),
-            ("GROWTH/DAY", "bytes written per day at the current rate"),
+            ("GROWTH/DAY", "bytes written per day, from the last five minutes"),
             ("LAST WRITE", "latest record timestamp (Kafka 3.0 and later)"),
             *HEALTH,
         ),
@@ -237,9 +237,12 @@ class TopicsView(DetailedTableView):
     def _shared_scale_topics(self) -> Collection[str]:
         """Return the topics that determine the shared sparkline scale.
 
-        These are the visible topics plus the busiest ones, so that the scale does not change while scrolling.
+        These are the visible topics plus the busiest listed ones, so that the scale does not change while scrolling.
         """
-        return {*self.visible_topics(), *self.state.rates.busiest(SHARED_SCALE_TOPICS)}
+        names = {*self.visible_topics(), *self.state.rates.busiest(SHARED_SCALE_TOPICS)}
+        if self._activity_filter is not None:
+            return names
+        return [name for name in names if self._listed_topics.get(name) is not None]
 
     def _activity_change_index(self) -> Steps[rows.TopicIndex]:
         """Return the topics that recently became active or went idle, newest change first."""
