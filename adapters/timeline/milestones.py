@@ -60,9 +60,12 @@ def with_milestones(timeline: TimelineSnapshot) -> Sequence[EventGroup]:
     )
 
 
-def _sequence(group: EventGroup) -> float:
-    """Return a group's place in the order of reporting, which a step of the wall clock cannot change."""
-    return min((part.seq for part in group.parts[:2] if part.seq is not None), default=inf)
+def _sequence(group: EventGroup) -> tuple[float, float]:
+    """Return a group's place in the order of reporting, which a step of the wall clock cannot change.
+
+    A controller election can begin the very outage that it is filed under. Their times then decide.
+    """
+    return min((part.seq for part in group.parts[:2] if part.seq is not None), default=inf), group.started_at
 
 
 def _milestones(group: EventGroup, broker: int) -> Iterator[Milestone]:

@@ -24,6 +24,7 @@ _LABEL_WIDTH: Final = 17
 _COUNT_WIDTH: Final = 7
 _MIN_NAME_WIDTH: Final = 20
 _MAX_COMPARED_NAMES: Final = 50
+_FEW_TOPICS: Final = 10
 _MIN_WIDTH_FOR_MEANING: Final = 120
 
 
@@ -60,12 +61,14 @@ def loss_line(damage: PartitionImpact, loss: ImpactLevel, width: int) -> Line:
         return (*start, TextRun(f"of {counted(damage.total, 'partition')}", Tone.MUTED))
     if loss not in damage.of:
         return start
-    available = (
-        width - cell_width(start) - (text_width(meaning) + 3 if width >= _MIN_WIDTH_FOR_MEANING else 0)
-    )
+    # When a broker is down, most topics are at min ISR, and one of their names says less than the consequence.
+    is_widespread = loss is ImpactLevel.WRITES_AT_RISK and len(damage.of[loss]) > _FEW_TOPICS
+    keeps_meaning = width >= _MIN_WIDTH_FOR_MEANING or is_widespread
+    available = width - cell_width(start) - (text_width(meaning) + 3 if keeps_meaning else 0)
     among = {each.topic.name for topics in damage.of.values() for each in topics[:_MAX_COMPARED_NAMES]}
     names = tuple(_topic_runs(damage.of[loss], tuple(sorted(among)), available))
-    if cell_width((*start, *names)) + text_width(meaning) > width:
+    gap = "" if names[-1].text.endswith(" ") else " "
+    if cell_width((*start, *names)) + text_width(gap + meaning) > width:
         # The gap after the last name may not fit either.
         return (*start, *names[:-1], TextRun(names[-1].text.rstrip(), names[-1].tone))
     return (

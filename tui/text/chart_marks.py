@@ -6,6 +6,7 @@ from typing import Final
 
 from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
+from ktui.adapters.timeline.milestones import Milestone, with_milestones
 from ktui.tui.text.events import event_group_title, event_group_tone
 from ktui.widgets.charts.marks import ChartEvent
 from ktui.widgets.text.cells import Tone
@@ -19,7 +20,7 @@ def timeline_markers(timeline: TimelineSnapshot, since: float = 0.0) -> tuple[Ch
     """Return chart markers for broker departures and returns, controller changes and problems, oldest first."""
     return tuple(
         ChartEvent(group.started_at, _marker_label(group), _marker_tone(group))
-        for group in timeline.stories[-MAX_MARKED_GROUPS:]
+        for group in with_milestones(timeline)[-MAX_MARKED_GROUPS:]
         if group.started_at >= since and _needs_marker(group)
     )
 
@@ -28,6 +29,8 @@ def _needs_marker(group: EventGroup) -> bool:
     """Return whether an event group gets a chart marker. A group with no known cause needs to be critical or
     affect traffic.
     """
+    if isinstance(group, Milestone):  # An election would cover the label of the outage that caused it.
+        return not BROKER_UP_KINDS.isdisjoint(group.counts)
     if not _AFFECTS_TRAFFIC.isdisjoint(group.counts):
         return True
     tone = event_group_tone(group)

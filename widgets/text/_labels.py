@@ -31,6 +31,7 @@ _MAX_CACHED: Final = 20_000
 _CHECKSUM_LETTERS: Final = "bcdfghjkmnpqrstvwxz"
 _CHECKSUM_ATTEMPTS: Final = 20
 _PARTITION: Final = re.compile(r"(.+)(-\d{1,6})")
+_VERSION: Final = re.compile(r".v\d+")
 _ONES: Final = re.compile("1+")
 
 
@@ -248,11 +249,29 @@ class _Draft:
         return fits
 
     def _add_word(self, start: int, end: int, width: int) -> None:
-        """Keep a word if it fits. A word that no other name has may be cut, unless it contains digits."""
+        """Keep a word if it fits. A word that no other name has may be cut, unless it contains digits.
+
+        A short or cut word would be noise between two ellipses, so it must continue what is shown.
+        """
         word = self.name[start:end]
-        shortest = _SHORT_WORD_WIDTH + 1 if word.isalpha() and self._counts[word] <= 1 else len(word)
-        while not self._add(_bits(start, end), width) and end - start > shortest:
-            end -= 1
+        is_stray = len(word) <= _SHORT_WORD_WIDTH and end < len(self.name) and not self._adjoins(start, end)
+        if is_stray or self._add(_bits(start, end), width):
+            return
+        if word.isalpha() and self._counts[word] <= 1 and (not start or self._adjoins(start, start + 1)):
+            for cut in range(end - 1, start + _SHORT_WORD_WIDTH, -1):
+                if self._add(_bits(start, cut), width):
+                    return
+
+    def _adjoins(self, start: int, end: int) -> bool:
+        """Return whether at most a separator lies between these characters and those that are kept."""
+        return bool(_bits(max(0, start - 2), end + 2) & self._kept)
+
+    def _stems(self) -> Iterator[tuple[int, int]]:
+        """Yield the words that a suffix only qualifies, as in `telemetry.v2`, or `invoice_items` beside `invoices`."""
+        forks = {fork for fork, _, _ in self._forks}
+        for count, start, end in reversed(self._words):
+            if count < self._everywhere and (end in forks or _VERSION.fullmatch(self.name, end)):
+                yield start, end
 
     def needed_width(self) -> int:
         return self._width(self._all_forks(_WORD_WIDTH))
@@ -261,7 +280,7 @@ class _Draft:
         """Choose the characters for `width` cells, and return whether they tell the name from all others."""
         if not (self._add_ends_and_forks(width) or self._add_forks(1, width)):
             return False
-        for start, end in self._rare_words():
+        for start, end in (*self._stems(), *self._rare_words()):
             if _bits(start, end) & ~self._kept:
                 self._add_word(start, end, width)
         longest = max(end - start for _, start, end in self._forks)

@@ -135,3 +135,15 @@ def test_broker_rejoin_is_listed_as_the_newest_event_even_if_the_clock_was_set_b
     scripted.apply(scripted.brokers(1, 2, 3))
     *groups, last = with_milestones(scripted.reducer.timeline.view)
     assert (tuple(groups), last.head) == (scripted.event_groups, scripted.event_groups[0].back)
+
+
+def test_election_that_precedes_the_fencing_of_the_old_controller_is_listed_before_it() -> None:
+    scripted = ScriptedCluster()
+    scripted.load(A)
+    for node, epoch in ((2, 1), (3, 2)):
+        scripted.wait(60)
+        scripted.apply(ControllerChanged(scripted.stamp(), Controller(node, epoch, "quorum")))
+    scripted.wait(9)
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
+    *_, election, outage = with_milestones(scripted.reducer.timeline.view)
+    assert outage.started_at - election.started_at == 9

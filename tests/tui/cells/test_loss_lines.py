@@ -11,3 +11,9 @@ def test_offline_partitions_are_described_as_unavailable_for_reads_and_writes() 
     offline = topic("orders").with_table(table(isr=(2,), leader=-1), None)
     damage = run_steps_sync(ImpactScanner().find(TopicMap.of([offline])))
     assert loss_line(damage, ImpactLevel.OFFLINE, 160)[-1].text.strip() == "cannot be read or written"
+
+
+def test_narrow_line_states_the_risk_instead_of_naming_one_of_many_topics() -> None:
+    topics = TopicMap.of(topic(f"prod.commerce.orders.{number}", isr=(1, 3)) for number in range(40))
+    line = loss_line(run_steps_sync(ImpactScanner().find(topics)), ImpactLevel.WRITES_AT_RISK, 76)
+    assert "40 topics one more failure blocks" in "".join(run.text for run in line)

@@ -78,6 +78,16 @@ async def test_restarted_console_lists_earlier_events_and_how_long_ktui_was_not_
         assert "0 changes since" in running.line_with("5 earlier")
 
 
+async def test_overview_does_not_spend_a_row_on_a_quick_restart():
+    async with started(loses_broker=True):
+        pass
+    async with started(70) as running:
+        assert "broker 2 left" in running.text
+        assert "incomplete" not in running.text
+        await running.press("7")
+        assert "incomplete" in running.text
+
+
 async def test_saved_events_are_separate_for_each_cluster():
     async with started(loses_broker=True):
         pass

@@ -43,3 +43,11 @@ async def test_busy_topic_that_goes_offline_stays_in_the_busiest_topics_list_mar
         await ui.press("enter")
         await ui.until(lambda: "1 went idle in the last five minutes" in ui.text)
         assert "1 offline" in ui.line_with("audit")
+
+
+async def test_outage_lists_the_topics_that_lost_the_most_traffic_first() -> None:
+    moved = {"audit": (2.0,) * 40 + (None,) * 2, "half": (500.0,) * 40 + (0.0,) * 2, "orders": (5.0,) * 42}
+    async with console(kraft(TOPICS), size=(80, 45)) as ui:
+        await ui.move(rates(moved))
+        rows = ui.lines[ui.lines.index(ui.line_with("Busiest topics")) + 1 :][:3]
+        assert [row.split()[0] for row in rows] == ["half", "audit", "orders"]

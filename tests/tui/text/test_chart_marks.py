@@ -26,8 +26,9 @@ def test_controller_that_wins_again_is_marked_as_re_elected() -> None:
     assert timeline_markers(_history(_controller_moves, wins_again))[-1].words == "controller 102 re-elected"
 
 
-def test_chart_keeps_the_outage_marker_after_the_broker_returns() -> None:
-    (mark,) = timeline_markers(_history(_broker_2_dies, _broker_2_returns))
+def test_chart_marks_both_ends_of_an_outage() -> None:
+    mark, back = timeline_markers(_history(_broker_2_dies, _broker_2_returns))
+    assert (back.words, back[0] > mark[0]) == ("broker 2 joined", True)
     assert mark == (NOW - 780, "broker 2 left", Tone.MUTED)
 
 

@@ -5,9 +5,11 @@ from pathlib import Path
 
 import pytest
 
+from ktui.adapters.rates.activity import ActivityChange
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
+from tests.tui.rate_builders import rates
 
 A = topic("orders")
 
@@ -208,3 +210,14 @@ async def test_events_of_an_expanded_group_are_not_repeated_in_the_details_panel
         await running.press("7", "enter")
         await running.until(lambda: running.text.count("leader 2 → 1") == 1)
         assert "▾" in running.text
+
+
+async def test_events_screen_points_to_topics_that_went_idle_until_that_is_old_news() -> None:
+    async with console(small()) as running:
+        await running.press("7")
+        await show(running, cluster_at_noon())
+        assert ":stopped" not in running.text
+        await running.move(rates({"orders": (5.0, 0.0)}, stopped=(ActivityChange("orders", NOW, 5.0),)))
+        await running.until(lambda: ":stopped" in running.text)
+        await running.pass_time(301)
+        assert ":stopped" not in running.text

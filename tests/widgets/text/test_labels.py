@@ -11,6 +11,7 @@ from ktui.widgets.text._name_index import NameIndex
 from ktui.widgets.text._names_in_text import fit_text, label_name
 from ktui.widgets.text.fitting import text_width
 from tests.support.naming import LONG_NAMINGS, Naming
+from tests.support.production.catalogue import TELEMETRY, TOPICS
 
 WORDS = ("order", "orders", "refund", "reconciler", "reporter", "eu", "us", "1", "10", "v2", "注文")
 
@@ -112,6 +113,14 @@ def test_labels_keep_their_first_and_last_words(width: int) -> None:
         first, *_, last = re.split("[.-]", name)
         assert label.startswith(first)
         assert label.endswith(last)
+
+
+@pytest.mark.parametrize("width", range(33, 50, 4))
+def test_labels_keep_the_noun_and_no_stray_fragments(width: int) -> None:
+    shown = labels_of([topic.name for topic in TOPICS], width)[1]
+    assert shown[TELEMETRY.name].endswith("telemetry.v2")
+    assert shown["dbz.mysql-billing-prod.billing.invoice_adjustments"].endswith("invoice_adjustments")
+    assert not [label for label in shown.values() if re.search("…[^…]{1,4}…", label)]
 
 
 def test_only_a_prefix_that_the_heading_can_show_is_moved() -> None:

@@ -25,6 +25,7 @@ from ktui.tui.text.events import OBSERVED, summarize_event_group
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.events import rows as events
+from ktui.tui.views.events._elsewhere import changes_elsewhere
 from ktui.tui.views.events._subjects import entry_subject, group_subject
 from ktui.tui.views.events.details import earlier_events_hint, entry_lines, event_group_lines
 from ktui.tui.views.events.rows import FilteredEventGroups
@@ -83,12 +84,22 @@ class EventsView(DetailedTableView):
         super().show_location(place)
 
     def show_model(self, model: RowModel) -> None:
-        """Display the rows. The way to earlier events is shown only if they were recorded or the list is empty."""
         super().show_model(model)
-        is_shown = self.state.player is None and (self._is_recorded or not model.count)
-        if self._hint_panel.display != is_shown:
-            self._hint_panel.display = is_shown
-        self._hint_panel.show(earlier_events_hint(self.state.snapshot.mode, is_recorded=self._is_recorded))
+        self._show_hints()
+
+    def tick(self) -> None:
+        super().tick()
+        self._show_hints()
+
+    def _show_hints(self) -> None:
+        """Point to what the list lacks. Earlier events are mentioned if they were recorded or it is empty."""
+        state = self.state
+        lines = [] if self._broker is not None else [*changes_elsewhere(state)]
+        if state.player is None and (self._is_recorded or not self.table.model.count):
+            lines += earlier_events_hint(state.snapshot.mode, is_recorded=self._is_recorded)
+        if self._hint_panel.display != bool(lines):
+            self._hint_panel.display = bool(lines)
+        self._hint_panel.show(lines)
 
     def set_filter(self, text: str) -> None:
         self._search = events.EventGroupFilter(NameFilter(text), self._broker)

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.console._saved.history import TimelineWithHistory
+from ktui.tui.console._saved.history import Gap, TimelineWithHistory
 from ktui.tui.text.events import (
     OBSERVED,
     describe_consequences,
@@ -18,8 +18,8 @@ from ktui.tui.text.events import (
 )
 from ktui.tui.text.formats import rate
 from ktui.tui.text.names import short_name
-from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
-from ktui.tui.views.overview.traffic import is_trickle, recent_activity_changes
+from ktui.tui.views.overview._activity import notable_changes
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text._names_in_text import shorten_names
 from ktui.widgets.text.cells import Line, TextRun, Tone
@@ -29,6 +29,8 @@ _MAX_TITLE_WIDTH: Final = 26
 _MIN_NAME_WIDTH: Final = 16
 _ACTIVITY_WIDTH: Final = len(" 12:00:00   went idle  was 1,000 msg/s")
 _RECENT_S: Final = 300.0
+_BRIEF_GAP_S: Final = 60.0
+"""A shorter gap in the history is a restart of the console, which only the Events screen lists."""
 _MAX_SCANNED_GROUPS: Final = 50
 EVENTS: Final = Location(ScreenName.EVENTS)
 
@@ -77,6 +79,8 @@ def _recent_events(facts: OverviewFacts, limit: int, width: int) -> Iterator[_Pa
         reversed(with_milestones(facts.timeline)[-max(limit, _MAX_SCANNED_GROUPS) :])
     ):
         sort_at = min(sort_at, group.started_at)
+        if isinstance(group, Gap) and (group.healed_at or 0.0) - group.started_at < _BRIEF_GAP_S:
+            continue
         is_outage = group.is_open and event_group_tone(group) is not Tone.NORMAL
         if position >= limit and not is_outage:
             continue
@@ -89,13 +93,10 @@ def _recent_events(facts: OverviewFacts, limit: int, width: int) -> Iterator[_Pa
             group.started_at, label, effects, RowLink(EVENTS, group.id), sort_at, group.is_observed, priority
         )
     for direction, phrase in (("stopped", "went idle"), ("began", "became active")):
-        recent = recent_activity_changes(facts.rates, direction, facts.now)
-        notable = (each for each in recent if direction == "stopped" or not is_trickle(facts.rates, each))
+        notable = notable_changes(facts.rates, facts.snapshot.topics, direction, facts.now)
         changes = list(islice(notable, max(0, limit)))
         names = tuple(change.topic for change in changes)
         for change in changes:
-            if is_internal(facts.snapshot.topics, change.topic):
-                continue
             before = f"was {rate(change.before)} msg/s" if change.before else ""
             name = short_name(change.topic, names, max(_MIN_NAME_WIDTH, width - _ACTIVITY_WIDTH))
             label = TextRun(f"{name} {phrase}")

@@ -166,6 +166,8 @@ def _panel_rows(
     ]
     if len(listed) < min(rows, total):
         others = Counter(row.status for row in ranked[len(listed) :] if row.status.text not in ("", READING))
+        if others and (unread := total - len(listed) - others.total()):
+            others[TextRun("other", Tone.MUTED)] = unread
         states = (TextRun(f"  {count} {status.text}", status.tone) for status, count in others.items())
         more = TextRun(f"and {number(total - len(listed))} more{':' if others else ''}", Tone.MUTED)
         shown.append(PanelRow((more, *states), RowLink(GROUPS)))

@@ -147,32 +147,31 @@ def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 
     If no topic has traffic, build the Largest topics panel instead.
     """
-    stopped = find_interrupted_topics(facts.snapshot.topics, facts.rates)
-    names = {change.topic for change in stopped}
-    busiest = [busy for busy in facts.busiest if busy.name not in names]
-    if not busiest and not stopped:
+    offline = {change.topic: change for change in find_interrupted_topics(facts.snapshot.topics, facts.rates)}
+    busiest = {busy.name: busy for busy in facts.busiest if busy.name not in offline}
+    if not busiest and not offline:
         return largest_topics_panel(facts, width, rows)
-    listed = tuple(sorted((*names, *(busy.name for busy in busiest))))
+    listed = tuple(sorted((*offline, *busiest)))
     free = width - 2 * _NUMBER_WIDTH - _SURGE_WIDTH - 1
     spark_width = min(int(width * _SPARK_SHARE), max(_MIN_SPARK_WIDTH, free - max(map(len, listed))))
     scale_max = None
     if facts.has_common_scale:
-        scale_max = shared_scale_max(facts.rates, [busy.name for busy in busiest], spark_width)
+        scale_max = shared_scale_max(facts.rates, busiest, spark_width)
     name_width = max(0, free - spark_width)
 
     def label(name: str) -> str:
         return fit(short_name(name, listed, name_width), name_width) + " "
 
-    lines = {
-        change.topic: _offline_topic_line(change, label(change.topic), spark_width) for change in stopped
-    }
-    lines |= {
-        busy.name: _busy_topic_line(facts, busy, label(busy.name), spark_width, scale_max)
-        for busy in busiest[:rows]
-    }
-    shown = tuple(PanelRow(line, RowLink(Location(ScreenName.TOPIC, name))) for name, line in lines.items())[
-        :rows
-    ]
+    def line(name: str) -> Line:
+        if name in offline:
+            return _offline_topic_line(offline[name], label(name), spark_width)
+        return _busy_topic_line(facts, busiest[name], label(name), spark_width, scale_max)
+
+    # An outage also stops topics that are not fully offline, and those can be far larger.
+    lost = {name: change.before or 0.0 for name, change in offline.items()}
+    lost |= {name: busy.before or 0.0 for name, busy in busiest.items() if offline and not busy.per_s}
+    names = sorted((*offline, *busiest), key=lambda name: -lost.get(name, 0.0))[:rows]
+    shown = tuple(PanelRow(line(name), RowLink(Location(ScreenName.TOPIC, name))) for name in names)
     notes = (TextRun(f"msg/s{'before':>{_NUMBER_WIDTH}}", Tone.MUTED),)
     return Panel((TextRun("Busiest topics", Tone.TITLE),), notes, shown)
 

@@ -59,8 +59,8 @@ class OverviewView(View):
             ("⡇ past", "traffic before ktui started, from record timestamps"),
             ("Bright blue", "the newest part of a curve"),
             ("Brokers", "ID and rack; ● up, ▲ fenced, ▼ shutting down, ✕ missing"),
-            ("Busiest topics", '30-second average; "before" is the earlier rate'),
-            ("Groups", "lagging groups first, with their lag and time lag"),
+            ("Busiest topics", '1-minute average; "before" is the earlier rate'),
+            ("Groups", "groups with problems first, with their lag and time lag"),
         ),
         (
             ("open", "open the selected item"),

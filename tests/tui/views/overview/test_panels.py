@@ -299,6 +299,13 @@ def test_group_is_shown_as_keeping_up_only_if_it_has_members_and_a_reachable_coo
     )
 
 
+def test_group_panel_accounts_for_every_group_that_it_leaves_out() -> None:
+    details = {name: detail(name, part(0, 5, 9, status=LagStatus.OK, behind_s=1.0)) for name in "abc"}
+    groups = view(*map(listed, "abcde"), details=details)
+    last = lines(group_panel(facts(small(), groups=groups), 70, 2))[-1]
+    assert [int(word) for word in last.split() if word.isdigit()] == [4, 2, 2]
+
+
 def test_group_panel_shows_lag_as_unknown_while_a_partition_leader_is_down() -> None:
     groups = view(listed("billing"), details={"billing": detail("billing", part(0, 5, None))})
     assert lines(group_panel(facts(without_broker_2(small()), groups=groups), 70, 8)) == [
