@@ -25,6 +25,20 @@ def absent_brokers(brokers: Iterable[Broker], faults: Iterable[ReadFailure]) -> 
     return missing - brokers_without_listener(faults)
 
 
+def may_lead_unseen(snapshot: ClusterSnapshot, broker: int) -> bool:
+    """Return whether a broker lacks ktui's listener, and Kafka withholds some leaders, as it does for such a broker."""
+    return bool(snapshot.topics.health.not_loaded) and broker in brokers_without_listener(snapshot.faults)
+
+
+def count_possible_brokers(snapshot: ClusterSnapshot) -> int:
+    """Count the known brokers, and the quorum's nodes that may be brokers without ktui's listener or any replica."""
+    nodes = set(snapshot.hosts)
+    if (quorum := snapshot.quorum) is not None:
+        is_combined = any(voter.id in nodes for voter in quorum.voters)
+        nodes.update(each.id for each in (*quorum.observers, *(quorum.voters if is_combined else ())))
+    return len(nodes)
+
+
 def possibly_fenced_brokers(snapshot: ClusterSnapshot) -> set[int]:
     """Return the brokers from which a migrating cluster has taken the partitions.
 

@@ -90,7 +90,7 @@ class MissingListenerPoller(Poller):
             where = broker_location(broker)
             if broker in active:
                 reason = (
-                    f"it is running, but does not advertise {listener.label}; other listeners are unaffected"
+                    f"it runs without {listener.label}, whose clients cannot use the partitions that it leads"
                 )
                 self.state.set_fault(self.what, where, reason, is_urgent=True)
             elif _fetches(snapshot, broker):
@@ -125,8 +125,8 @@ class MissingListenerPoller(Poller):
     async def _unlisted_isr_members(self, names: list[str], *, is_kraft: bool) -> set[int]:
         """Compare the brokers and the ISRs of a single response.
 
-        KRaft leaves an inactive broker in an ISR only as its last member. In ZooKeeper mode, several can stay, but
-        only inactive brokers count as offline replicas.
+        KRaft leaves an inactive broker in an ISR only as its last member, and the leader is then absent rather than
+        withheld. In ZooKeeper mode, several can stay, but only inactive brokers count as offline replicas.
         """
         metadata = await read_named_metadata(self.state.any_broker(), names)
         members = {
@@ -134,7 +134,7 @@ class MissingListenerPoller(Poller):
             for topic in metadata.topics
             for row in partitions(topic.table)
             for broker in row.isr
-            if (len(row.isr) > 1 if is_kraft else broker not in (row.offline or ()))
+            if (len(row.isr) > 1 or not row.is_loaded if is_kraft else broker not in (row.offline or ()))
         }
         return members.difference(broker.id for broker in metadata.header.brokers)
 

@@ -9,6 +9,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.internal_topics import REPLICATION_SETTINGS, uncreatable_topics
+from ktui.adapters.cluster._misreported_brokers import count_possible_brokers
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, VERSIONS, ClusterSnapshot, broker_location
 from ktui.adapters.common.errors import AdapterError, ConnectError, FailureKind, NoResponseError
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
@@ -53,7 +54,7 @@ class InternalTopicsPoller(Poller):
             return
         missing = [name for name in REPLICATION_SETTINGS if snapshot.topics.get(name) is None]
         # Brokers that are down count: they are a problem of their own, and no reason to lower a setting.
-        count = max(len(up), len(snapshot.brokers))
+        count = max(len(up), count_possible_brokers(snapshot))
         silent = set(self.state.fault_locations(VERSIONS))
         if (missing, up, count, silent) == self._checked and monotonic() < self._due_at:
             return

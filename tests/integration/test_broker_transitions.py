@@ -51,6 +51,7 @@ def test_broker_without_the_listener_is_named_and_stays_in_sync(
         ]
         (problem,) = (each for each in status["wrong"] if each["severity"] != "note")
         assert (problem["key"], problem["next"]) == ("broker-missing:2", "check advertised.listeners")
+        assert (problem["severity"], status["brokers"][1]["leaders"]) == ("red", None)
         assert "EXTERNAL" in json.dumps(status["faults"])
         with Live(target(external)) as live:
 

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.cluster._misreported_brokers import brokers_without_listener
+from ktui.adapters.cluster._misreported_brokers import brokers_without_listener, may_lead_unseen
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.health import PartitionClass
@@ -215,15 +215,16 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 
 def check_missing_listeners(snapshot: ClusterSnapshot) -> Iterator[Problem]:
-    """Yield a problem for each broker that lacks ktui's listener. Its partitions are offline for that listener."""
+    """Yield a problem for each broker that lacks ktui's listener. It is critical if the broker leads partitions."""
     for fault in snapshot.faults:
         if fault.what == MISSING_LISTENER and fault.is_urgent and (broker := fault.broker) is not None:
             affected = _deficits_by_broker(count_deficits(snapshot.topics), frozenset({broker}))[broker]
             effect = summarize_deficits(affected)
+            blocks_clients = effect.offline or effect.refuse_writes or may_lead_unseen(snapshot, broker)
             yield Problem(
                 ProblemKind.BROKER_MISSING,
                 ProblemSubject(broker=broker),
-                Severity.RED if effect.offline or effect.refuse_writes else Severity.AMBER,
+                Severity.RED if blocks_clients else Severity.AMBER,
                 effect=effect,
                 next=SuggestedAction.ADD_LISTENER,
                 reason=fault.reason,

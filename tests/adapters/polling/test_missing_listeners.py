@@ -9,8 +9,10 @@ from unittest.mock import AsyncMock
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster._misreported_brokers import count_possible_brokers
 from ktui.adapters.cluster.events import BrokersChanged, QuorumObserved, TopicsReplaced, TopicState
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
 from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
@@ -20,13 +22,15 @@ from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.views.problems.details import offers_unclean_election
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 from tests.support.broker_faults import cluster, replica
-from tests.tui.builders import NOW, partition, topic
+from tests.tui.builders import NOW, broker, partition, topic
 
 
-async def checked(monkeypatch, mode, isr, offline, *, age_s=0.2, inter_broker="INTERNAL") -> ClusterSnapshot:
+async def checked(
+    monkeypatch, mode, isr, offline, *, leader=NO_LEADER, age_s=0.2, inter_broker="INTERNAL"
+) -> ClusterSnapshot:
     (polled, _), reducer = state(mode, (1, 2)), SnapshotReducer()
     polled.sink, brokers = reducer.apply, list(polled.brokers.values())
-    row = replace(partition(0, (3, 1), isr, leader=-1), offline=offline)
+    row = replace(partition(0, (3, 1), isr, leader=leader), offline=offline)
     topics = [TopicState("orders", None, False, topic("orders", [row]).table)]
     configs = {
         "listeners": "INTERNAL://:1, EXTERNAL://host1:9092",
@@ -88,3 +92,15 @@ async def test_listener_is_not_blamed_without_proof(monkeypatch, mode, isr, opti
 
     assert (shell_step(problem), broker_health(snapshot, snapshot.broker(3)).condition) == (step, "missing")
     assert ("EXTERNAL" in (problem.reason or "")) is step.startswith("check")
+
+
+async def test_withheld_leader_proves_a_missing_listener_even_for_the_only_isr_member(monkeypatch):
+    snapshot = await checked(monkeypatch, Mode.KRAFT, (3,), (3,), leader=NOT_LOADED)
+
+    problem = ProblemDetector().check(snapshot, now=NOW).by_key["broker-missing:3"]
+
+    assert (problem.severity, problem.next) == ("red", "add-listener")
+
+
+def test_unlisted_observers_may_be_brokers_but_dedicated_controllers_are_not():
+    assert count_possible_brokers(cluster(brokers=(broker(1),))) == 3

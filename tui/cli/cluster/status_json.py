@@ -8,6 +8,7 @@ from itertools import chain, islice
 from typing import Any
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
+from ktui.adapters.cluster._misreported_brokers import may_lead_unseen
 from ktui.adapters.cluster._partition_states import partition_state, partition_totals
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
@@ -204,7 +205,7 @@ def _broker_document(broker: Broker, snapshot: ClusterSnapshot, problems: Sequen
         "health": str(broker_health(snapshot, broker, problems).condition),
         "cordoned": is_broker_cordoned(snapshot, broker.id),
         "version": broker.release,
-        "leaders": share.leaders if share else None,
+        "leaders": share.leaders if share and not may_lead_unseen(snapshot, broker.id) else None,
         "replicas": share.replicas if share and snapshot.knows_replicas else None,
         "in_sync": share.in_sync if share and snapshot.knows_replicas else None,
     }

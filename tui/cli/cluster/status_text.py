@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
+from ktui.adapters.cluster._misreported_brokers import may_lead_unseen
 from ktui.adapters.cluster._partition_states import State, lasting_stalls, partition_state
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
@@ -138,8 +139,9 @@ def _broker_lines(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Ite
     for broker in snapshot.brokers:
         share = snapshot.shares.get(broker.id, BrokerShare())
         replicas, in_sync = (share.replicas, share.in_sync) if snapshot.knows_replicas else ("?", "?")
+        leaders = "?" if may_lead_unseen(snapshot, broker.id) else share.leaders
         numbers = (
-            f"leaders {share.leaders:>6}  replicas {replicas:>6}  in sync {in_sync:>6}"
+            f"leaders {leaders:>6}  replicas {replicas:>6}  in sync {in_sync:>6}"
             if snapshot.knows_topics
             else "partitions unknown"
         )

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
+from ktui.adapters.cluster._misreported_brokers import may_lead_unseen
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.adapters.cluster.problems._witnesses import witnesses_of
@@ -70,7 +71,7 @@ class BrokerDetails:
         if not is_unhealthy:
             partitions, total = (yield from self._led.select(snapshot.topics, height)), share.leaders
         caption = TextRun(_heading_caption(broker, share, is_unhealthy=is_unhealthy), Tone.MUTED)
-        title = (*_heading_runs(broker, state), caption)
+        title = (*_heading_runs(broker, state), *(() if may_lead_unseen(snapshot, broker.id) else (caption,)))
         impact = (
             (yield from self._outage_impact_lines(state, width)) if broker.state is not BrokerState.UP else ()
         )

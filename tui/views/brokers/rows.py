@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
+from ktui.adapters.cluster._misreported_brokers import may_lead_unseen
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage, broker_location
 from ktui.adapters.cluster.problems.node_states import (
@@ -305,8 +306,9 @@ def _partition_count_cells(
     is_up = broker.state is BrokerState.UP
     skew = leaders.skew(share.leaders) if is_up else TextRun("-", Tone.MUTED)
     leader_share = share.leaders / leaders.most if leaders.most else 0.0
+    led = None if may_lead_unseen(snapshot, broker.id) else share.leaders
     return (
-        _gauge(TextRun(number(share.leaders), value=share.leaders), leader_share, bar_width),
+        _gauge(TextRun(number(led), value=led), leader_share, bar_width),
         TextRun(number(share.replicas) if snapshot.knows_replicas else UNKNOWN),
         TextRun(
             number(out_of_sync) if snapshot.knows_replicas else UNKNOWN,
