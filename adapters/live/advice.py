@@ -116,7 +116,7 @@ _ZOOKEEPER_ADVICE_BY_STEP: Final = {
 }
 _ZOOKEEPER_ADVICE_BY_CAUSE: Final[Mapping[str, str]] = {
     **_PATH_ADVICE,
-    "chroot": "use the chroot path from the end of the brokers' zookeeper.connect",
+    "chroot": "use the chroot from the brokers' zookeeper.connect, which is everything from the first slash",
     FailureKind.CLIENT_CERTIFICATE: "set zookeeper.ssl.keystore.location in the --zk-config file",
     FailureKind.SERVER_CERTIFICATE: (
         "add the server's CA certificate to zookeeper.ssl.truststore.location in the --zk-config file"

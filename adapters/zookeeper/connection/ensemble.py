@@ -9,6 +9,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.frozen import frozen
 
 DEFAULT_PORT: Final = 2181
+_HAS_CREDENTIALS: Final = "invalid address; expected HOST:PORT/CHROOT, without a login"
 
 
 @frozen
@@ -22,6 +23,11 @@ class Ensemble:
     def __str__(self) -> str:
         return ",".join(map(str, self.addresses)) + self.chroot
 
+    @property
+    def _chroot_lists_servers(self) -> bool:
+        """Return whether the chroot was repeated after each address, so that it contains the later ones."""
+        return "," in self.chroot
+
     def path(self, inside: str) -> str:
         """Return the path `inside` with the chroot prepended. "/" is the chroot itself."""
         return (self.chroot + inside).rstrip("/") or "/"
@@ -30,20 +36,19 @@ class Ensemble:
 def parse_ensemble(text: str, what: str) -> Ensemble:
     """Parse a `host:port,host:port/chroot` string. Ports are optional.
 
+    As in Kafka, everything after the first slash is the chroot, even if it lists more servers.
     Raises ConfigError, prefixed with `what`, if the string is invalid.
     """
-    servers, slash, chroot = text.strip().partition("/")
-    if slash and "," in chroot:
-        raise ConfigError(
-            f"{what}: the chroot must appear once, after the last address: HOST:PORT,HOST:PORT/CHROOT"
-        )
+    servers, _, chroot = text.strip().partition("/")
+    if "," in chroot and "@" in chroot:
+        raise ConfigError(f"{what}: {_HAS_CREDENTIALS}")
     try:
         addresses = parse_addresses(",".join(map(_with_default_port, split_addresses(servers))), what)
     except ConfigError:
         if "@" not in chroot:
             raise
         # The slash may be part of a password, whose start the error quotes.
-        raise ConfigError(f"{what}: invalid address; expected HOST:PORT/CHROOT, without a login") from None
+        raise ConfigError(f"{what}: {_HAS_CREDENTIALS}") from None
     return Ensemble(addresses, _parse_chroot(chroot, what))
 
 

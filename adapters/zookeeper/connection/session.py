@@ -340,6 +340,8 @@ class KazooSession(ZNodeReader):
         with contextlib.suppress(AuthorizationError):
             while await self._request_exists(self._ensemble.path("/"), watch=False) is None:
                 reason = f"the chroot {self._ensemble.chroot} does not exist in this ZooKeeper ensemble"
+                if self._ensemble._chroot_lists_servers:
+                    reason += " (write the chroot once, after the last address: HOST:PORT,HOST:PORT/CHROOT)"
                 self._no_chroot = ZooKeeperConnectError(
                     str(self._ensemble), ConnectStep.PROTOCOL, reason, FailureKind.OTHER
                 )

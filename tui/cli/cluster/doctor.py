@@ -149,6 +149,11 @@ async def _check_zookeeper(
         f"  zookeeper  {ensemble}: cluster {found.cluster_id or 'ID unknown'}, "
         f"{counted(len(found.brokers), 'broker')} with a {protocol} listener"
     )
+    if ensemble._chroot_lists_servers:
+        emit(
+            f"  {'':<10} warning: the brokers use only {', '.join(map(str, ensemble.addresses))}, because everything "
+            "from the first slash is the chroot. Do not change that path, which holds the cluster's metadata."
+        )
     if len(ensemble.addresses) > 1:  # The session above needs only a majority.
         for server in await read_server_statuses(ensemble, config):
             if server.is_serving is False:

@@ -30,7 +30,7 @@ def test_zookeeper_connect_string_round_trips(text: str, expected: Ensemble) -> 
         ("/kafka", "no address"),
         ("zk1:0", "port"),
         ("zk1:x/kafka", "port"),
-        ("zk1:1/kafka,zk2:1/kafka", "chroot must appear once"),
+        ("ann:12/a,b@zk1:1", "invalid address"),
         ("zk1:1/a//b", "not a valid ZooKeeper path"),
         ("zk1:1/../b", "not a valid ZooKeeper path"),
     ],
@@ -44,3 +44,8 @@ def test_zookeeper_paths_are_prefixed_with_the_chroot() -> None:
     assert Ensemble((), "/kafka").path("/brokers/ids") == "/kafka/brokers/ids"
     assert Ensemble((), "/kafka").path("/") == "/kafka"
     assert Ensemble(()).path("/") == "/"
+
+
+def test_everything_after_the_first_slash_is_the_chroot_as_in_kafka() -> None:
+    ensemble = parse_ensemble("zk1:1/kafka,zk2:1/kafka", "-z")
+    assert (list(map(str, ensemble.addresses)), ensemble.chroot) == (["zk1:1"], "/kafka,zk2:1/kafka")
