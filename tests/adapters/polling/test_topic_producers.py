@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping
 from datetime import UTC, datetime
 from typing import Any
@@ -14,6 +15,7 @@ from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
+from ktui.adapters.polling._transaction_markers import has_recent_markers
 from ktui.adapters.polling.topic_producers import fetch_topic_producers
 from ktui.adapters.transactions.verdict import TransactionStatus
 from tests.adapters.client.connections.scripted_link import ScriptedLink, response
@@ -108,3 +110,14 @@ async def test_producer_listing_error_names_the_required_kafka_version_or_permis
     refused = Pool({1: leader({0: 29, 2: 29}), 2: leader({1: 29})})
     with pytest.raises(AuthorizationError, match="Read on topic orders"):
         await fetch_topic_producers(refused, TOPIC, [1, 2], timeout_s=1)
+
+
+@pytest.mark.parametrize(
+    ("age_s", "coordinator_epoch", "expected"), [(1, 0, True), (3_600, 0, False), (1, -1, False)]
+)
+async def test_only_a_recent_transactional_producer_means_markers(
+    age_s: int, coordinator_epoch: int, expected: bool
+) -> None:
+    state = {**producer_state(7, int(time.time() - age_s) * 1000), "coordinator_epoch": coordinator_epoch}
+    pool = Pool({1: leader({0: [], 2: []}), 2: leader({1: [state]})})
+    assert await has_recent_markers(pool, TOPIC) is expected

@@ -26,6 +26,7 @@ from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailPanel
 from ktui.tui.views.help_page import LEADER, REPLICAS, HelpPage
 from ktui.tui.views.overview.traffic import CLUSTER_SPARK_WIDTHS
 from ktui.tui.views.tabbed_view import TAB_STEPS, TabbedView
+from ktui.tui.views.topic._markers_note import MarkersNote
 from ktui.tui.views.topic._users_note import UsersNote
 from ktui.tui.views.topic.dead_letter_note import DeadLetterNote
 from ktui.tui.views.topic.details import DetailsReader
@@ -72,6 +73,7 @@ class TopicView(TabbedView):
         self._details = DetailsReader(state, self, self.update_view)
         self._dead_letters = DeadLetterNote(state, self, self.update_view)
         self._users = UsersNote(state, self, self.update_view)
+        self._markers = MarkersNote(state, self, self.update_view)
         context = TabContext(state, self, self._details, self.update_view)
         self._tabs = {tab_class.NAME: tab_class(context) for tab_class in TABS}
         self._opened: Location | None = None
@@ -126,9 +128,11 @@ class TopicView(TabbedView):
         topic = self._topic
         if topic is not None and self.is_shown:
             self._details.keep_fresh(topic)
+            self._markers.refresh_if_due(topic)
             self._users.refresh_if_due(topic)
         renderer = RateRenderer(self.state.rates, CLUSTER_SPARK_WIDTHS.at(self.available_width))
         lines = summary_lines(self.state.snapshot, topic, renderer) if topic is not None else ()
+        lines = lines and (*lines, *self._markers.lines(self.subject))
         self.show_facts(lines and (*lines, *self._dead_letters.lines(self.subject), *self._users.lines()))
         for tab in self._tabs.values():
             if tab is not self._active_tab:
