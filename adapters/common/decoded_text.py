@@ -65,6 +65,11 @@ class DecodedText:
     """
     compression: str = ""
     """The codec with which the application compressed the data, if any."""
+    _inner: DecodedText | None = field(default=None, compare=False, repr=False)
+    """The key inside a window."""
+    _reader: SchemaReader | None = field(default=None, compare=False, repr=False)
+    _underlying: Callable[[], str] | None = field(default=None, compare=False, repr=False)
+    """A function that returns the JSON without Connect's logical types and without type names, if that can differ."""
 
     @property
     def format_name(self) -> str:
@@ -89,6 +94,8 @@ class DecodedText:
         )
 
 
+TYPE_FIELD = "@type"
+"""The field that names the type of a record, as in the JSON form of a Protobuf Any."""
 NULL = DecodedText("", TextForm.NULL)
 
 
@@ -101,6 +108,12 @@ class SchemaReader:
     type_of: Callable[[bytes], str] = lambda _: ""
     """A function that returns a payload's type name, or an empty string if the format has no named types."""
     fingerprint: str = ""
+    _read_underlying: Callable[[bytes], str] | None = None
+    """A `read` that applies no Connect logical types and adds no type names, or None if `read` does neither."""
+    _branch_names: frozenset[str] = frozenset()
+    """The names that Avro's JSON encoding would put into paths."""
+    _needles: Callable[[str], set[bytes]] = lambda _: {b""}
+    """A function that returns byte strings of which a payload contains one if a field has the given value."""
 
     def __call__(self, payload: bytes) -> str:
         return self.read(payload)

@@ -90,29 +90,67 @@ class Masks:
         ]  # An empty path masks everything.
         if None in paths or reading.note:
             return _mask_whole(reading)
-        try:
-            content, is_changed = _parse_content(reading.text)
-            if not isinstance(content, dict | list):
-                return _mask_whole(reading)
-            if reading.form is TextForm.MSGPACK and any(
-                _lacks_names(content, path) for path in paths if path
-            ):
-                return _mask_whole(reading)
-            for path in paths:
-                is_changed |= path is not None and _mask_document(content, path)
-            text = dump_exact_json(content) if is_changed else reading.text
-        except (ValueError, RecursionError):
-            return _mask_whole(reading)
-        shows_bytes = not is_changed and not reading.compression and reading.form not in _LOSSY_FORMS
-        return replace(reading, text=text, is_masked=is_changed, shows_bytes=shows_bytes)
+        variants = [variant for path in paths if path for variant in _without_branch_names(path, reading)]
+        masked = _mask_fields(reading, variants)
+        if reading._underlying is None or not any(
+            isinstance(path[-1], RecursiveStep) for path in paths if path
+        ):
+            return masked
+        # A path such as `..value` can name a part of a logical type, which is displayed as one number.
+        underlying = _mask_fields(replace(reading, text=reading._underlying()), variants)
+        return max(masked, underlying, key=lambda each: each.text.count(MASK))
 
 
 NO_MASKS: Final = Masks()
 
 
+def _without_branch_names(path: Sequence[PathStep], reading: DecodedText) -> list[tuple[PathStep, ...]]:
+    """Return the path, and what it means if some of its steps name union branches, as in Avro's JSON encoding."""
+    names = frozenset() if reading._reader is None else reading._reader._branch_names
+    return _skip_names(tuple(path), names, names & {reading.type_name, reading.short_type})
+
+
+@lru_cache(maxsize=1024)
+def _skip_names(
+    path: tuple[PathStep, ...], names: frozenset[str], first_names: frozenset[str]
+) -> list[tuple[PathStep, ...]]:
+    if not path:
+        return [()]
+    variants = [(path[0], *rest) for rest in _skip_names(path[1:], names, names)]
+    for end in range(1, len(path) + 1):  # Without quotes, a full name takes several steps.
+        if ".".join(map(str, path[:end])) in first_names:
+            variants += _skip_names(path[end:], names, frozenset())
+    return variants
+
+
+def _mask_fields(reading: DecodedText, paths: Sequence[Sequence[PathStep]]) -> DecodedText:
+    """Mask the fields at these paths, or everything if the fields cannot be located."""
+    try:
+        content, is_changed = _parse_content(reading.text)
+        if not (isinstance(content, dict | list) and all(paths)):
+            return _mask_whole(reading)
+        if reading.form is TextForm.MSGPACK and any(_lacks_names(content, path) for path in paths):
+            return _mask_whole(reading)
+        for path in paths:
+            is_changed |= _mask_document(content, path)
+        text = dump_exact_json(content) if is_changed else reading.text
+    except (ValueError, RecursionError):
+        return _mask_whole(reading)
+    shows_bytes = not is_changed and not reading.compression and reading.form not in _LOSSY_FORMS
+    return replace(reading, text=text, is_masked=is_changed, shows_bytes=shows_bytes, _underlying=None)
+
+
 def _mask_whole(reading: DecodedText) -> DecodedText:
     """Return a copy of the decoded text that is masked entirely."""
-    return replace(reading, text=MASK, form=TextForm.TEXT, is_masked=True, shows_bytes=False)
+    return replace(
+        reading,
+        text=MASK,
+        form=TextForm.TEXT,
+        is_masked=True,
+        shows_bytes=False,
+        _inner=None,
+        _underlying=None,
+    )
 
 
 def _parse_content(text: str) -> tuple[Any, bool]:
@@ -192,12 +230,25 @@ def _mask_path(content: Any, steps: Sequence[PathStep]) -> bool:
     if isinstance(first, str) and rest and isinstance(rest[0], str):
         is_changed |= _mask_path(content, (f"{first}.{rest[0]}", *rest[1:]))  # Loggers write dotted keys.
     for key in _matching_keys(content, first):
-        if rest and not _is_embedded_json(content[key]):
+        # A wildcard over an object also visits the fields that the rule is not about.
+        is_bystander = isinstance(content, dict) and not isinstance(first, str)
+        if rest and (
+            _can_enter(content[key], rest[0]) or (is_bystander and not _is_embedded_json(content[key]))
+        ):
             is_changed |= _mask_path(content[key], rest)
         else:
             content[key] = MASK
             is_changed = True
     return is_changed
+
+
+def _can_enter(value: Any, step: PathStep) -> bool:
+    """Return whether a path can continue in a value. Otherwise the value may be, or encode, the masked field."""
+    if isinstance(value, list) and isinstance(step, str) and not step.isdecimal():
+        return all(_can_enter(element, step) for element in value)
+    if isinstance(value, dict) and value.keys() == {"base64"}:
+        return step == "base64"
+    return value is None or isinstance(value, dict | list)
 
 
 def _is_embedded_json(value: Any) -> bool:

@@ -381,7 +381,7 @@ def _matching_gaps(view: _Read) -> Iterator[Gap]:
     """Yield the gaps that come from the filter: data that it cannot decode, and partitions that it skips."""
     if view.has_undecoded:
         yield Gap(
-            GapKind.UNDECODED, view.spec.topic, "some keys or values could not be decoded for the filter"
+            GapKind.UNDECODED, view.spec.topic, "some keys or values could not be compared with the filter"
         )
     if (inferred := view.evidence.partition) is not None:
         skipped = tuple(place.partition for place in view.places if place.partition != inferred)

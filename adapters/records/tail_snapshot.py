@@ -6,6 +6,7 @@ from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
+from typing import TYPE_CHECKING
 
 from ktui.adapters.client._doubt import Doubt
 from ktui.adapters.records._account import ReadAccount, account_for
@@ -21,6 +22,9 @@ from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.records.decoding._format_sample import Samples
 
 __all__ = [
     "PartitionPosition", "PartitionerEvidence", "RecordWindow", "StopReason", "TailCounts", "TailProgress",
@@ -150,6 +154,8 @@ class TailSnapshot:
     """Whether the filter may have missed records because it could not decode their keys or values."""
     _doubt: Doubt | None = None
     """The reason why other brokers have not confirmed the topic's leaders and partitions."""
+    _samples: Samples = field(default_factory=dict)
+    """The evidence with which a decoder reads these records as the filter did."""
 
     @cached_property
     def account(self) -> ReadAccount:

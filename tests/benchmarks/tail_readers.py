@@ -19,6 +19,11 @@ from typing import Any, Final
 from tests.benchmarks.process_costs import resident_mb
 
 ABSENT: Final = b"customer-none"
+AVRO_KEY: Final = {"type": "record", "name": "Key", "fields": [{"name": "id", "type": "long"}]}
+WANTED_KEY: Final = {"id": 1007}
+KCAT_TUNING: Final = (
+    "-Xqueued.min.messages=1000000 -Xqueued.max.messages.kbytes=1000000 -Xfetch.wait.max.ms=10"
+)
 PERIOD_S: Final = 0.004
 ENOUGH: Final = 1_500_000
 """The number of records that is enough to measure a slow client."""
@@ -45,6 +50,7 @@ def ktui(servers: str, topic: str) -> Told:
         follows=False,
         reads_all_partitions=True,
         bytes_per_s=None,
+        _detects_keys=True,
     )
     feed = Feed(target(servers))
     lags: list[tuple[float, float]] = []
@@ -99,7 +105,21 @@ def librdkafka(servers: str, topic: str) -> Told:
         return _consume(servers, topic)
     started = time.monotonic()
     reading = subprocess.Popen(
-        [kcat, "-C", "-b", servers, "-t", topic, "-o", "beginning", "-e", "-q", "-K", ":"],
+        [
+            kcat,
+            "-C",
+            "-b",
+            servers,
+            "-t",
+            topic,
+            "-o",
+            "beginning",
+            "-e",
+            "-q",
+            "-K",
+            ":",
+            *KCAT_TUNING.split(),
+        ],
         stdout=subprocess.PIPE,
     )
     searching = subprocess.run(["grep", "-c", "^" + ABSENT.decode() + ":"], stdin=reading.stdout, check=False)
@@ -108,7 +128,7 @@ def librdkafka(servers: str, topic: str) -> Told:
     return {"records": None, "seconds": time.monotonic() - started, "what": "kcat | grep"}
 
 
-def _consume(servers: str, topic: str) -> Told:
+def _consume(servers: str, topic: str, is_wanted: Callable[[Any], bool] = ABSENT.__eq__) -> Told:
     from confluent_kafka import Consumer, TopicPartition
 
     consumer = Consumer({
@@ -119,18 +139,38 @@ def _consume(servers: str, topic: str) -> Told:
     partitions = [TopicPartition(topic, index, 0) for index in indexes]
     total = sum(consumer.get_watermark_offsets(partition)[1] for partition in partitions)
     consumer.assign(partitions)
-    started, seen = time.monotonic(), 0
+    started, seen, matched = time.monotonic(), 0, 0
     while seen < total:
-        messages = consumer.consume(5_000, timeout=1.0)
-        assert all(message.key() != ABSENT for message in messages)
+        messages = consumer.consume(min(5_000, total - seen), timeout=1.0)
+        matched += sum(is_wanted(message.key()) for message in messages)
         seen += len(messages)
-    return {"records": seen, "seconds": time.monotonic() - started, "what": "librdkafka consume"}
+    return {
+        "records": seen,
+        "seconds": time.monotonic() - started,
+        "what": "librdkafka consume",
+        "matched": matched,
+    }
+
+
+def avro_script(servers: str, topic: str) -> Told:
+    """Search for an Avro key as a tuned script would: with large batches, and a schema that is parsed once."""
+    import io
+
+    import fastavro
+
+    schema = fastavro.parse_schema(AVRO_KEY)
+    return _consume(
+        servers,
+        topic,
+        lambda key: fastavro.schemaless_reader(io.BytesIO(key[5:]), schema, None) == WANTED_KEY,
+    )
 
 
 WAYS: Final[dict[str, Callable[[str, str], Told]]] = {
     "ktui": ktui,
     "aiokafka": lambda servers, topic: aiokafka(servers, topic, None),
     "aiokafka-500": lambda servers, topic: aiokafka(servers, topic, 500),
+    "avro-script": avro_script,
     "librdkafka": librdkafka,
 }
 

@@ -6,6 +6,7 @@ import json
 import os
 import subprocess
 import sys
+import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Final
@@ -15,8 +16,11 @@ from confluent_kafka import Producer
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from tests.adapters.records.decoding.avro_samples import avro, framed
+from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import quantile
+from tests.benchmarks.tail_readers import ABSENT, AVRO_KEY, WANTED_KEY
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
 
@@ -40,22 +44,21 @@ def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     try:
         sandbox.up()
         Librdkafka(sandbox.bootstrap_servers).create(TOPIC, 3, 1)
-        _fill(sandbox.bootstrap_servers)
+        _fill(sandbox.bootstrap_servers, TOPIC, (b"customer-%04d" % (n % 10_000) for n in range(RECORDS)))
         yield sandbox.bootstrap_servers
     finally:
         sandbox.down(deletes_data=True)
 
 
-def _fill(servers: str) -> None:
+def _fill(servers: str, topic: str, keys: Iterator[bytes]) -> None:
     producer = Producer({
         "bootstrap.servers": servers, "linger.ms": 50, "batch.size": 100_000, "acks": 1, "log_level": 0,
         "queue.buffering.max.messages": 500_000,
     })  # fmt: skip
-    for number in range(RECORDS):
-        key = b"customer-%04d" % (number % 10_000)
+    for number, key in enumerate(keys):
         while True:
             try:
-                producer.produce(TOPIC, VALUE, key)
+                producer.produce(topic, VALUE, key)
                 break
             except BufferError:
                 producer.poll(0.05)
@@ -64,9 +67,9 @@ def _fill(servers: str) -> None:
     assert producer.flush(120) == 0
 
 
-def scan_with(way: str, servers: str) -> dict[str, Any]:
+def scan_with(way: str, servers: str, topic: str = TOPIC) -> dict[str, Any]:
     done = subprocess.run(
-        [sys.executable, "-m", "tests.benchmarks.tail_readers", way, servers, TOPIC],
+        [sys.executable, "-m", "tests.benchmarks.tail_readers", way, servers, topic],
         cwd=ROOT,
         env={**os.environ, "PYTHONPATH": f"{ROOT}:{ROOT / 'src'}"},
         capture_output=True,
@@ -106,3 +109,47 @@ def test_topic_scan_for_an_absent_key_is_faster_than_aiokafka_and_librdkafka(
     assert listed >= best
     assert resident < RESIDENT_MB
     assert quantile(lags, 0.99) < LAG_P99_S
+
+
+def compare_commands(report: Report, way: str, servers: str, topic: str, *options: str) -> tuple[int, int]:
+    """Time `ktui tail` and another client as whole processes, and return the number of matches of each."""
+    command = [
+        str(Path(sys.executable).with_name("ktui")),
+        "tail",
+        topic,
+        "-b",
+        servers,
+        "--all-partitions",
+        *options,
+    ]
+    ours, theirs = [], []
+    for _ in range(3):
+        started = time.monotonic()
+        lines = subprocess.run(command, capture_output=True, check=True).stdout.splitlines()
+        ours.append(time.monotonic() - started)
+        started = time.monotonic()
+        other = scan_with(way, servers, topic)
+        theirs.append(time.monotonic() - started if "matched" in other else other["seconds"])
+    report(f"ktui tail {topic} --key", f"{min(ours):.2f} s")
+    report(
+        f"the same with {other['what']}",
+        f"{min(theirs):.2f} s",
+        f"ktui {min(theirs) / min(ours):.1f}x, limit 2x",
+    )
+    assert min(theirs) >= 2 * min(ours)
+    return len(lines), other.get("matched", 0)
+
+
+def test_key_command_is_twice_as_fast_as_kcat_for_a_text_key(servers: str, report: Report) -> None:
+    assert compare_commands(report, "librdkafka", servers, TOPIC, "--key", ABSENT.decode()) == (0, 0)
+
+
+def test_key_command_is_twice_as_fast_as_a_fastavro_script_for_an_avro_key(
+    servers: str, report: Report
+) -> None:
+    Librdkafka(servers).create("avro", 3, 1)
+    _fill(servers, "avro", iter([framed(1, avro("long", n)) for n in range(250_000)] * 4))
+    with StubRegistry() as registry:
+        registry.add(1, AVRO_KEY)
+        options = "--key", str(WANTED_KEY["id"]), "--schema-registry", registry.url
+        assert compare_commands(report, "avro-script", servers, "avro", *options) == (4, 4)

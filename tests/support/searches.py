@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.data_formats import AUTO_FORMATS, RecordFormats
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordBuffer
@@ -13,6 +15,7 @@ from ktui.adapters.records.reading.scan import scan
 from ktui.adapters.records.reading.start import make_filter_adapter, registry_for
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.cli.records.tail import build_tail_spec
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.adapters.records.reading.scan_helpers import job
 
@@ -27,12 +30,31 @@ async def search(
     topic: str = "orders",
 ) -> TailContext:
     """Scan the records in batches of four, and return the tail's state."""
-    spec = TailSpec(topic, formats=formats, reads_all_partitions=all_partitions)
+    spec = TailSpec(topic, filter=parse_filter(text, 0), formats=formats, reads_all_partitions=all_partitions)
+    return await search_with(spec, records, target, registry_for(target or ConnectionConfig()))
+
+
+def key_option(topic: str, key: str, key_format: str | None = None) -> TailSpec:
+    """Return the spec of `ktui tail TOPIC --key KEY`."""
+    return build_tail_spec(
+        topic=topic, key=key, key_regex=None, key_format=key_format, where=(), start=None, partitions=(),
+        all_partitions=False, most=None, bytes_per_s=None, follows=False, isolation="read_committed",
+    )  # fmt: skip
+
+
+async def search_with(
+    spec: TailSpec,
+    records: Sequence[Record],
+    target: ConnectionConfig | None,
+    registry: SchemaRegistry | None,
+) -> TailContext:
     run = TailContext(spec, RecordBuffer(1 << 26, None))
-    adapt = make_filter_adapter(registry_for(target or ConnectionConfig()), run, target)
-    run.spec = TailSpec(topic, filter=adapt(parse_filter(text, 0)), formats=formats)
+    run.spec = replace(spec, filter=make_filter_adapter(registry, run, target)(spec.filter))
     made = [SampleRecord(each.offset, 1, each.key, each.value, list(each.headers)) for each in records]
-    for step in scan(job(b"".join(batch(made[at : at + 4]) for at in range(0, len(made), 4))), run):
+    fetched = job(b"".join(batch(made[at : at + 4]) for at in range(0, len(made), 4)))
+    fetched._sampler = run._sampler
+    run._sample_formats(fetched.data, fetched.batches)
+    for step in scan(fetched, run):
         if step.missing is not None:
             await step.missing.over()
         await run.deliver(step.matched)

@@ -586,6 +586,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def open_filter(self) -> None:
         """Open the filter bar with the current view's filter text."""
         self._filtered_view = self.pages.view
+        self.filter_bar._accepts = self._filtered_view._check_filter
         self.filter_bar.open(self._filtered_view.filter_prompt())
         self.show_keys()
 

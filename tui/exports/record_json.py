@@ -105,6 +105,8 @@ def _decoded_fields(reading: DecodedText, part: RecordPart) -> dict[str, str]:
     """Return the `decoded` fields for a key or value as serialized JSON: its data and type, or why it was not
     decoded.
     """
+    if reading.form is TextForm.WINDOWED:
+        return _format_fields(reading, part)
     metadata = {f"{part}_type": reading.type_name, f"{part}_fingerprint": reading.fingerprint}
     try:
         data = {str(part): _to_ascii_json(reading)} if reading.is_by_schema else {}

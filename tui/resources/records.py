@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import replace
+from dataclasses import field, replace
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
@@ -17,6 +17,7 @@ from ktui.tui.resources.topics import complete_topic_name
 from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
+    from ktui.adapters.records.decoding._format_sample import Samples
     from ktui.adapters.records.record import Record
     from ktui.tui.actions.required_permissions import DataAccess
 
@@ -27,6 +28,8 @@ class SelectedRecord(Resource):
 
     kind = "record"
     record: Record
+    _samples: Samples = field(default_factory=dict, compare=False, repr=False)
+    """The evidence with which the record was decoded for display."""
 
     @property
     def values(self) -> Mapping[str, Any]:

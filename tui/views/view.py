@@ -361,6 +361,10 @@ class View(Vertical):
         """Apply the text of the filter bar, which is empty if the user cancelled it."""
         self.set_filter(text)
 
+    def _check_filter(self, text: str) -> bool:
+        """Return whether the filter bar may close with this text. Otherwise the view shows what is wrong."""
+        return True
+
     def _cancel_filter(self) -> None:
         self.submit_filter("")
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import ClassVar
 
 from textual import on
@@ -18,6 +19,8 @@ class FilterBar(PromptBar):
     PROMPT: ClassVar[str] = "/"
     BINDINGS: ClassVar[list[BindingType]] = [Binding("up", "recall", "Edit the filter", show=False)]
     _opened_with = ""
+    _accepts: Callable[[str], bool] | None = None
+    """A check of the submitted text. The bar stays open if it fails."""
 
     class BarMessage(Message):
         """The base class of messages posted by a `FilterBar`."""
@@ -79,6 +82,7 @@ class FilterBar(PromptBar):
 
     @on(LineInput.Submitted)
     def _handle_input_submitted(self, event: LineInput.Submitted) -> None:
-        """Close the bar and keep the filter."""
+        """Close the bar and keep the filter, unless the filter is rejected."""
         event.stop()
-        self.close(kept=True)
+        if self._accepts is None or self._accepts(self.text):
+            self.close(kept=True)

@@ -187,9 +187,15 @@ def has_schema_keys(data: bytes, batch: RecordBatch, body: bytes | None) -> bool
     One producer writes the whole batch, so the other keys are encoded the same way. If the first record has no
     key, all records are searched. `body` is required if the batch is compressed.
     """
-    content, start, end = (
-        (data, batch.start + HEADER_BYTES, batch.end) if body is None else (body, 0, len(body))
-    )
+    return has_schema_keys_in(*_record_bytes(data, batch, body))
+
+
+def _record_bytes(data: bytes, batch: RecordBatch, body: bytes | None) -> tuple[bytes, int, int]:
+    return (data, batch.start + HEADER_BYTES, batch.end) if body is None else (body, 0, len(body))
+
+
+def has_schema_keys_in(content: bytes, start: int, end: int) -> bool:
+    """Return `has_schema_keys` for the uncompressed records in a byte range."""
     is_unusual = _ORDINARY_KEY.match(content, start) is None
     if is_unusual and _SCHEMA_KEY.match(content, start) is not None:
         return True
@@ -237,9 +243,13 @@ def has_schema_values(data: bytes, batch: RecordBatch, body: bytes | None) -> bo
 
     Also return True if the first record has no value, because that says nothing about the others.
     """
-    content, at, end = (data, batch.start + HEADER_BYTES, batch.end) if body is None else (body, 0, len(body))
+    return has_schema_values_in(*_record_bytes(data, batch, body))
+
+
+def has_schema_values_in(content: bytes, start: int, end: int) -> bool:
+    """Return `has_schema_values` for the uncompressed records in a byte range."""
     try:
-        _, at = _read_varint(content, at)
+        _, at = _read_varint(content, start)
         at += 1
         for _ in range(2):
             _, at = _read_varint(content, at)
@@ -255,12 +265,12 @@ def has_schema_values(data: bytes, batch: RecordBatch, body: bytes | None) -> bo
 
 @cache
 def plain_key_pattern(*, excludes_numbers: bool) -> re.Pattern[bytes]:
-    """Return a pattern for a magic 2 record whose key is under 64 bytes of printable ASCII, and is not JSON.
+    """Return a pattern for a magic 2 record whose key is under 64 bytes of printable ASCII, and has no fields.
 
     The bytes of a binary number can be printable by chance. With `excludes_numbers`, keys of that size must be digits.
     """
     keys = (
-        rb'\x%02x(?![{\["])[%s]{%d}'
+        rb'\x%02x(?![{\["]|Struct\{)[%s]{%d}'
         % (2 * size, b"0-9" if excludes_numbers and size in (4, 8) else b" -~", size)
         for size in range(1, 64)
     )

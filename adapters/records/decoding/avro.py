@@ -10,6 +10,7 @@ import json
 import math
 from base64 import b64encode
 from collections.abc import Callable
+from functools import partial
 from hashlib import blake2b
 from typing import Any, Final
 
@@ -19,6 +20,7 @@ from fastavro.schema import SchemaParseException, UnknownType
 
 from ktui.adapters.common.decoded_text import SchemaReader
 from ktui.adapters.common.text_files import parse_commented_json
+from ktui.adapters.records.decoding import _avro_types
 from ktui.adapters.records.decoding.avro_logical import READERS, LogicalReader, prepare_schema
 from ktui.adapters.records.decoding.registry_client import Schema
 
@@ -38,7 +40,9 @@ def _as_fastavro_reader(read: LogicalReader) -> Callable[[Any, Any, Any], Any]:
     return lambda data, schema, _: read(data, schema)
 
 
-LOGICAL_READERS.update({name: _as_fastavro_reader(read) for name, read in READERS.items()})
+LOGICAL_READERS.update(
+    {name: _as_fastavro_reader(read) for name, read in (READERS | _avro_types.READERS).items()}
+)
 
 
 def parse_avro_schema(schema: Schema) -> tuple[Any, dict[str, Any]]:
@@ -71,27 +75,9 @@ def create_reader(schema: Schema) -> SchemaReader:
     parsed, named = parse_avro_schema(schema)
     for node in (parsed, *named.values()):
         _check_arrays(node, named)
-    is_bytes = is_plain_bytes(parsed)
-
-    def read(payload: bytes) -> str:
-        """Decode a payload to JSON. For a `bytes` schema, retry as data without a length prefix."""
-        try:
-            return read_whole(payload)
-        except FAILURES:
-            if not is_bytes:
-                raise
-        return read_whole(serialize_avro("bytes", payload))
-
-    def read_whole(payload: bytes) -> str:
-        """Decode a payload to JSON. Raises ValueError if bytes are left over."""
-        source = io.BytesIO(payload)
-        content = fastavro.schemaless_reader(source, parsed, None, handle_unicode_errors="backslashreplace")
-        if source.tell() != len(payload):
-            raise ValueError(f"{len(payload) - source.tell()} unexpected trailing bytes")
-        try:
-            return _dump_json(content)
-        except ValueError:
-            return _dump_json(_stringify_non_finite(content))
+    displayed, displayed_named = parse_avro_schema(schema)
+    is_annotated = _avro_types.annotate(displayed, displayed_named)
+    nodes = list(_avro_types.schema_nodes((displayed, *displayed_named.values())))
 
     def type_of(payload: bytes) -> str:
         """Return the name of the payload's type, which for a union is the branch that was written."""
@@ -100,7 +86,36 @@ def create_reader(schema: Schema) -> SchemaReader:
         index: Any = fastavro.schemaless_reader(io.BytesIO(payload), "long", None)
         return type_name(parsed[index], named)
 
-    return SchemaReader(read, type_of, _fingerprint(parsed, named))
+    return SchemaReader(
+        partial(_read, displayed),
+        type_of,
+        _fingerprint(parsed, named),
+        _read_underlying=partial(_read, parsed) if is_annotated else None,
+        _branch_names=_avro_types.branch_names(nodes),
+        _needles=partial(_avro_types.value_needles, nodes),
+    )
+
+
+def _read(parsed: Any, payload: bytes) -> str:
+    """Decode a payload to JSON. For a `bytes` schema, retry as data without a length prefix."""
+    try:
+        return _read_whole(parsed, payload)
+    except FAILURES:
+        if not is_plain_bytes(parsed):
+            raise
+    return _read_whole(parsed, serialize_avro("bytes", payload))
+
+
+def _read_whole(parsed: Any, payload: bytes) -> str:
+    """Decode a payload to JSON. Raises ValueError if bytes are left over."""
+    source = io.BytesIO(payload)
+    content = fastavro.schemaless_reader(source, parsed, None, handle_unicode_errors="backslashreplace")
+    if source.tell() != len(payload):
+        raise ValueError(f"{len(payload) - source.tell()} unexpected trailing bytes")
+    try:
+        return _dump_json(content)
+    except ValueError:
+        return _dump_json(_stringify_non_finite(content))
 
 
 def is_plain_bytes(parsed: Any) -> bool:

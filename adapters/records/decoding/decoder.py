@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import importlib
-import json
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
 from copy import copy
 from dataclasses import replace
-from typing import Final, NoReturn
+from functools import partial
+from typing import Final
 
 from ktui.adapters.common.data_formats import (
     TEXT_FORMATS,
@@ -20,14 +21,18 @@ from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.masking import MASK, NO_MASKS, Masks
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.schema_ids import PREFIX, schema_id
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.records.decoding._format_sample import NO_SAMPLE, Samples
+from ktui.adapters.records.decoding._json_schema import create_json_reader
+from ktui.adapters.records.decoding._windows import Window, split_window
 from ktui.adapters.records.decoding.command import DecoderCommandError, DecoderProcess
 from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.decoding.connect_json import unwrap_envelope
 from ktui.adapters.records.decoding.formats import MAX_WHOLE_BYTES, needs_format, read_format, read_scalar
 from ktui.adapters.records.decoding.internal_json import _may_have_internal_records, read_internal_record
-from ktui.adapters.records.decoding.plain import decode_prefix, read_plain
+from ktui.adapters.records.decoding.plain import decode_prefix, read_as, read_plain
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, Schema, SubjectSchemaId
-from ktui.adapters.records.decoding.schemas import SchemaId, SchemaRegistry, UnavailableSchema
+from ktui.adapters.records.decoding.schemas import SchemaId, SchemaKey, SchemaRegistry, UnavailableSchema
 from ktui.adapters.records.decoding.writer_schema import Headers, WriterSchema, resolve_writer_schema
 from ktui.adapters.records.record import Record
 from ktui.aliases import method_aliases
@@ -38,6 +43,7 @@ _MODULES: Final = {
     "AVRO": (TextForm.AVRO, "ktui.adapters.records.decoding.avro"),
     PROTOBUF: (TextForm.PROTOBUF, "ktui.adapters.records.decoding.protobuf"),
 }
+_MAX_CACHED_SAMPLES: Final = 1_000
 _MISSING_EXTRA: Final = "needs kafka-ktui[registry]"
 
 
@@ -72,6 +78,16 @@ class Decoder:
         """The failure of a decoder command during the last `prepare`, if any."""
         self._commands = CommandReader(commands, has_masks=bool(masks.rules))
         self.max_bytes = MAX_DECODE_BYTES
+        self._samples: Samples = {}
+        """The samples of the read whose records are decoded."""
+        self._failures: dict[tuple[str, RecordPart, tuple[bytes, ...]], int] = {}
+        self._is_for_filter = False
+
+    def _for_filter(self, formats: RecordFormats, commands: CommandReader) -> Decoder:
+        """Return a decoder that raises `EvaluationPendingError` where this one would show a placeholder."""
+        decoder = self.for_whole_records()
+        decoder.formats, decoder._commands, decoder._is_for_filter = formats, commands, True
+        return decoder
 
     def for_whole_records(self) -> Decoder:
         """Return a decoder with the same caches that also decodes records that are too large for a list row."""
@@ -120,7 +136,13 @@ class Decoder:
         data = record.key if part is RecordPart.KEY else record.value
         if not data:
             return False
-        return needs_format(data, self.formats.of(part), part) or bool(self._process(record.topic, part))
+        form = self.formats.of(part)
+        if needs_format(data, form, part) or self._process(record.topic, part):
+            return True
+        return (
+            form is DataFormat.AUTO
+            and self._sampled_form(data, record.topic, part, record.headers) is not None
+        )
 
     def _process(self, topic: str, part: RecordPart) -> DecoderProcess | None:
         """Return the decoder command for a topic's keys or values, unless an explicit format overrides it."""
@@ -130,23 +152,106 @@ class Decoder:
     def _interpret(
         self, data: bytes, topic: str, part: RecordPart, headers: Headers, most: int | None = None
     ) -> DecodedText:
-        """Decode data without masking it: with its decoder command, or else its schema, or else its format."""
-        reference = self._find_schema(data, topic, part, headers)
-        by_schema = None if reference is None else self._decode_unmasked(data, reference, most)
-        if by_schema is not None and by_schema.is_by_schema:
-            return by_schema
+        """Decode data without masking it, falling back to plain text with a note."""
         try:
-            if data and (process := self._process(topic, part)):
-                return self._commands.read(process, data) or _read_with_note(
-                    data, self._commands.request(process, data, self.on_change), most
-                )
-            reading = read_format(data, self.formats.of(part), part, self.max_bytes)
+            return self._decode(data, topic, part, headers) or _read_prefix(data, most)
         except ValueError as error:
-            return by_schema or _read_with_note(data, str(error), most)
-        if reading is None:
-            return by_schema or _read_prefix(data, most)
-        # A long or a UUID can start like a schema ID.
-        return reading if by_schema is None else replace(reading, note=by_schema.note)
+            return _read_with_note(data, str(error), most)
+
+    def _decode(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> DecodedText | None:
+        """Decode data for display or for a filter: with its decoder command, or else its schema, or else its format.
+
+        Returns None if the data is displayed as it is stored. Raises ValueError if it cannot be decoded.
+        """
+        form = self.formats.of(part)
+        if process := self._process(topic, part):
+            return self._read_by_command(process, data) if data else None
+        if form.is_explicit:
+            return self._read_window(data, topic, part, headers) or read_format(
+                data, form, part, self.max_bytes
+            )
+        if sampled := self._sampled_form(data, topic, part, headers):
+            return read_as(data, sampled) if form is DataFormat.AUTO else None
+        try:
+            reading = self._read_by_schema(data, topic, part, headers)
+        except ValueError as error:
+            if window := self._read_window(data, topic, part, headers):
+                return window
+            # A long or a UUID can start like a schema ID.
+            with suppress(ValueError):
+                if detected := read_format(data, form, part, self.max_bytes):
+                    return replace(detected, note=str(error))
+            raise
+        if reading is not None and reading.type_name:
+            return reading
+        # The schema `bytes` accepts anything, even a window after the key.
+        return (
+            self._read_window(data, topic, part, headers)
+            or reading
+            or read_format(data, form, part, self.max_bytes)
+        )
+
+    def _read_by_command(self, process: DecoderProcess, data: bytes) -> DecodedText:
+        if reading := self._commands.read(process, data):
+            return reading
+        if self._is_for_filter:
+            raise EvaluationPendingError(partial(self._commands.prepare, [(process, data)]))
+        raise ValueError(self._commands.request(process, data, self.on_change))
+
+    def _window(self, data: bytes, part: RecordPart) -> Window | None:
+        """Return the parts of data that the format allows to be a windowed key, or None."""
+        form = self.formats.of(part)
+        is_stated = form is DataFormat.WINDOWED
+        is_possible = is_stated or (part is RecordPart.KEY and not form.is_explicit)
+        return split_window(data, is_stated=is_stated) if is_possible else None
+
+    def _read_window(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> DecodedText | None:
+        """Decode a windowed key that needs the sample or a schema. Return None for other data."""
+        if (window := self._window(data, part)) is None:
+            return None
+        if sampled := self._sampled_form(window.key, topic, part, headers):
+            is_wanted = self.formats.of(part) is not DataFormat.TEXT or self._reference(
+                data, topic, part, headers
+            )
+            return window.around(read_as(window.key, sampled)) if is_wanted else None
+        with suppress(ValueError):
+            if inner := self._read_by_schema(window.key, topic, part, headers):
+                return window.around(inner)
+        return None
+
+    def _sampled_form(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> TextForm | None:
+        """Return the form that the topic's sample chooses for ambiguous data, or None."""
+        sample = self._samples.get((topic, part))
+        if sample is None or not (sample.prefixed or sample.scalars):
+            return None
+        reference = self._reference(data, topic, part, headers)
+        if reference is not None and not reference.start:
+            return None  # A schema file or a header is not a guess.
+        return sample.choose(data, part, partial(self._count_failures, topic, part))
+
+    def _count_failures(self, topic: str, part: RecordPart, examples: tuple[bytes, ...]) -> int:
+        """Count the examples whose schema does not exist or does not fit. An unreachable registry proves nothing."""
+        if (count := self._failures.get((topic, part, examples))) is not None:
+            return count
+        count = 0
+        for data in examples:
+            if (reference := self._reference(data, topic, part, ())) is None:
+                return 0
+            found = self._schema(reference)
+            if (
+                isinstance(self._get_reader(found), str)
+                if isinstance(found, Schema)
+                else not found._is_absent
+            ):
+                return 0
+            try:
+                self._read_by_schema(data, topic, part, ())
+            except ValueError:
+                count += 1
+        if len(self._failures) >= _MAX_CACHED_SAMPLES:
+            self._failures.clear()
+        self._failures[topic, part, examples] = count
+        return count
 
     def is_decoded(self, record: Record, part: RecordPart) -> bool:
         """Return whether the key or value has a schema or is in a known internal Kafka format."""
@@ -209,13 +314,25 @@ class Decoder:
             await self._run_commands(records)
         if self._registry is None:
             return
-        parts = (
-            self._find_schema(data, record.topic, part, record.headers)
-            for record in records
-            for part, data in ((RecordPart.KEY, record.key), (RecordPart.VALUE, record.value))
-            if data is not None
+        schemas: set[SchemaKey] = set()
+        witnesses: set[tuple[str, RecordPart, tuple[bytes, ...]]] = set()
+        for record in records:
+            for part, data in ((RecordPart.KEY, record.key), (RecordPart.VALUE, record.value)):
+                if data is None or self._process(record.topic, part):
+                    continue
+                window = self._window(data, part)
+                if window is None and self.formats.of(part).is_explicit:
+                    continue
+                inner = data if window is None else window.key
+                reference = self._reference(data, record.topic, part, record.headers)
+                if reference and not self._sampled_form(inner, record.topic, part, record.headers):
+                    schemas.add(reference.schema)
+                    sample = self._samples.get((record.topic, part), NO_SAMPLE)
+                    witnesses.add((record.topic, part, sample.witnesses(inner)))
+        references = (
+            self._reference(data, topic, part, ()) for topic, part, each in witnesses for data in each
         )
-        await self._registry.ready({reference.schema for reference in parts if reference is not None})
+        await self._registry.ready(schemas | {reference.schema for reference in references if reference})
 
     async def _run_commands(self, records: Sequence[Record]) -> None:
         """Pass the records to their decoder commands, and keep any failure in `command_error`."""
@@ -237,27 +354,42 @@ class Decoder:
         self, data: bytes, topic: str, part: RecordPart, headers: Headers
     ) -> WriterSchema | None:
         """Return the reference to the data's schema, or None if it has none or no schemas are configured."""
+        if self._registry is None or self.formats.of(part).is_explicit or self._process(topic, part):
+            return None
+        reference = self._reference(data, topic, part, headers)
+        return None if reference is None or self._sampled_form(data, topic, part, headers) else reference
+
+    def _reference(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> WriterSchema | None:
+        """Return the schema that the data appears to have, whatever the format and the sample say."""
         return (
             None
-            if self._registry is None or self.formats.of(part).is_explicit or self._process(topic, part)
+            if self._registry is None
             else resolve_writer_schema(self._registry, data, topic, part, headers)
         )
 
-    def _decode_unmasked(
-        self, data: bytes, reference: WriterSchema | None, most: int | None = None
-    ) -> DecodedText:
-        """Decode data without masking it, falling back to plain text with a note if the schema cannot be used."""
-        if reference is None or self._registry is None:
-            return _read_prefix(data, most)
+    def _schema(self, reference: WriterSchema) -> Schema | UnavailableSchema:
+        assert self._registry is not None
         found = self._registry.get(reference.schema, self.on_change)
+        if self._is_for_filter and isinstance(found, UnavailableSchema) and found.again_at is None:
+            raise EvaluationPendingError(partial(self._registry.ready, (reference.schema,)))
+        return found
+
+    def _read_by_schema(
+        self, data: bytes, topic: str, part: RecordPart, headers: Headers
+    ) -> DecodedText | None:
+        """Decode data with its schema, or return None if it has none. Raises ValueError if that fails."""
+        if (reference := self._reference(data, topic, part, headers)) is None:
+            return None
+        found = self._schema(reference)
         if isinstance(found, UnavailableSchema):
-            return _read_with_note(data, found.reason, most)
+            raise ValueError(found.reason)
         if len(data) > self.max_bytes:
-            note = f"too large to decode with schema {reference.schema} (over {format_limit(self.max_bytes)})"
-            return _read_with_note(data, note, most)
+            raise ValueError(
+                f"too large to decode with schema {reference.schema} (over {format_limit(self.max_bytes)})"
+            )
         reader = self._get_reader(found)
         if isinstance(reader, str):
-            return _read_with_note(data, f"schema {reference.schema}: {reader}")
+            raise ValueError(f"schema {reference.schema}: {reader}")
         form, read = reader
         errors = []
         for content in _candidate_payloads(data, reference, found.kind):
@@ -268,10 +400,12 @@ class Decoder:
                     schema=f"schema {reference.schema}",
                     type_name=read.type_of(content),
                     fingerprint=read.fingerprint,
+                    _reader=read,
+                    _underlying=partial(read._read_underlying, content) if read._read_underlying else None,
                 )
             except _decode_errors(form) as error:
                 errors.append(_summarize_error(error))
-        return _read_with_note(data, f"cannot decode with schema {reference.schema}: {errors[0]}")
+        raise ValueError(f"cannot decode with schema {reference.schema}: {errors[0]}")
 
     def _get_reader(self, schema: Schema) -> tuple[TextForm, SchemaReader] | str:
         """Return the cached format and reader for a schema, or a short error message if it is unusable."""
@@ -295,7 +429,7 @@ def _candidate_payloads(data: bytes, reference: WriterSchema, kind: str) -> Iter
 def _make_reader(schema: Schema) -> tuple[TextForm, SchemaReader] | str:
     """Create the format and reader for a schema, or return a short error message if it is unusable."""
     if schema.kind == JSON:
-        return TextForm.JSON_SCHEMA, SchemaReader(_read_json)
+        return TextForm.JSON_SCHEMA, create_json_reader(schema)
     if schema.kind not in _MODULES:
         return f"unsupported schema type {schema.kind}"
     form, name = _MODULES[schema.kind]
@@ -307,18 +441,6 @@ def _make_reader(schema: Schema) -> tuple[TextForm, SchemaReader] | str:
         return form, module.create_reader(schema)
     except module.FAILURES as error:
         return _summarize_error(error)
-
-
-def _read_json(payload: bytes) -> str:
-    """Return a payload as text after validating it as JSON. Raises ValueError if it is invalid."""
-    text = payload.decode()
-    json.loads(text, parse_constant=_reject_constant)
-    return text
-
-
-def _reject_constant(name: str) -> NoReturn:
-    """Raise ValueError for `NaN` and `Infinity`, which Python's JSON parser would accept."""
-    raise ValueError(f"{name} is not valid JSON")
 
 
 def _decode_errors(form: TextForm) -> tuple[type[BaseException], ...]:

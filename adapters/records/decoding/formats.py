@@ -1,6 +1,6 @@
 """Reads keys, values and headers that have no schema, in a stated or detected format.
 
-Detection depends only on the bytes, so the display and the filters always agree.
+Detection here depends only on the bytes. `_format_sample.py` decides where they have several readings.
 """
 
 from __future__ import annotations
@@ -10,7 +10,6 @@ import re
 import struct
 from contextlib import suppress
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
 from typing import Final
 
 from ktui.adapters.client.protocol.compression import GZIP, ZSTD, decompress_up_to
@@ -19,7 +18,8 @@ from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.exact_json import parse_json_last_wins
 from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.schema_ids import has_schema_prefix
-from ktui.adapters.records.decoding.connect_json import ENVELOPE_START
+from ktui.adapters.records.decoding._windows import Window, split_window
+from ktui.adapters.records.decoding.connect_json import ENVELOPE_START, unwrap_envelope
 from ktui.adapters.records.decoding.plain import read_as, read_plain
 
 MAX_WHOLE_BYTES: Final = 16 << 20
@@ -27,16 +27,13 @@ MAX_WHOLE_BYTES: Final = 16 << 20
 _CONTROL_BYTES: Final = re.compile(rb"[\x00-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f]")
 _SNIFFED_BYTES: Final = 256
 _ENVELOPE_START: Final = re.compile(ENVELOPE_START.encode())
-_JSON_STARTS: Final = (b"{", b"[", b'"')
+_STRUCTURED_STARTS: Final = (b"{", b"[", b'"', b"Struct{")
 _CODECS: Final = {DataFormat.GZIP: (GZIP, b"\x1f\x8b\x08"), DataFormat.ZSTD: (ZSTD, b"\x28\xb5\x2f\xfd")}
 _SCALAR_FORMS: Final = {4: TextForm.INT32, 8: TextForm.INT64, 16: TextForm.UUID}
 _MIN_DOUBLE, _MAX_DOUBLE = 1e-12, 1e18
 """The magnitudes of plausible doubles. As integers, the same bytes have 19 digits."""
 _MSGPACK_CONTAINERS: Final = frozenset((*range(0x80, 0xA0), *range(0xDC, 0xE0)))
 _MSGPACK_OBJECT: Final = re.compile(rb"[\x81-\x87][\xa1-\xae]\w")
-_WINDOW_TIMES_MS: Final = range(10**12, 4 * 10**12)
-"""The plausible bounds of a window: the years 2001 to 2096."""
-_EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _GLUE: Final = re.compile(rb"\x03[\x00\x05].{6}[\x40-\x4f].[\x80-\xbf].{7}", re.DOTALL)
 """A header version, a compression byte and the random UUID of a schema version."""
 _APICURIO: Final = re.compile(rb"\x00{5}(?!\x00{4}).{5}", re.DOTALL)
@@ -61,7 +58,9 @@ def needs_format(data: bytes, form: DataFormat, part: RecordPart) -> bool:
         return form is not DataFormat.TEXT and bool(data)
     if not is_text(data):
         return True
-    return data.startswith(_JSON_STARTS) if part is RecordPart.KEY else bool(_ENVELOPE_START.match(data))
+    return (
+        data.startswith(_STRUCTURED_STARTS) if part is RecordPart.KEY else bool(_ENVELOPE_START.match(data))
+    )
 
 
 def read_format(
@@ -86,7 +85,7 @@ def read_format(
         case DataFormat.JSON:
             reading = _read_json(data)
         case DataFormat.WINDOWED:
-            reading = _read_windowed(data, _WINDOW_TIMES_MS) or _read_time_window(data, range(10**14))
+            reading = _read_windowed(split_window(data, is_stated=True), max_bytes)
         case _:
             reading = None
             with suppress(ValueError):
@@ -115,16 +114,21 @@ def foreign_framing(data: bytes) -> str | None:
     return "Apicurio Registry framing with an 8-byte ID" if _APICURIO.match(data) else None
 
 
-def _detect(data: bytes, part: RecordPart, max_bytes: int) -> DecodedText | None:
+def _detect(
+    data: bytes, part: RecordPart, max_bytes: int, *, may_be_window: bool = True
+) -> DecodedText | None:
     """Try the formats, starting with those that are least likely to fit by chance."""
     if is_text(data):
         return _read_json(data)
+    if part is RecordPart.KEY and may_be_window and (window := split_window(data)):
+        # MessagePack can end in a timestamp too.
+        return _detect_msgpack(data) or _read_windowed(window, max_bytes)
     for form, (_, magic) in _CODECS.items():
         if data.startswith(magic) and len(data) > 8:
             return _read_compressed(data, form, max_bytes)
     reading = _detect_msgpack(data)
     if reading is None and part is RecordPart.KEY:
-        return _read_windowed(data, _WINDOW_TIMES_MS) or read_scalar(data) or _read_hex(data)
+        return read_scalar(data) or _read_hex(data)
     # A short Protobuf or Avro value can have 16 bytes too, but rarely the variant bits of a UUID.
     if reading is None and (len(data) != 16 or data[8] >> 6 == 0b10):
         reading = read_scalar(data)
@@ -174,26 +178,12 @@ def _read_compressed(data: bytes, form: DataFormat, max_bytes: int) -> DecodedTe
     return replace(reading, compression=str(form))
 
 
-def _read_windowed(data: bytes, times: range) -> DecodedText | None:
-    """Decode a Kafka Streams key as `key@start`, or as `key@start/end` for a session window."""
-    if len(data) > 16:
-        end, start = struct.unpack(">qq", data[-16:])
-        if start in times and end in times and start <= end:
-            return _format_window(data[:-16], start, end)
-    # The changelog of a window store appends a sequence number of four bytes.
-    return _read_time_window(data, times) or _read_time_window(data[:-4], times)
-
-
-def _read_time_window(data: bytes, times: range) -> DecodedText | None:
-    start = int.from_bytes(data[-8:])
-    return _format_window(data[:-8], start) if len(data) > 8 and start in times else None
-
-
-def _format_window(key: bytes, *bounds_ms: int) -> DecodedText:
-    inner = read_plain(key) if is_text(key) else read_scalar(key) or _read_hex(key)
-    times = ((_EPOCH + timedelta(milliseconds=ms)).isoformat(timespec="milliseconds") for ms in bounds_ms)
-    window = "/".join(time.removesuffix("+00:00").removesuffix(".000") + "Z" for time in times)
-    return DecodedText(f"{inner.text}@{window}", TextForm.WINDOWED)
+def _read_windowed(window: Window | None, max_bytes: int) -> DecodedText | None:
+    if window is None:
+        return None
+    is_encoded = needs_format(window.key, DataFormat.AUTO, RecordPart.KEY)
+    inner = _detect(window.key, RecordPart.KEY, max_bytes, may_be_window=False) if is_encoded else None
+    return window.around(unwrap_envelope(inner or read_plain(window.key)))
 
 
 def as_json(reading: DecodedText) -> str:

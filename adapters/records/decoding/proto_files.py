@@ -64,7 +64,10 @@ def load_descriptor_set(path: Path, name: str | None) -> SchemaParts:
         missing = sorted(needed - {file.name for file in files} - WELL_KNOWN)
         advice = f"; run protoc with --include_imports to include {', '.join(missing)}" if missing else ""
         raise ConfigError(f"{path}: {_format_error(problem)}{advice}")
-    return text, references
+    # An Any can hold a type from any file of the set, but an unusable file must not break the others.
+    everything = tuple(ReferencedSchema(file.name, _descriptor_to_schema(file)) for file in files)
+    has_others = len(everything) > len(references) + 1
+    return text, everything if has_others and not _validation_error(text, everything, name) else references
 
 
 def _parse_with_imports(

@@ -10,13 +10,17 @@ import base64
 import binascii
 import json
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from functools import cache
 from typing import Any, Final
 
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message, message_factory
 
 from ktui.adapters.common.decoded_text import SchemaReader
+from ktui.adapters.common.exact_json import dump_exact_json
 from ktui.adapters.common.schema_ids import type_reference
+from ktui.adapters.records.decoding._connect_types import convert, read_logical
+from ktui.adapters.records.decoding._protobuf_types import connect_schema
 from ktui.adapters.records.decoding.protobuf_builtins import BUILTIN_DESCRIPTORS
 from ktui.adapters.records.decoding.protobuf_json import ProtobufJsonWriter
 from ktui.adapters.records.decoding.registry_client import Schema
@@ -39,7 +43,13 @@ def build_file_descriptor(schema: Schema) -> tuple[Any, Any]:
     pool = descriptor_pool.DescriptorPool()
     for serialized in BUILTIN_DESCRIPTORS.values():
         pool.AddSerializedFile(serialized)
-    return pool.FindFileByName(_add_to_pool(schema, "ktui-main.proto", pool, set(WELL_KNOWN))), pool
+    # A descriptor set lists the main file among the others, which may import it.
+    name = next((each.name for each in schema.references if each.schema.text == schema.text), None)
+    if name is None:
+        name = _add_to_pool(schema, "ktui-main.proto", pool, set(WELL_KNOWN))
+    else:
+        _add_references(schema, pool, set(WELL_KNOWN))
+    return pool.FindFileByName(name), pool
 
 
 def create_reader(schema: Schema) -> SchemaReader:
@@ -73,12 +83,26 @@ def create_reader(schema: Schema) -> SchemaReader:
         path, start = message_path(payload)
         return class_at(default_path if path == _FIRST_MESSAGE_PATH else path), start
 
-    def read(payload: bytes) -> str:
+    def read_underlying(payload: bytes) -> str:
         kind, start = resolve_class(payload)
         content = writer.to_json(kind.FromString(payload[start:]))
         return json.dumps(content, ensure_ascii=False, separators=(",", ":"))
 
-    return SchemaReader(read, lambda payload: str(resolve_class(payload)[0].DESCRIPTOR.full_name))
+    reader = SchemaReader(
+        read_underlying, lambda payload: str(resolve_class(payload)[0].DESCRIPTOR.full_name)
+    )
+    return _with_connect_types(reader, messages)
+
+
+def _with_connect_types(reader: SchemaReader, messages: Iterable[Any]) -> SchemaReader:
+    """Return a reader that applies Connect's logical types, if the messages have any."""
+    types = {found.full_name: connect_schema(found) for _, found in _walk_messages(messages, ())}
+
+    def read(payload: bytes) -> str:
+        content = json.loads(reader(payload))
+        return dump_exact_json(convert(content, types.get(reader.type_of(payload)), read_logical))
+
+    return replace(reader, read=read, _read_underlying=reader.read) if any(types.values()) else reader
 
 
 def find_message(file: Any, name: str | None) -> tuple[tuple[int, ...], Any]:
@@ -128,12 +152,16 @@ def message_path(payload: bytes) -> tuple[tuple[int, ...], int]:
     return tuple(steps), position
 
 
-def _add_to_pool(schema: Schema, name: str, pool: Any, known: set[str]) -> str:
-    """Add a schema and its imports to the descriptor pool, and return its file name."""
+def _add_references(schema: Schema, pool: Any, known: set[str]) -> None:
     for reference in schema.references:
         if reference.name not in known:
             known.add(reference.name)
             _add_to_pool(reference.schema, reference.name, pool, known)
+
+
+def _add_to_pool(schema: Schema, name: str, pool: Any, known: set[str]) -> str:
+    """Add a schema and its imports to the descriptor pool, and return its file name."""
+    _add_references(schema, pool, known)
     try:
         data = base64.b64decode(schema.text, validate=True)
     except binascii.Error:

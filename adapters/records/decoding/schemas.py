@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import field
 from typing import Final
 
 from ktui.adapters.authentication.security import TlsSettings
@@ -63,6 +64,8 @@ class UnavailableSchema:
 
     reason: str
     again_at: float | None = None
+    _is_absent: bool = field(default=False, compare=False, repr=False)
+    """True if the registry has responded that it has no such schema."""
 
 
 def validate_registry_url(url: str) -> str:
@@ -162,7 +165,7 @@ class SchemaRegistry:
         ]
         if len(missed) >= _MAX_MISSES:
             reason = f"the first {_MAX_MISSES} schema IDs found in these records are not in the registry"
-            return UnavailableSchema(reason, missed[0] + _RETRY_INTERVAL_S)
+            return UnavailableSchema(reason, missed[0] + _RETRY_INTERVAL_S, _is_absent=True)
         pending = [
             key for key in self._waiting if isinstance(key, SubjectSchemaId) and key.subject == wanted.subject
         ]
@@ -201,7 +204,9 @@ class SchemaRegistry:
                 if isinstance(outcome, RegistryError | ConfigError)
                 else f"schema {wanted}: {outcome!r}"
             )
-            missing = self._cache[wanted] = UnavailableSchema(reason, self._clock() + _RETRY_INTERVAL_S)
+            missing = self._cache[wanted] = UnavailableSchema(
+                reason, self._clock() + _RETRY_INTERVAL_S, isinstance(outcome, RegistryNotFoundError)
+            )
             if isinstance(outcome, RegistryError) and outcome.is_silent:
                 self._outage = missing
             if isinstance(outcome, RegistryNotFoundError) and isinstance(wanted, SubjectSchemaId):

@@ -1,16 +1,20 @@
 """Encoding of JSON to Avro.
 
-Accepts both the JSON that `ktui tail` prints and Avro's own JSON encoding, which names the branch of each
-union.
+Accepts the JSON that `ktui tail` prints, and the union wrappers of Avro's own JSON encoding. That encoding writes bytes
+as one character each, so text inside a wrapper is refused if it could mean other bytes.
 """
 
 from __future__ import annotations
 
+from base64 import b64encode
 from collections.abc import Callable
+from copy import copy
 from types import NoneType
 from typing import Any, Final
 
+from ktui.adapters.common.decoded_text import TYPE_FIELD
 from ktui.adapters.common.exact_json import ExactFloat
+from ktui.adapters.records.decoding._avro_types import underlying_value
 from ktui.adapters.records.decoding.avro import (
     NAMED_TYPES,
     create_reader,
@@ -32,6 +36,7 @@ from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_pat
 _BITS: Final = {"int": 31, "long": 63}
 _MAX_FLOAT: Final = 3.4028235677973366e38
 _NON_FINITE: Final = ("NaN", "Infinity", "-Infinity")
+_MAX_QUOTED: Final = 100
 _RECORDS: Final = ("record", "error")
 _PREFERRED_BRANCHES: Final[dict[type, tuple[str, ...]]] = {
     NoneType: ("null",), str: ("string", "enum"), int: ("int", "long"), ExactFloat: ("double",),
@@ -70,7 +75,7 @@ def create_encoder(schema: Schema) -> Encoder:
 
 
 class _AmbiguousUnionError(SchemaMismatchError):
-    """A value matches more than one branch of a union."""
+    """A value matches more than one branch of a union, or has two readings."""
 
 
 class _AvroConverter:
@@ -85,12 +90,20 @@ class _AvroConverter:
         self._named = named
         self._is_default = is_default
         self._is_strict = is_strict
+        self._wrapper_path: str | None = None
+        """The path of the innermost union wrapper around the value that is being converted."""
 
     def convert(self, schema: Any, content: object, path: str) -> object:
         """Convert a JSON value according to `schema`. Raises `SchemaMismatchError` if it does not match."""
         if isinstance(schema, list):
             return self._convert_union(schema, content, path)
         node = schema if isinstance(schema, dict) else self._named.get(schema, {"type": schema})
+        converted = self._convert_node(node, underlying_value(content, node), path)
+        if self._wrapper_path is not None and isinstance(content, str) and isinstance(converted, bytes):
+            _require_one_reading(node, content, converted, path, is_nested=path != self._wrapper_path)
+        return converted
+
+    def _convert_node(self, node: Any, content: object, path: str) -> object:
         convert_type = _CONVERTERS[node["type"]]
         logical = logical_type(node)
         if logical is None or self._is_default or (type(content) is int and node["type"] in _BITS):
@@ -112,14 +125,8 @@ class _AvroConverter:
 
         Raises `SchemaMismatchError` if no branch matches or the choice is ambiguous.
         """
-        if isinstance(content, dict) and len(content) == 1:
-            ((name, wrapped),) = content.items()
-            for branch in branches:
-                if _branch_name(branch) == name:
-                    try:
-                        return name, self.convert(branch, wrapped, path)
-                    except SchemaMismatchError:
-                        break  # It may be a record with a field of this name.
+        if (unwrapped := self._convert_wrapper(branches, content, path)) is not None:
+            return unwrapped
         preferred = _PREFERRED_BRANCHES.get(type(content), ())
         errors: list[SchemaMismatchError] = []
         matches: list[tuple[str, object]] = []
@@ -148,6 +155,25 @@ class _AvroConverter:
         if len(errors) == 1:  # This error is more specific: it may name a record field.
             raise errors[0]
         raise type_mismatch(" or ".join(map(_describe_type, branches)), path, content)
+
+    def _convert_wrapper(self, branches: list[Any], content: object, path: str) -> tuple[str, object] | None:
+        """Convert a value that names its branch with a wrapper or with `@type`. Return None for any other value."""
+        if not isinstance(content, dict):
+            return None
+        for branch in branches:
+            name = _branch_name(branch)
+            if content.get(TYPE_FIELD) == name and self._plain_type(branch) in _RECORDS:
+                return name, self.convert(branch, content, path)
+            if content.keys() == {name}:
+                inside = copy(self)
+                inside._wrapper_path = path
+                try:
+                    return name, inside.convert(branch, content[name], path)
+                except _AmbiguousUnionError:
+                    raise
+                except SchemaMismatchError:
+                    break  # It may be a record with a field of this name.
+        return None
 
     def _plain_type(self, schema: Any) -> str | None:
         """Return the Avro type name of a schema, or None if it has a logical type such as a date."""
@@ -234,7 +260,7 @@ class _AvroConverter:
             raise type_mismatch(_describe_type(node), path, content)
         fields = {field["name"]: field for field in node["fields"]}
         for name in content:
-            if name not in fields:
+            if name not in fields and (name, content[name]) != (TYPE_FIELD, node["name"]):
                 raise SchemaMismatchError(field_path(path, name), f"{node['name']} has no such field")
         return {
             name: self._convert_field(field, content, field_path(path, name))
@@ -270,6 +296,24 @@ _CONVERTERS: Final[dict[str, _Convert]] = {
     "record": _AvroConverter._convert_record,
     "error": _AvroConverter._convert_record,
 }
+
+
+def _require_one_reading(node: Any, text: str, data: bytes, path: str, *, is_nested: bool) -> None:
+    """Raise `_AmbiguousUnionError` if the text means other bytes than `data` in Avro's JSON encoding."""
+    standard = bytes_from_json(text, "latin-1")
+    if standard is None or standard == data or len(standard) != node.get("size", len(standard)):
+        return
+    if (logical := logical_type(node)) is None:
+        forms = [f'{{"base64": "{b64encode(each).decode()}"}}' for each in (standard, data)]
+    else:
+        forms = [str(logical.read(each, node)) for each in (standard, data)]
+        if is_nested and "." in text and text == forms[1]:
+            return  # The wrapper selects a record, and the decimal is exactly as ktui prints it.
+    theirs, ours = (form if len(form) <= _MAX_QUOTED else '{"base64": "…"}' for form in forms)
+    raise _AmbiguousUnionError(
+        path,
+        f"ambiguous text inside a union wrapper; write {theirs} if it is in Avro's JSON encoding, or else {ours}",
+    )
 
 
 def _branch_name(branch: Any) -> str:

@@ -20,6 +20,8 @@ from referencing.jsonschema import DRAFT7
 from ktui.adapters.common.decoded_text import SchemaReader
 from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
 from ktui.adapters.parsing.safe_regex import matches_schema_pattern
+from ktui.adapters.records.decoding._connect_types import convert, write_logical
+from ktui.adapters.records.decoding._json_schema import connect_schema, create_json_reader
 from ktui.adapters.records.decoding.registry_client import Schema
 from ktui.adapters.records.encoding.encoder import Encoder
 from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
@@ -84,6 +86,7 @@ def create_encoder(schema: Schema) -> Encoder:
     validator_class = validator_for(content, default=_DRAFTS[7])  # Registries default to draft 7.
     validator_class.check_schema(content, format_checker=None)
     validator = validator_class(content, registry=_reference_registry(schema))
+    types, displayed = connect_schema(schema), create_json_reader(schema)
 
     def check(instance: object) -> None:
         try:
@@ -96,6 +99,7 @@ def create_encoder(schema: Schema) -> Encoder:
             raise _to_mismatch_error(violation)
 
     def encode(instance: object) -> bytes:
+        instance = convert(instance, types, write_logical)
         check(instance)
         return dump_exact_json(instance).encode()
 
@@ -104,7 +108,11 @@ def create_encoder(schema: Schema) -> Encoder:
         check(parse_json_last_wins(text))
         return text
 
-    return Encoder(encode, reader=SchemaReader(read))
+    if types is None:
+        return Encoder(encode, reader=SchemaReader(read))
+    return Encoder(
+        encode, reader=SchemaReader(lambda payload: displayed(read(payload).encode()), _read_underlying=read)
+    )
 
 
 def _reference_registry(schema: Schema) -> Any:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from itertools import product
 from typing import Any
 
 from ktui.adapters.common.decoded_text import RecordPart
@@ -135,9 +136,10 @@ class PartEncoder:
             payloads: Iterable[bytes] = ()
         else:
             payloads = _candidate_payloads(data, part, headers, has_path=bool(self.encoder.path))
-        for payload in payloads:
+        # Older exports have the underlying values.
+        for payload, read in product(payloads, filter(None, (reader.read, reader._read_underlying))):
             try:
-                original = parse_json_last_wins(reader(self.encoder.path + payload))
+                original = parse_json_last_wins(read(self.encoder.path + payload))
             except Exception:  # noqa: BLE001 - each library has errors of its own for bytes that do not fit
                 continue
             is_same = repr(content) == repr(original)  # The common case, and cheap to check.

@@ -7,6 +7,8 @@ from typing import Any, Final
 
 from google.protobuf import descriptor_pb2, json_format, message_factory
 
+from ktui.adapters.records.decoding._connect_types import convert, write_logical
+from ktui.adapters.records.decoding._protobuf_types import connect_schema
 from ktui.adapters.records.decoding.protobuf import (
     build_file_descriptor,
     create_reader,
@@ -33,11 +35,11 @@ def create_encoder(schema: Schema) -> Encoder:
     steps, descriptor = find_message(file, schema.message)
     path = b"\0" if steps == (0,) else b"".join(map(_encode_zigzag, (len(steps), *steps)))
     message_class = message_factory.GetMessageClass(descriptor)
-    builder = _MessageBuilder(pool)
+    builder, logical_types = _MessageBuilder(pool), connect_schema(descriptor)
 
     def encode(content: object) -> bytes:
         message = message_class()
-        builder.fill(message, content)
+        builder.fill(message, convert(content, logical_types, write_logical))
         return bytes(message.SerializeToString())
 
     types = message_names(file) if schema.message is None else (str(descriptor.full_name),)

@@ -30,7 +30,7 @@ def suggest_wider(wanted: Filter) -> Suggestion | None:
     """Return a suggestion for a filter on an exact key or on text with letters, or None for other filters."""
     conditions = [c.unwrap(condition) for condition in wanted.conditions]
     match conditions:
-        case [c.KeyIs(bytes() as key, KeyFormat.TEXT)] if key.strip(b"*~"):
+        case [c.KeyIs(bytes() as key, KeyFormat.TEXT)] if key.strip(b"*~") and b"{" not in key:
             text = key.decode("utf-8", "replace")
             return Suggestion(f"No key equals {_operand(text)}.", _partial_key_filter(text))
     positive = (condition for condition in conditions if not isinstance(condition, c.Negation))

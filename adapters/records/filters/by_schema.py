@@ -1,4 +1,4 @@
-"""Adaptation of conditions to also match schema-decoded keys and values, because users search for the text they see."""
+"""Attaches a caller's own decoding functions to conditions. A tail uses `records/matching/` instead."""
 
 from __future__ import annotations
 

@@ -9,10 +9,14 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import field
+from functools import lru_cache
 from typing import ClassVar, Final, NamedTuple, Protocol
 
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
 from ktui.adapters.parsing.json_fields import ABSENT, Expression, try_parse_json
 from ktui.adapters.parsing.safe_regex import safe_search
+from ktui.adapters.records._key_values import parse_key
+from ktui.adapters.records.filters._typed_key import TypedKey, spellings
 from ktui.adapters.records.filters.needles import encode_length, regex_needles
 from ktui.adapters.records.filters.traces import extract_traces, is_same_trace_id
 from ktui.adapters.records.keys import KeyFormat
@@ -126,8 +130,21 @@ class KeyMatches:
 
 
 @frozen
+class KeyField:
+    """A condition on a field of a structured key, such as `key.order_id=1007`."""
+
+    expression: Expression
+    needles: ClassVar[tuple[bytes, ...]] = ()
+
+    def holds(self, record: RecordContents) -> bool:
+        """Return whether the record's key is JSON or a struct that satisfies the expression."""
+        content = parse_key(_decode_utf8(record.key or b""))
+        return isinstance(content, dict | list) and self.expression.holds(content)
+
+
+@frozen
 class DecodedKeyCondition:
-    """A wrapper that also tests a key or text condition against the schema-decoded key."""
+    """A wrapper that also tests a condition against the key as a caller's function decodes it."""
 
     inner: KeyIs | KeyStarts | KeyContains | KeyMatches | AnyContains
     read: ReadText = field(compare=False, repr=False)
@@ -147,10 +164,7 @@ class DecodedKeyCondition:
         if not key or (key[0] and not record.headers and not self.reads_all):
             return False  # A schema needs a leading zero byte or a header, and most keys have neither.
         text = self.read(key, record.headers)
-        # Strings are displayed in quotes, so users may include the quotes.
-        return text is not None and any(
-            self.inner.holds(PartialRecord(_encode_utf8(variant))) for variant in (text, f'"{text}"')
-        )
+        return text is not None and holds_for_key(self.inner, key, DecodedText(text, TextForm.AVRO))
 
 
 class PartialRecord(NamedTuple):
@@ -233,7 +247,7 @@ class AnyMatches(AnyContains):
 
 @frozen
 class DecodedValueCondition:
-    """A wrapper that also tests a value or text condition against the schema-decoded value."""
+    """A wrapper that also tests a condition against the value as a caller's function decodes it."""
 
     inner: ValueIs | ValueContains | ValueMatches | DecodedKeyCondition
     read: ReadText = field(compare=False, repr=False)
@@ -253,9 +267,7 @@ class DecodedValueCondition:
         if not value or (value[0] and not record.headers and not self.reads_all):
             return False
         text = self.read(value, record.headers)
-        return text is not None and any(
-            self.inner.holds(PartialRecord(None, _encode_utf8(variant))) for variant in (text, f'"{text}"')
-        )
+        return text is not None and holds_for_value(self.inner, DecodedText(text, TextForm.AVRO))
 
 
 @frozen
@@ -441,14 +453,16 @@ class DisplayedKeyCondition(DisplayedCondition):
     """A `DisplayedCondition` that inspects only the key."""
 
 
-KEY_CONDITIONS = KeyIs | KeyStarts | KeyContains | KeyMatches | DecodedKeyCondition | DisplayedKeyCondition
+KEY_CONDITIONS = (
+    KeyField | KeyIs | KeyStarts | KeyContains | KeyMatches | DecodedKeyCondition | DisplayedKeyCondition
+)
 """The condition types that inspect only the key."""
 Condition = (
     KeyIs | KeyStarts | KeyContains | KeyMatches | DecodedKeyCondition | ValueIs | ValueContains
     | ValueMatches | AnyContains
     | DecodedValueCondition | HasHeader | HeaderIs | HeaderContains | HeaderMatches | InTimeRange
     | JsonCondition | Negation | AllOf
-    | AnyOf | HasTrace | DisplayedCondition
+    | AnyOf | HasTrace | KeyField | DisplayedCondition
 )  # fmt: skip
 
 
@@ -457,6 +471,40 @@ def unwrap(condition: Condition) -> Condition:
     while isinstance(condition, DisplayedCondition | DecodedKeyCondition | DecodedValueCondition):
         condition = condition.inner
     return condition
+
+
+def holds_for_key(condition: Condition, key: bytes, reading: DecodedText) -> bool:
+    """Return whether a condition on the key, or on text anywhere, holds for a decoded key."""
+    if isinstance(condition, KeyIs):
+        return condition.key is not None and _typed_key(condition.key).matches(key, reading)
+    if type(condition) is AnyContains and condition.part == _encode_displayed(reading.short_type):
+        return True
+    return any(condition.holds(PartialRecord(_encode_displayed(text))) for text in spellings(reading))
+
+
+def holds_for_value(condition: Condition, reading: DecodedText) -> bool:
+    """Return whether a condition on the value, or on text anywhere, holds for a decoded value."""
+    texts = [reading.text]
+    if reading.is_json and reading.text.startswith('"'):
+        texts = spellings(reading)
+    elif reading.is_by_schema:
+        texts.append(f'"{reading.text}"')
+    elif reading.form in (TextForm.FLOAT32, TextForm.FLOAT64):
+        texts.append(reading.text.removesuffix(".0"))
+    if reading.type_name:
+        texts.append(f"{reading.short_type} {reading.text}")
+    # Decoding again is slow, and a logical type hides only numbers.
+    is_word = type(condition) in (AnyContains, ValueContains) and b"".join(condition.needles).isalpha()
+    if reading._underlying is not None and not is_word:
+        texts.append(reading._underlying())
+    return any(condition.holds(PartialRecord(None, _encode_displayed(text))) for text in texts)
+
+
+_typed_key: Final = lru_cache(maxsize=256)(TypedKey)
+
+
+def _encode_displayed(text: str) -> bytes:
+    return text.encode("utf-8", "backslashreplace")
 
 
 def _decode_utf8(data: bytes) -> str:

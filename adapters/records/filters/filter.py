@@ -114,8 +114,10 @@ class Filter:
         return next((key for key in self._required_keys() if key is not None), None)
 
     def _required_keys(self) -> list[bytes | None]:
-        """Return the keys of all exact-key conditions, except those whose bytes depend on a schema file."""
-        conditions = (c.inner if isinstance(c, DisplayedKeyCondition) else c for c in self.conditions)
+        """Return the keys of all exact-key conditions, except those whose bytes cannot be known."""
+        conditions = (
+            c.inner if isinstance(c, DisplayedKeyCondition) and c.needles else c for c in self.conditions
+        )
         plain = (
             condition.inner
             if isinstance(condition, DecodedKeyCondition) and not condition.reads_all

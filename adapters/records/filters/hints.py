@@ -72,13 +72,15 @@ def _search_text_hints(text: str, following: c.Condition | None) -> Iterator[str
             _decode_utf8(following.part) if isinstance(following, c.AnyContains) else "VALUE"
         )
         yield f"{text} is searched as text; for a field, write {found[1]}={value}"
+    elif text.startswith("-") and text[1:2].isalpha():
+        yield f"{text} is searched as text; to exclude records, write !{text[1:]}"
     elif text.lower() in _VERBS:
         yield f"{text} was treated as search text; conditions use operators, as in status=failed"
 
 
 def _key_list_hints(key: str) -> Iterator[str]:
     """Yield a hint if an exact key looks like a list of keys."""
-    if _LIST.fullmatch(key):
+    if _LIST.fullmatch(key) and not set(key) & set("{["):
         first, second = re.split("[,|]", key)[:2]
         yield f"{key} was treated as a single key; to match several keys, write key={first} or key={second}"
 

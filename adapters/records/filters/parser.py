@@ -13,6 +13,8 @@ Terms:
     ord-3*  ~^ord-\d+                        a word with wildcards, or a regular expression, in the same places
     key=c42  key^=c4  key*=4  key~^c\d+$     equals, starts with, contains, regular expression
     key:int64=5  key:hex=00ff  key:int32=5  key:uuid=…      a key in another format
+    {"id": 7}  key.id=7                                     a structured key, or some of its fields
+    status in (paid, sent)  key not in (a, b)               any, or none, of several values
     key=null  value=null  tombstone                         a null key or value
     value=…  value*=…  value~…
     header.trace  header.trace=…  header.trace*=…  header.trace~…

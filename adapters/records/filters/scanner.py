@@ -7,6 +7,7 @@ import re
 from typing import Final, NamedTuple, NoReturn
 
 from ktui.adapters.parsing.json_field_syntax import QUOTED
+from ktui.adapters.records._key_values import WINDOW_SUFFIX
 from ktui.aliases import method_aliases
 
 _OPERATOR_PATTERN: Final = r"==|=~|!=|!~|<>|<=|>=|\^=|\*=|=|<|>|~"
@@ -14,6 +15,8 @@ OPERATOR: Final = re.compile(_OPERATOR_PATTERN)
 OPERATOR_FOLLOWS: Final = rf"\s*(?={_OPERATOR_PATTERN})"
 _OPERATOR_ALIASES: Final = {"==": "=", "=~": "~", "<>": "!="}
 _QUOTED: Final = re.compile(QUOTED)
+_WINDOW: Final = re.compile(WINDOW_SUFFIX)
+_STRUCT: Final = re.compile(rf"Struct\{{(?:[^{{}}]|\{{[^{{}}]*\}})*\}}(?:{WINDOW_SUFFIX})?(?![^\s)])")
 _END_OF_TERM: Final = re.compile(r"\s|\)|&&|\|\||$")
 _AFTER_OPERAND: Final = re.compile(r"(?i)(?:and|or)\s|&&|\|\||\)|$")
 """The tokens that may follow an operand. `state = OR and …` has an operand, but `state = and …` does not."""
@@ -118,7 +121,9 @@ class FilterScanner:
         return Operand(word, is_quoted=False)
 
     def _read_json(self) -> str | None:
-        """Consume a JSON object or array and return its exact text, or None if there is none."""
+        """Consume a JSON object or array, or a struct, with any window after it. Return its text, or None."""
+        if struct := self.take(_STRUCT):
+            return struct[0]
         self.skip_whitespace()
         if self.text[self.position : self.position + 1] not in ("{", "["):
             return None
@@ -126,6 +131,8 @@ class FilterScanner:
             _, end = json.JSONDecoder().raw_decode(self.text, self.position)
         except (ValueError, RecursionError):
             return None
+        if window := _WINDOW.match(self.text, end):
+            end = window.end()
         start, self.position = self.position, end
         return self.text[start:end]
 

@@ -50,6 +50,13 @@ _PATH: Final = re.compile(r"[.\[]|\$[.\[]")
 _BARE_PATH: Final = re.compile(
     rf"""(?![\d-]){NAME}(?:\.{NAME}|\.(?:{QUOTED})|\[(?:[^\]"']|{QUOTED})*\])*""" + OPERATOR_FOLLOWS
 )
+_KEY_PATH: Final = re.compile(rf"(?={_BARE_PATH.pattern})(?i:key)(?=[.\[])")
+_STRUCTURED_KEY: Final = re.compile(r"(?:Struct)?\{")
+_ITEM: Final = rf"""(?:{QUOTED}|[^\s,()"']+)"""
+_IN_LIST: Final = re.compile(
+    rf"(?i)(?P<name>[\w.$@:\[\]-]+)\s+(?P<not>not\s+)?in\s*\(\s*(?P<items>{_ITEM}(?:\s*,\s*{_ITEM})+)\s*\)"
+)
+"""A list of at least two values. Without a comma, the words are a search for text."""
 _QUOTED_NAME: Final = re.compile(rf"({QUOTED}){OPERATOR_FOLLOWS}")
 _JSON_PAIR: Final = re.compile(rf"""({QUOTED})\s*:\s*({QUOTED}|[^\s,)"'{{}}\[\]]+)\s*,?""")
 _PARTITIONS: Final = re.compile(r"\d+(?:\s*[,-]\s*\d+)*(?![^\s)])")
@@ -72,8 +79,7 @@ _LEADING_SPACE: Final = re.compile(r"[^\s=~]+[=~]+([^\S \r\n])")
 _TRAILING_SPACE: Final = re.compile(r"([^\S \r\n])\s*$")
 _DIGIT: Final = re.compile(r"\d")
 _RESERVED_NAME_HINTS: Final = {
-    "key": "keys cannot be filtered by field; use key=K, key^=K, key*=K or key~REGEX",
-    "offset": "to start at an offset, use --from or :from, e.g. +5000; for a value field, write .offset",
+    "offset": "to start at an offset, use :from +5000 or --from +5000; for a value field, write .offset",
     "timestamp": "to filter by record timestamp, use time>=…; for a value field, write .timestamp",
     "partitions": "to select partitions, use partition=0,4-6; for a value field, write .partitions",
     "header": "specify the header name, as in header.trace=abc; for a value field, write .header",
@@ -114,6 +120,15 @@ class Term(NamedTuple):
 
 def parse_term(words: FilterScanner, now: TimeContext) -> Term:
     """Parse the next term of a filter. Raises ValueError with a user-facing message if it is invalid."""
+    if (listed := words.take(_IN_LIST)) is not None:
+        return _parse_in_list(listed, now)
+    if words.peek(_STRUCTURED_KEY) is not None and (key := words._read_json()) is not None:
+        return _make_term(c.KeyIs(_encode_utf8(key)), TermEnd.OPERAND)
+    if words.take(_KEY_PATH) is not None:
+        term = _parse_field_term(words, _parse_path(words, words.text), now)
+        (condition,) = term.filter.conditions
+        assert isinstance(condition, c.JsonCondition)
+        return _make_term(c.KeyField(condition.expression), term.kind)
     if (field := words.take(_FIELD)) is not None:
         return _parse_record_term(words, field, now)
     if (header := words.take(_HEADER)) is not None:
@@ -140,6 +155,20 @@ def parse_term(words: FilterScanner, now: TimeContext) -> Term:
     if quoted is not None:
         return _make_term(_substring_condition(c.AnyContains, unquote(quoted)))
     return _parse_search_word(words)
+
+
+def _parse_in_list(listed: re.Match[str], now: TimeContext) -> Term:
+    """Parse `NAME in (A, B)` as `NAME=A or NAME=B`."""
+    name, items = listed["name"], [item[0] for item in re.finditer(_ITEM, listed["items"])]
+    if name.lower() == "partition":
+        return _parse_partition_term(FilterScanner(",".join(items)), "!=" if listed["not"] else "=")
+    choices: list[c.Condition] = []
+    for item in items:
+        scanner = FilterScanner(f"{name}={item}")
+        choices += parse_term(scanner, now).filter.conditions
+        scanner.check_end()
+    any_of = c.AnyOf(tuple(choices))
+    return _make_term(c.Negation(any_of) if listed["not"] else any_of, TermEnd.OPERAND)
 
 
 def trace_condition(text: str) -> c.Condition:

@@ -7,13 +7,15 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.common.decoded_text import TextForm
+from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.parsing.json_fields import ABSENT, try_parse_json
+from ktui.adapters.records.decoding._stray_bytes import has_stray_bytes, repair_json
 from ktui.adapters.records.decoding.formats import as_json, is_text, read_scalar
+from ktui.adapters.records.decoding.plain import read_plain
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.keys import KeyFormat
+from ktui.adapters.records.matching._key_test import KeyTest
 from ktui.adapters.records.matching.fields import FieldTest
-from ktui.adapters.records.matching.key_spellings import TypedKey, spellings
 from ktui.adapters.records.matching.part_reader import PartReader
 
 _SCALAR_TEXT: Final = re.compile(rb"[-+.0-9a-f]+")
@@ -27,6 +29,7 @@ class ConditionRewriter:
     def __init__(self, keys: PartReader, values: PartReader, *, detects_headers: bool) -> None:
         self._keys, self._values, self._detects_headers = keys, values, detects_headers
         self.key_conditions: list[c.Condition] = []
+        self._key_tests: list[KeyTest] = []
         self.fields: list[FieldTest] = []
         self.tests_keys = self.tests_values = self.seeks_number = self.seeks_binary_header = False
         self._documents: tuple[c.RecordContents | None, list[object]] = (None, [])
@@ -35,7 +38,10 @@ class ConditionRewriter:
         """Return the condition that also matches the displayed text."""
         match raw := c.unwrap(condition):
             case c.Negation(inner):
-                return c.Negation(self.rewrite(inner))
+                known, negation = len(self._key_tests), c.Negation(self.rewrite(inner))
+                for test in self._key_tests[known:]:
+                    test.is_negated = not test.is_negated
+                return negation
             case c.AllOf(parts) | c.AnyOf(parts):
                 return replace(raw, parts=tuple(map(self.rewrite, parts)))
             case (
@@ -44,13 +50,16 @@ class ConditionRewriter:
                 | c.KeyContains(text)
             ):
                 return self._rewrite_key(condition, raw, text) if is_text(text) else condition
-            case c.KeyMatches():
+            case c.KeyIs(bytes(), form) if form is not KeyFormat.HEX:
+                return self._test_keys(condition, KeyTest(raw, self._keys))
+            case c.KeyMatches() | c.KeyField():
                 return self._rewrite_key(condition, raw, b"")
             case c.ValueIs(bytes()) | c.ValueContains() | c.ValueMatches():
                 self.tests_values = True
                 return c.DisplayedCondition(condition, partial(self._test_value, raw), condition.needles)
             case c.AnyContains(text):
                 self.tests_keys = self.tests_values = True
+                self._key_tests.append(KeyTest(raw, self._keys))
                 self.seeks_binary_header |= self._detects_headers and bool(_SCALAR_TEXT.fullmatch(text))
                 self.seeks_number |= bool(_NUMBER.fullmatch(text))
                 return c.DisplayedCondition(condition, partial(self._test_anywhere, raw), condition.needles)
@@ -66,28 +75,20 @@ class ConditionRewriter:
 
     def _rewrite_key(self, condition: c.Condition, raw: c.Condition, text: bytes) -> c.Condition:
         self.key_conditions.append(raw)
-        if not self._keys.is_interpreting:
-            return condition
-        self.tests_keys = True
+        self.tests_keys |= self._keys.is_interpreting
         self.seeks_number |= bool(_NUMBER.fullmatch(text))
-        typed = TypedKey(text) if isinstance(raw, c.KeyIs) else None
+        return self._test_keys(condition, KeyTest(raw, self._keys))
 
-        def test(record: c.RecordContents) -> bool:
-            reading = self._keys.read(record)
-            if condition.holds(record):
-                return True
-            if reading is None:
-                return False
-            return typed.matches(record.key or b"", reading) if typed else self._test_key_text(raw, record)
-
-        return c.DisplayedKeyCondition(condition, test, condition.needles)
+    def _test_keys(self, condition: c.Condition, test: KeyTest) -> c.Condition:
+        self._key_tests.append(test)
+        is_opaque = (test.decodes and self._keys._has_file) or (
+            test.typed is not None and test.typed._has_escapes
+        )
+        return c.DisplayedKeyCondition(condition, test.holds, () if is_opaque else condition.needles)
 
     def _test_key_text(self, raw: c.Condition, record: c.RecordContents) -> bool:
         reading = self._keys.read(record)
-        if reading is None:
-            return False
-        texts = [*spellings(reading), *([f'"{reading.text}"'] if reading.is_by_schema else ())]
-        return any(raw.holds(c.PartialRecord(_encode(text))) for text in texts)
+        return reading is not None and c.holds_for_key(raw, record.key or b"", reading)
 
     def _test_value(self, raw: c.Condition, record: c.RecordContents) -> bool:
         reading = self._values.read(record)
@@ -100,20 +101,15 @@ class ConditionRewriter:
             )
             if is_hex and record.value and not is_text(record.value):
                 return raw.holds(c.PartialRecord(None, f"0x{record.value.hex()}".encode()))
+            if record.value and not record.value.isascii() and has_stray_bytes(record.value):
+                return raw.holds(record) or c.holds_for_value(raw, read_plain(record.value))
             return raw.holds(record)
         # Compressed bytes contain any short text by chance.
         if raw.holds(
             c.PartialRecord(record.key, None, None, record.headers) if reading.compression else record
         ):
             return True
-        texts = [reading.text]
-        if reading.is_by_schema:
-            texts.append(f'"{reading.text}"')
-        elif reading.is_json and reading.text.startswith('"'):
-            texts = spellings(reading)
-        elif reading.form in (TextForm.FLOAT32, TextForm.FLOAT64):
-            texts.append(reading.text.removesuffix(".0"))
-        return any(raw.holds(c.PartialRecord(None, _encode(text))) for text in texts)
+        return c.holds_for_value(raw, reading)
 
     def _test_anywhere(self, raw: c.AnyContains, record: c.RecordContents) -> bool:
         if self._test_value(raw, record) or self._test_key_text(raw, record):
@@ -135,25 +131,27 @@ class ConditionRewriter:
     def _test_field(self, raw: c.JsonCondition, test: FieldTest, record: c.RecordContents) -> bool:
         if record is not self._documents[0]:
             self._documents = record, self._parse(raw, record) if record.value else []
-        return bool(self._documents[1]) and test.holds(self._documents[1])
+        test._observe_headers(record.headers)
+        documents = self._documents[1]
+        if documents and self._values._has_schemas and (reading := self._values.read(record)):
+            documents = test._with_hidden_views(documents, reading)
+        return bool(documents) and test.holds(documents)
 
     def _parse(self, raw: c.JsonCondition, record: c.RecordContents) -> list[object]:
         """Return the value's JSON as displayed, and then the envelopes to which `.payload` paths refer."""
         values = self._values
-        reading = values.read(record) if values.is_interpreting else None
-        if reading is None and (values.process or values.form.is_explicit):
-            return []
-        if reading is None or (reading.is_by_schema and not reading.text.startswith("{")):
-            document = raw.read(record.value, record.headers)
-        else:
+        reading = values.read(record) if values.is_interpreting or values._has_schemas else None
+        if reading is not None:
             document = try_parse_json(as_json(reading))
+        elif (values._is_default or values.form is DataFormat.JSON) and not (
+            values._has_schemas and values._uses_schema(record)
+        ):
+            document = raw.read(repair_json(record.value or b""), record.headers)
+        else:
+            return []
         if document is ABSENT:
             values.read(record)  # This counts the value if it is undecodable.
             return []
         if reading is None or values.envelope is None:
             return [document]
         return [document, {"payload": document}, try_parse_json(values.envelope)]
-
-
-def _encode(text: str) -> bytes:
-    return text.encode("utf-8", "backslashreplace")

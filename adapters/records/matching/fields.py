@@ -8,6 +8,7 @@ from difflib import get_close_matches
 from itertools import islice
 from typing import Final
 
+from ktui.adapters.common.decoded_text import TYPE_FIELD, DecodedText
 from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.json_fields import (
     ABSENT,
@@ -43,6 +44,10 @@ class FieldTest:
         self._examined = self._uncompared = 0
         self._last_uncompared: Sequence[object] = ()
         self._is_present = self._is_comparable = self._has_envelope = False
+        self._headers_to_examine = _MAX_EXAMINED_VALUES
+        self._header: str | None = None
+        """The name of a header that the path may have been meant for."""
+        self._has_type_name = False
         self._paths: dict[tuple[str, ...], bool] = {}
         """The paths in the first values, and whether each held a string of JSON."""
 
@@ -51,19 +56,37 @@ class FieldTest:
         views = documents
         if len(documents) > 1 and self._path.steps:
             views = [document for document in documents if self._select(document)] or documents[:1]
-        is_uncompared = False
+        is_uncompared = True
         for view in views:
             if not self._is_comparable:
                 self._observe(view)
             if outcome := self._find(view):
                 self._is_comparable |= self._is_present
                 return not self._is_negative
-            is_uncompared |= outcome is None
+            is_uncompared &= outcome is None
         # A record is tested again if another condition had to wait.
         if is_uncompared and documents is not self._last_uncompared:
             self._uncompared += 1
             self._last_uncompared = documents
         return self._is_negative
+
+    def _with_hidden_views(self, documents: list[object], reading: DecodedText) -> list[object]:
+        """Add what the path may name although the JSON lacks it: the value's type, or a logical type's raw value."""
+        self._has_type_name |= bool(reading.type_name)
+        if reading.type_name and self._path.steps == (TYPE_FIELD,):
+            return [{TYPE_FIELD: name} for name in (reading.type_name, reading.short_type)]
+        if reading._underlying is None:
+            return documents
+        found = self._select(documents[0])
+        if found and all(isinstance(value, int | float) or str(value)[:1].isalpha() for value in found):
+            return documents  # Decoding again is slow, and these values cannot be times.
+        return [*documents, try_parse_json(reading._underlying())]
+
+    def _observe_headers(self, headers: Sequence[tuple[str, bytes | None]]) -> None:
+        if headers and self._headers_to_examine:
+            self._headers_to_examine -= 1
+            wanted = ".".join(map(str, self._path.steps)).casefold()
+            self._header = next((name for name, _ in headers if name.casefold() == wanted), self._header)
 
     def _describe_uncompared(self) -> str | None:
         """Return a sentence that counts the values to which the literal did not apply, or None if there were none."""
@@ -91,9 +114,11 @@ class FieldTest:
 
     def explain(self, *, names_fields: bool, is_unwrapped: bool) -> str | None:
         """Return why the condition could not apply to any value, or None if it could."""
+        name = format_path(self._path)
+        if self._header is not None and not self._is_present:
+            return f"No record had the field {name}. Did you mean header.{self._header}?"
         if self._is_comparable or not self._examined:
             return None
-        name = format_path(self._path)
         envelope = " With --value-format auto, ktui unwraps Connect's envelope and decodes its decimals."
         advice = envelope if self._has_envelope and not is_unwrapped else ""
         if self._is_present:
@@ -111,6 +136,9 @@ class FieldTest:
             if self._paths[path] and steps[: len(path)] == path:
                 return f" {name} is a string that contains JSON, so search it with {name}*=TEXT."
         close = [name for path, name in names.items() if path[-1].casefold() == str(steps[-1]).casefold()]
+        close.sort(key=lambda name: ".before." in name)  # Debezium's current row is in `after`.
+        if self._has_type_name and steps in (("record",), ("type",)):
+            close.append(f".{TYPE_FIELD}")
         if close := close or get_close_matches(format_path(self._path), names.values(), n=1, cutoff=0.75):
             return f" Did you mean {close[0]}?"
         return f" Fields include {', '.join(islice(names.values(), _MAX_LISTED_FIELDS))}." if names else ""

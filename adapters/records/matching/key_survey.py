@@ -35,6 +35,8 @@ class KeySurvey:
             form = TextForm.TEXT if is_text(key) else TextForm.HEX
             if reading is not None and not reading.compression:
                 form = reading.form
+            elif form is TextForm.TEXT and key.startswith(b"Struct{") and self._format is DataFormat.AUTO:
+                form = TextForm.JSON
             self._forms[form] += 1
             self._examples.setdefault(form, key)
             if form in (TextForm.JSON, TextForm.CONNECT):
@@ -48,7 +50,7 @@ class KeySurvey:
         if len(forms) > 1:
             return None
         form = forms.pop()
-        if self._layouts == {json_layout(key.typed)} and key.typed.isascii():
+        if self._layouts == {json_layout(key.typed)} and key.typed.isascii() and b"\\" not in key.typed:
             return key.typed
         if self._format is DataFormat.AUTO and (
             form is TextForm.HEX or has_schema_prefix(self._examples[form])

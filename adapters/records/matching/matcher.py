@@ -3,17 +3,25 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
-from ktui.adapters.client.batches.compiled_reader import first_key_and_value, plain_key_pattern
-from ktui.adapters.common.data_formats import DataFormat, RecordFormats
+from ktui.adapters.client.batches.compiled_reader import (
+    first_key_and_value,
+    has_key_schema_header,
+    has_schema_keys_in,
+    has_schema_values_in,
+    plain_key_pattern,
+)
+from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.command_reader import CommandReader
+from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.formats import read_scalar
 from ktui.adapters.records.filters._key_words import key_filter_for
 from ktui.adapters.records.filters.by_schema import TextDecoders, leaf_conditions
@@ -21,8 +29,10 @@ from ktui.adapters.records.filters.conditions import KeyIs, RecordContents, unwr
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.needles import find_last
 from ktui.adapters.records.keys import KeyFormat
+from ktui.adapters.records.matching._example_key import describe_example
+from ktui.adapters.records.matching._key_test import KeyTest, key_shape
 from ktui.adapters.records.matching.conditions import ConditionRewriter
-from ktui.adapters.records.matching.key_spellings import SEARCHABLE_FORMS, TypedKey
+from ktui.adapters.records.matching.key_spellings import TypedKey
 from ktui.adapters.records.matching.key_survey import KeySurvey
 from ktui.adapters.records.matching.part_reader import PartReader
 
@@ -31,6 +41,7 @@ _DECODED_FIRST: Final = 1_000
 """The number of records that are decoded before a byte search is trusted, in case a batch mixes formats."""
 _MAX_COUNTED: Final = 10_000
 """The number of undecodable values after which counting them is not worth giving up the byte search."""
+_MAX_SHAPES: Final = 100
 _COMMAND_BATCH: Final = 200
 
 
@@ -46,14 +57,20 @@ class DisplayMatcher:
         commands: CommandReader,
         *,
         is_exhaustive: bool = False,
+        _detects_keys: bool = False,
+        _decoder: Decoder | None = None,
+        _report: Callable[[str], object] = lambda _: None,
     ) -> None:
         """Create the matcher. With `is_exhaustive`, a key search detects the format of every key."""
-        leaves = [unwrap(leaf) for condition in wanted.conditions for leaf in leaf_conditions(condition)]
-        has_uuid = any(isinstance(leaf, KeyIs) and leaf.typed_as is KeyFormat.UUID for leaf in leaves)
-        key_format = DataFormat.AUTO if has_uuid and formats.key is DataFormat.TEXT else formats.key
-        self._commands = commands
-        self._keys = PartReader(topic, RecordPart.KEY, key_format, commands, schemas.key)
-        self._values = PartReader(topic, RecordPart.VALUE, formats.value, commands, schemas.value)
+        key_format = _key_format(wanted, formats.key, detects=_detects_keys)
+        self._topic, self._commands, self._decoder = (
+            topic,
+            commands,
+            _decoder or Decoder(formats=AUTO_FORMATS),
+        )
+        reader = partial(PartReader, topic, _decoder=_decoder, _report=_report)
+        self._keys = reader(RecordPart.KEY, key_format, commands, schemas.key)
+        self._values = reader(RecordPart.VALUE, formats.value, commands, schemas.value)
         self._rewriter = rewriter = ConditionRewriter(
             self._keys, self._values, detects_headers=formats.detects_headers
         )
@@ -74,7 +91,9 @@ class DisplayMatcher:
         self.plain_key: re.Pattern[bytes] | None = None
         """While all keys have been plain text, the pattern for a first record that rules out decoding its batch."""
         self._survey = KeySurvey(key_format)
-        self._has_key_schema = schemas.all_keys
+        self._has_key_schema = schemas.all_keys or self._keys._has_file
+        self._key_tests = [test for test in rewriter._key_tests if test.decodes]
+        self._shapes: set[object] = set()
         self._batches_to_survey = _SURVEYED_BATCHES if rewriter.key_conditions else 0
         self._records_to_decode = _DECODED_FIRST
         self._has_sampled_keys = self._is_count_partial = False
@@ -82,7 +101,7 @@ class DisplayMatcher:
     @property
     def inspects_batches(self) -> bool:
         """Return whether `needs_decoding` still has anything to find out."""
-        return bool(self._readers or self._batches_to_survey)
+        return bool(self._readers or self._rewriter._key_tests)
 
     def count_tested(self, records: Sequence[RecordContents]) -> None:
         """Note that the filter has tested these records one by one."""
@@ -90,6 +109,8 @@ class DisplayMatcher:
         if self._batches_to_survey and records:
             self._batches_to_survey -= 1
             self._survey.observe(records[-1].key)
+        if records and (key := records[0].key) and self._may_fit_now(key):
+            self._shapes.add(key_shape(key))
         is_plain = self._trusts_first_key and self._records_to_decode <= 0 and not self._keys.forms
         self.plain_key = plain_key_pattern(excludes_numbers=self._rewriter.seeks_number) if is_plain else None
 
@@ -105,21 +126,66 @@ class DisplayMatcher:
         if self._batches_to_survey:
             self._batches_to_survey -= 1
             self._survey.observe(key)
-        if not self._readers:
-            return False
-        if self.uses_command or self._records_to_decode > 0:
+        if self.uses_command or self._records_to_decode > 0 or (key and self._may_fit_now(key)):
             return True
-        if self._rewriter.tests_values and self._needs_values(value):
+        if self._rewriter.tests_values and (
+            self._has_schema_values(content, start, end) or self._needs_values(value)
+        ):
+            return True
+        try:
+            if self._key_tests and self._has_schema_keys(key, content, start, end):
+                return has_key_schema_header(content, start, end) or not (
+                    key and all(map(self._rules_out, chunks))
+                )
+            return self._needs_formats(key, content, start, end, chunks)
+        except AdapterError:
+            return True  # The scan reports the damaged batch.
+
+    def _may_fit_now(self, key: bytes) -> bool:
+        """Return whether a key of a new shape may have the type that no earlier key had."""
+        if (
+            not any(test.is_impossible for test in self._rewriter._key_tests)
+            or len(self._shapes) >= _MAX_SHAPES
+        ):
+            return False
+        return key_shape(key) not in self._shapes
+
+    def _has_schema_values(self, content: bytes, start: int, end: int) -> bool:
+        return self._values._has_file or (
+            self._values._has_schemas and has_schema_values_in(content, start, end)
+        )
+
+    def _has_schema_keys(self, key: bytes | None, content: bytes, start: int, end: int) -> bool:
+        keys = self._keys
+        is_long = key is not None and len(key) == 8 and bool(keys.forms)
+        is_relevant = keys._has_schemas or (
+            keys._may_lack_registry and not is_long and bool(key or self._rewriter.key_conditions)
+        )
+        return keys._has_file or (is_relevant and has_schema_keys_in(content, start, end))
+
+    def _rules_out(self, records: Sequence[RecordContents]) -> bool:
+        keys = [key for record in records if (key := record.key)]
+        return not self._rewriter.tests_values and all(test.rules_out(keys) for test in self._key_tests)
+
+    def _needs_formats(
+        self,
+        key: bytes | None,
+        content: bytes,
+        start: int,
+        end: int,
+        chunks: Iterable[Sequence[RecordContents]],
+    ) -> bool:
+        """Return whether data without a schema could match once it is decoded. Raises AdapterError."""
+        printed = (test.typed._printed_bytes for test in self._key_tests if test.typed)
+        if any(data and find_last(content, data, start, end) >= 0 for data in printed):
             return True
         tests_keys = self._rewriter.tests_keys and self._keys.is_interpreting
         if tests_keys and self._needs_keys(key, content, start, end):
             return True
-        if not self._checks_every_record and (key or not tests_keys):
+        expects_keys = tests_keys and (self._rewriter.key_conditions or self._keys.forms)
+        if not self._checks_every_record and (key or not expects_keys):
             return False
-        try:
-            return not all(map(self._are_plain, chunks))
-        except AdapterError:
-            return True  # The scan reports the damaged batch.
+        return not all(map(self._are_plain, chunks))
 
     def _are_plain(self, records: Sequence[RecordContents]) -> bool:
         """Return whether everything that the filter tests in these records is displayed as it is stored."""
@@ -149,11 +215,9 @@ class DisplayMatcher:
                 return True
         elif not keys.forms and not self._may_hide_numbers(key):
             return False
-        if self._typed is None or len(self.filter.conditions) > 1 or not keys.forms <= SEARCHABLE_FORMS:
+        if keys.form is DataFormat.HEX:
             return True
-        needles = self._typed.needles(has_json=TextForm.JSON in keys.forms)
-        if keys.form is DataFormat.UUID:
-            needles.append(self._typed.typed.upper())
+        needles = (needle for test in self._key_tests for needle in test.needles(keys.forms))
         return any(find_last(content, needle, start, end) >= 0 for needle in needles)
 
     def _may_hide_numbers(self, first_key: bytes | None) -> bool:
@@ -172,7 +236,7 @@ class DisplayMatcher:
             if not self._keys.is_interpreting:
                 break  # Only the explanation needs a sample.
         if not self._keys.is_interpreting:
-            return key
+            return None if self._typed._printed_bytes and self._survey.has_encoded_keys else key
         return None if self._keys.process else self._survey.stored_bytes(self._typed)
 
     def prefetch(
@@ -193,11 +257,28 @@ class DisplayMatcher:
         return EvaluationPendingError(wait)
 
     @property
+    def _decodes_keys(self) -> bool:
+        return self._keys.is_interpreting or self._has_key_schema or bool(self._keys.forms)
+
+    @property
+    def _sought(self) -> list[KeyTest]:
+        """Return the key tests that have seen keys and matched none. Negated tests miss nothing."""
+        tests = self._rewriter._key_tests
+        return [test for test in tests if test.example and not (test.has_matched or test.is_negated)]
+
+    @property
     def is_conclusive(self) -> bool:
         """Return whether everything that the filter tested could be compared with what the user typed."""
-        if any(reader.reasons for reader in self._readers):
+        tests = self._rewriter._key_tests
+        # Finding a key confirms that the keys were read in the right format.
+        confirmed = self._keys if any(test.typed and test.has_matched for test in tests) else None
+        if any(
+            reader.undecodable or (reader.reasons and reader is not confirmed) for reader in self._readers
+        ):
             return False
-        if self._keys.is_interpreting or self._has_key_schema or not self._survey.has_encoded_keys:
+        if any(test.is_impossible for test in self._sought):
+            return False
+        if self._decodes_keys or not self._survey.has_encoded_keys:
             return True
         is_typed_as_stored = self._typed and self._survey.stored_bytes(self._typed) == self._typed.typed
         return bool(is_typed_as_stored) or self._survey.explain() is None
@@ -215,21 +296,41 @@ class DisplayMatcher:
                     yield f"{amount} could not be decoded{mostly} {reason}."
                 elif not has_matches:
                     yield f"The {reader.part}s were read as numbers, but {reason}."
-        if not (has_matches or self._keys.process or self._has_key_schema) and (
-            keys := self._survey.explain()
-        ):
-            yield keys
+        yield from self._explain_keys(has_matches=has_matches)
         yield from dict.fromkeys(self._explain_fields(has_matches=has_matches))
+
+    def _explain_keys(self, *, has_matches: bool) -> Iterator[str]:
+        test = max(self._sought, key=lambda test: test.is_impossible, default=None)
+        is_surveyed = not (
+            has_matches or (self._decodes_keys and any(each.example for each in self._key_tests))
+        )
+        if (
+            is_surveyed
+            and not (self._decodes_keys and self._survey.has_encoded_keys)
+            and (advice := self._survey.explain())
+        ):
+            yield advice
+        elif test is not None and (test.is_impossible or not has_matches):
+            yield describe_example(test, self._topic, self._decoder)
 
     def _explain_fields(self, *, has_matches: bool) -> Iterator[str]:
         # The names inside a masked value can be data themselves.
         names_fields, is_unwrapped = not self._commands.has_masks, self._values.is_interpreting
+        has_suggestion = False
         for field in self._rewriter.fields:
             hint = (
                 None if has_matches else field.explain(names_fields=names_fields, is_unwrapped=is_unwrapped)
             )
             if hint := hint or field._describe_uncompared():
+                has_suggestion |= hint.endswith("?")
                 yield hint
         is_field_missing = not has_matches and any(not field._is_present for field in self._rewriter.fields)
-        if is_field_missing and (key_filter := key_filter_for(self.filter.text)):
+        if is_field_missing and not has_suggestion and (key_filter := key_filter_for(self.filter.text)):
             yield f"To search for this key instead, use {key_filter}."
+
+
+def _key_format(wanted: Filter, stated: DataFormat, *, detects: bool) -> DataFormat:
+    """Return the format in which a filter reads keys. A UUID can be stored as text or as bytes."""
+    leaves = (unwrap(leaf) for condition in wanted.conditions for leaf in leaf_conditions(condition))
+    has_uuid = any(isinstance(leaf, KeyIs) and leaf.typed_as is KeyFormat.UUID for leaf in leaves)
+    return DataFormat.AUTO if stated is DataFormat.TEXT and (detects or has_uuid) else stated

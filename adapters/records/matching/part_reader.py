@@ -3,23 +3,30 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
-from functools import partial
+from collections.abc import Callable, Sequence
 from operator import attrgetter
 from typing import Final
 
-from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.data_formats import DataFormat, RecordFormats
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.schema_ids import ID_HEADERS, has_schema_prefix
-from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.records.decoding._connect_types import LOGICAL_NAME
+from ktui.adapters.records.decoding._format_sample import NO_SAMPLE, FormatSample
+from ktui.adapters.records.decoding._stray_bytes import has_stray_bytes
 from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.decoding.connect_json import unwrap_envelope
-from ktui.adapters.records.decoding.formats import is_text, needs_format, read_format
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.formats import foreign_framing, is_text, needs_format, read_format
 from ktui.adapters.records.decoding.internal_json import _may_have_internal_records, read_internal_record
+from ktui.adapters.records.decoding.plain import decode_text
 from ktui.adapters.records.filters.conditions import ReadText, RecordContents
 from ktui.adapters.records.matching.advice import describe_data, suggest_format
 from ktui.adapters.records.record import Record, TimestampType
 
+KEYS_AS_BYTES: Final = (
+    "Some keys use a schema and were compared as bytes. Use --schema-registry to decode them. For numeric "
+    "keys, specify the format, e.g. key:int64=5."
+)
 _MAX_DIAGNOSED: Final = 100
 """The number of undecodable records that are examined for the reason."""
 _HEAD: Final = slice(24)
@@ -32,9 +39,17 @@ class PartReader:
     """A reader of one topic's keys or values. It decodes each record once, however many conditions ask."""
 
     def __init__(
-        self, topic: str, part: RecordPart, form: DataFormat, commands: CommandReader, schema: ReadText | None
+        self,
+        topic: str,
+        part: RecordPart,
+        form: DataFormat,
+        commands: CommandReader,
+        schema: ReadText | None,
+        *,
+        _decoder: Decoder | None = None,
+        _report: Callable[[str], object] = lambda _: None,
     ) -> None:
-        """Create the reader. `schema` decodes data that has a schema, and is None if no schemas are configured."""
+        """Create the reader. `schema` is a caller's own function for data that has a schema, or None."""
         self.part, self.form = part, form
         self.process = None if form.is_explicit else commands.process_for(topic, part)
         self.is_interpreting = form is not DataFormat.TEXT or self.process is not None
@@ -44,7 +59,15 @@ class PartReader:
         self.reasons: Counter[str] = Counter()
         self.envelope: str | None = None
         """The JSON of the last record's Connect envelope, if it had one."""
-        self._topic, self._commands, self._schema = topic, commands, schema
+        self._topic, self._schema, self._report = topic, schema, _report
+        self._decoder = (_decoder or Decoder())._for_filter(RecordFormats(form, form), commands)
+        is_overridden = self.process is not None or (form.is_explicit and form is not DataFormat.WINDOWED)
+        registry = None if is_overridden else self._decoder._registry
+        self._has_schemas = schema is not None or (registry is not None and registry.may_have_schema(topic))
+        self._has_file = registry is not None and registry.find_file(topic, part) is not None
+        self._may_lack_registry = not (is_overridden or self._has_schemas) and part is RecordPart.KEY
+        """True until keys have been reported to need a registry."""
+        self._is_default = self.process is None and not form.is_explicit
         self._is_internal = form is DataFormat.AUTO and _may_have_internal_records(topic)
         self._last: tuple[RecordContents | None, DecodedText | None] = (None, None)
 
@@ -56,55 +79,102 @@ class PartReader:
         if record is self._last[0]:
             return self._last[1]
         data, reading, self.envelope = self.data(record), None, None
-        try:
-            reading = self._decode(record, data) if data else None
-        except ValueError as error:
-            self.undecodable += 1
-            self.reasons[str(error)] += 1
-        if reading is not None:
+        if data and (reading := self._decode(record, data)) is not None:
             if self.form is not DataFormat.TEXT and (payload := unwrap_envelope(reading)) is not reading:
                 self.envelope, reading = reading.text, payload
-            self._add_form(reading)
+            self._add_form(data, reading)
         self._last = record, reading
         return reading
 
     def learn_form(self, data: bytes) -> bool:
         """Add the form of a sample to `forms`. Return False if only a full `read` can tell what it is."""
+        if self.form is DataFormat.AUTO and is_text(data):
+            self.forms.add(TextForm.CONNECT if LOGICAL_NAME.search(data) else TextForm.JSON)
+            return True
         try:
             reading = None if self._is_internal else read_format(data, self.form, self.part)
         except ValueError:
             return False
-        if reading is not None:
-            self._add_form(unwrap_envelope(reading))
-        return reading is not None
+        if reading is None or (
+            reading.form is TextForm.HEX and not self.undecodable and foreign_framing(data)
+        ):
+            return False
+        self._add_form(data, unwrap_envelope(reading))
+        return True
 
-    def _add_form(self, reading: DecodedText) -> None:
-        # To a byte search, compressed text is as opaque as any other binary data.
-        self.forms.add(TextForm.HEX if reading.compression else reading.form)
+    def _add_form(self, data: bytes, reading: DecodedText) -> None:
+        inner = reading._inner or reading
+        if inner is not reading:
+            self.forms.add(reading.form)
+        if inner.compression:
+            self.forms.add(TextForm.MSGPACK)  # Both are opaque to a byte search.
+        elif inner.form is TextForm.CONNECT and self.part is RecordPart.KEY and not LOGICAL_NAME.search(data):
+            self.forms.add(TextForm.JSON)
+        else:
+            self.forms.add(TextForm.AVRO if inner._reader else inner.form)
 
     def _decode(self, record: RecordContents, data: bytes) -> DecodedText | None:
-        if self.process is not None:
-            reading = self._commands.read(self.process, data)
-            if reading is None:
-                raise EvaluationPendingError(partial(self._commands.prepare, [(self.process, data)]))
-            return reading
-        if self.form.is_explicit:
-            reading = read_format(data, self.form, self.part)
-            return None if reading and not reading.is_json and reading.text.encode() == data else reading
-        if self._is_internal:
+        if self._is_internal and self.process is None:
             whole = Record(self._topic, 0, 0, -1, TimestampType.NONE, record.key, record.value)
             if (internal := read_internal_record(whole, self.part)) is not None:
                 return internal
-        if self._schema is not None and (text := self._schema(data, record.headers)) is not None:
-            return DecodedText(text, TextForm.AVRO)
-        reading = read_format(data, self.form, self.part)
-        if reading is None:
-            has_id_header = any(name == ID_HEADERS[self.part] for name, _ in record.headers)
-            if has_id_header or not is_text(data):
-                self._count_undecodable(data, has_schema=has_id_header or has_schema_prefix(data))
-        elif reading.form is TextForm.INT64 and has_schema_prefix(data):
-            self.reasons[f"some may use a schema; {suggest_format(self.part, reading)} if they do not"] += 1
+        has_header = bool(record.headers) and any(name == ID_HEADERS[self.part] for name, _ in record.headers)
+        if self._is_default:
+            if self._schema is not None and (text := self._schema(data, record.headers)) is not None:
+                return DecodedText(text, TextForm.AVRO)
+            if not (has_header or self._has_file or self._may_be_number(data)) and self.is_plain(data):
+                return None
+        try:
+            reading = self._decoder._decode(data, self._topic, self.part, record.headers)
+        except ValueError as error:
+            self._count_failure(record, str(error))
+            return None
+        if reading is None and self.form is DataFormat.AUTO and self.part is RecordPart.KEY and is_text(data):
+            reading = DecodedText(decode_text(data), TextForm.TEXT) if data.startswith(b"Struct{") else None
+        if reading is not None and reading.note:
+            self._count_failure(record, reading.note)
+        elif self._is_default or self.form is DataFormat.WINDOWED:
+            self._check(data, reading, has_header=has_header)
+        elif reading and not reading.is_json and reading.text.encode() == data:
+            return None
         return reading
+
+    def _may_be_number(self, data: bytes) -> bool:
+        """Return whether the topic's sample could show printable data to be a number."""
+        return len(data) in (4, 8) and bool(self._sample.scalars)
+
+    @property
+    def _sample(self) -> FormatSample:
+        return self._decoder._samples.get((self._topic, self.part), NO_SAMPLE)
+
+    def _uses_schema(self, record: RecordContents) -> bool:
+        return self._decoder.has_schema(self.data(record) or b"", self.part, record.headers, self._topic)
+
+    def _count_failure(self, record: RecordContents, reason: str) -> None:
+        if self._uses_schema(record):
+            self._report(f"Some {self.part}s could not be decoded and are compared as bytes: {reason}.")
+            reason = "their schema could not be used"
+        self.undecodable += 1
+        self.reasons[reason] += 1
+
+    def _check(self, data: bytes, reading: DecodedText | None, *, has_header: bool) -> None:
+        """Note data whose reading, or lack of one, may hide what the filter searches for."""
+        inner = None if reading is None else reading._inner or reading
+        if inner is not None and inner.is_by_schema:
+            return
+        has_schema = has_header or has_schema_prefix(data)
+        if inner is not None and inner.form is not TextForm.HEX and not has_header:
+            if has_schema and inner.form is TextForm.INT64 and not self._sample.is_surely_long(data):
+                self.reasons[f"some may use a schema; {suggest_format(self.part, inner)} if they do not"] += 1
+        elif (
+            has_schema
+            and self.part is RecordPart.KEY
+            and not (self._has_schemas or _may_have_internal_records(self._topic))
+        ):
+            self._may_lack_registry = False
+            self._report(KEYS_AS_BYTES)
+        elif has_schema or (foreign_framing(data) if inner else not (is_text(data) or has_stray_bytes(data))):
+            self._count_undecodable(data, has_schema=has_schema)
 
     def _count_undecodable(self, data: bytes, *, has_schema: bool) -> None:
         self.undecodable += 1
@@ -112,10 +182,12 @@ class PartReader:
             return
         if self.form is DataFormat.TEXT and _may_have_internal_records(self._topic):
             self.reasons[f"they are in an internal format; use --{self.part}-format auto"] += 1
-        elif has_schema and self._schema is not None:
+        elif has_schema and self._has_schemas and len(data) != 8:
             self.reasons["their schema could not be used"] += 1
         else:
-            self.reasons[f"they {describe_data(data, self.part, has_schema=has_schema)}"] += 1
+            self.reasons[
+                f"they {describe_data(data, self.part, has_schema=has_schema and not self._has_schemas)}"
+            ] += 1
 
     def is_plain(self, data: bytes) -> bool:
         """Return whether a byte search is reliable for data like this."""
@@ -129,7 +201,7 @@ class PartReader:
             return True
         if self.part is RecordPart.KEY:
             joined = b"".join(filter(None, map(_KEY, records)))
-            has_json = b'"' in joined or b"[" in joined
+            has_json = b'"' in joined or b"[" in joined or b"{" in joined
         else:
             joined = b"".join([value[_HEAD] for value in map(_VALUE, records) if value])
             # Python searches backwards in half the time.

@@ -9,9 +9,10 @@ from json.encoder import encode_basestring
 from typing import Final
 
 from ktui.adapters.common.data_formats import DataFormat
-from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.decoded_text import TYPE_FIELD, DecodedText, RecordPart, TextForm
 from ktui.adapters.common.masking import MASK
 from ktui.adapters.parsing.json_fields import FieldPath
+from ktui.adapters.records.decoding._stray_bytes import has_stray_bytes, repair_json, text_or_hex
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.formats import as_json, is_text
 from ktui.adapters.records.lazy_records import LazyRecords
@@ -80,6 +81,8 @@ class FieldReader:
         if sum(map(len, filter(None, values))) > _MAX_BULK_BYTES:
             return None
         documents = parse_documents(values, self._names)
+        if Absence.UNDECODABLE in documents and any(map(has_stray_bytes, filter(None, values))):
+            return None
         if decoder.formats.value is DataFormat.AUTO and not all(
             "schema" not in document if isinstance(document, dict) else document is Absence.TOMBSTONE
             for document in documents
@@ -116,12 +119,13 @@ class FieldReader:
 
     def _whole(self, record: Record, part: RecordPart, data: bytes) -> Selected:
         reading = self._decode(record, part)
+        is_value = part is RecordPart.VALUE
         if reading is None:
-            return _bytes_value(data)
+            return _bytes_value(data, is_value=is_value)
         is_undecoded = reading.form is TextForm.TEXT and not reading.compression
         is_guess = reading.note and self._decoder.formats.of(part) is not DataFormat.AUTO
         if reading.shows_bytes and (is_undecoded or is_guess):
-            return _bytes_value(data)
+            return _bytes_value(data, is_value=is_value)
         return select(_WHOLE, parse_document(as_json(reading)))
 
     def _header(self, value: bytes | None) -> str:
@@ -160,10 +164,12 @@ def time_ms(value: FieldValue) -> int | None:
 
 def _document(record: Record, reading: DecodedText | None) -> object:
     if reading is None or not record.value:
-        return parse_document(record.value)
+        return parse_document(record.value and repair_json(record.value))
     if reading.note:
         return Absence.UNDECODABLE
     is_undecoded = reading.form is TextForm.TEXT and not reading.is_masked
+    if is_undecoded and reading.shows_bytes and has_stray_bytes(record.value):
+        return parse_document(repair_json(record.value))
     return parse_document(reading.text if is_undecoded else as_json(reading))
 
 
@@ -172,6 +178,10 @@ def _select(path: FieldPath, document: object, reading: DecodedText | None) -> S
     found = select(path, document)
     if found is not Absence.MISSING or reading is None:
         return found
+    if reading.type_name and path.steps == (TYPE_FIELD,):
+        return encode_basestring(reading.type_name)
+    if reading._underlying is not None:
+        return select(path, parse_document(reading._underlying()))
     if reading.form is TextForm.CONNECT and path.steps[:1] == ("payload",):
         return _select(FieldPath(path.steps[1:]), document, reading)
     parents = (FieldPath(path.steps[:length]) for length in range(len(path.steps)))
@@ -180,10 +190,6 @@ def _select(path: FieldPath, document: object, reading: DecodedText | None) -> S
     )
 
 
-def _bytes_value(data: bytes) -> str:
-    try:
-        if is_text(data):
-            return encode_basestring(data.decode())
-    except UnicodeDecodeError:
-        pass
-    return f'"0x{data.hex()}"'
+def _bytes_value(data: bytes, *, is_value: bool = False) -> str:
+    is_readable = is_text(data) or has_stray_bytes(data)
+    return encode_basestring(text_or_hex(data, is_value=is_value) if is_readable else f"0x{data.hex()}")

@@ -65,6 +65,7 @@ class QueryRunner:
         self._cluster, self._spec, self._output = cluster, spec, output
         context = SearchContext if is_multi_topic(spec.topic) else TailContext
         self.state = context(with_rack(_scan_spec(spec), cluster.target), _Forwarder(self._receive))
+        decoder._samples = self.state._sampler.samples
         self._registry = registry_for(cluster.target)
         self._fields = FieldReader(query.count_by or (), decoder)
         self._group_fields = FieldReader([field for field, _ in query.group], decoder)

@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.client._doubt import Doubt
+from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
 from ktui.adapters.client.batches.record_batch import RecordBatch
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -17,6 +19,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common._offset_account import OffsetAccount
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.decoding._format_sample import FormatSampler
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.lazy_records import _count_older
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
@@ -39,6 +42,8 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Since
 from ktui.aliases import method_aliases
 
+_SAMPLED_BATCHES: Final = 32
+_SAMPLED_BYTES: Final = 1 << 15
 _MAX_NOTES: Final = 20
 
 
@@ -79,6 +84,7 @@ class TailContext:
         self.cursors: dict[int, PartitionCursor] = {}
         self.beginning: TailBeginning | None = None
         self.learner: PartitionerLearner | None = None
+        self._sampler = FormatSampler(spec.topic)
         self.why_distrusted: str | None = None
         """The reason why partition prediction was abandoned, or None."""
         self.confirms_absence = False
@@ -160,6 +166,15 @@ class TailContext:
             self.wake.set()
         self.is_dirty = True
 
+    def _sample_formats(self, data: bytes, batches: Sequence[RecordBatch]) -> None:
+        """Sample the first fetched batches before any is filtered, so that the first record has evidence too."""
+        with suppress(AdapterError):  # The scan reports a damaged batch.
+            for batch in batches[:_SAMPLED_BATCHES]:
+                if not self._sampler.is_starting or batch.start - batches[0].start > _SAMPLED_BYTES:
+                    return
+                if not batch.is_control:
+                    self._sampler.observe(next(iter_record_chunks(data, batch), ()))
+
     def update_evidence(self) -> None:
         """Recompute which partition, if any, is predicted to hold the key that the filter searches for."""
         self.is_dirty = True
@@ -237,6 +252,8 @@ class TailContext:
         """Discard the topic ID, cursors and samples, because the topic may have been recreated."""
         self.topic_id = self.learner = self.why_distrusted = self.outage = None
         self.cursors.clear()
+        self._sampler.samples.clear()
+        self._sampler = FormatSampler(self.spec.topic, self._sampler.samples)
         self.update_evidence()
 
     def reader(self, pool: BrokerPool, *, read_committed: bool) -> PartitionReader:
@@ -382,6 +399,7 @@ class TailContext:
             sentence=self.sentence,
             filter_revision=self.filter_revision,
             _doubt=self._doubt,
+            _samples=dict(self._sampler.samples),
             has_undecoded=self.has_undecoded or not (interpreter is None or interpreter.is_conclusive),
             hints=() if interpreter is None else tuple(interpreter.explain(has_matches=bool(self.matched))),
         )

@@ -457,6 +457,8 @@ class BrokerReader:
         context, pace = self._context, StepTimer()
         pause_s = _YIELD_S if context.spec.follows else 0
         for fetched in sets:
+            context._sample_formats(fetched.data, fetched.visible)
+        for fetched in sets:
             cursor = context.cursors.get(fetched.header.partition)
             if cursor is None or context.generation != generation:
                 return
@@ -505,6 +507,7 @@ class BrokerReader:
             is_verified=True,
         )
         job.counts_only = spec.delivery is Delivery.COUNT_ONLY and context.filter.matches_all
+        job._sampler = context._sampler
         return job
 
     def _end_scan(self, cursor: PartitionCursor, fetched: RecordSet) -> None:

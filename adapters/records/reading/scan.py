@@ -22,6 +22,7 @@ from ktui.adapters.client.batches.compiled_reader import (
 from ktui.adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, NOT_PLAIN, RecordBatch
 from ktui.adapters.common.errors import AdapterError, ProtocolError
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.records.decoding._format_sample import FormatSampler
 from ktui.adapters.records.filters.by_schema import leaf_conditions
 from ktui.adapters.records.filters.conditions import KEY_CONDITIONS
 from ktui.adapters.records.filters.filter import Filter
@@ -82,6 +83,7 @@ class ScanJob:
     _searches: dict[tuple[bytes, ...], _NeedleSearch] = field(default_factory=dict, init=False)
     counts_only: bool = field(default=False, init=False)
     """Whether every record matches and only their number is needed, so that whole batches are not parsed."""
+    _sampler: FormatSampler | None = field(default=None, init=False)
 
     def is_whole(self, batch: RecordBatch) -> bool:
         """Return whether a batch lies entirely within the offset range and has a known record count."""
@@ -173,6 +175,8 @@ def _scan_batch(job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter) -> It
     timestamp_type = _timestamp_type(batch)
     for chunk in iter_record_chunks(job.data, batch, body):
         inside = chunk if is_whole else [raw for raw in chunk if _is_in_offset_range(job, raw)]
+        if job._sampler is not None:
+            job._sampler.observe(chunk)
         matching = yield from _filter_records(scan_filter, inside)
         is_known = len(matching) == batch.records and (body is not None or not batch.codec)
         max_size = _batch_size(batch, body) if is_known else None
@@ -251,7 +255,7 @@ def _needs_decoding(data: bytes, batch: RecordBatch, body: bytes | None, record_
             (data, batch.start + HEADER_BYTES, batch.end) if body is None else (body, 0, len(body))
         )
         if interpreter.plain_key and interpreter.plain_key.match(content, start):
-            return record_filter.reads_keys and has_key_schema_header(content, start, end)
+            return has_key_schema_header(content, start, end)
         if interpreter.needs_decoding(content, start, end, iter_record_chunks(data, batch, body)):
             return True
     if record_filter.reads_values and has_schema_values(data, batch, body):

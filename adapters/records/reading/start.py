@@ -16,14 +16,15 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.common.data_formats import (
-    DataFormat,
+    AUTO_FORMATS,
 )
-from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.masking import Masks
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.decoding.command_reader import CommandReader
-from ktui.adapters.records.filters.by_schema import NO_TEXT_DECODERS, TextDecoders
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters.by_schema import NO_TEXT_DECODERS
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.matching.matcher import DisplayMatcher
 from ktui.adapters.records.reading.context import TailContext
@@ -34,9 +35,6 @@ from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueu
 from ktui.adapters.records.reading.undecodable import (
     NO_JSON,
     CachingJsonReader,
-    KeyTextReader,
-    ValueTextReader,
-    make_raw_key_reader,
 )
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.running_tail import OnView
@@ -325,43 +323,25 @@ def make_filter_adapter(
         run.has_undecoded |= message != NO_JSON
         run.note_once(message)
 
-    if registry is None or not registry.may_have_schema(topic):
-        fields, schemas = CachingJsonReader(None, report_undecoded), NO_TEXT_DECODERS
-        texts = TextDecoders(
-            make_raw_key_reader(report_undecoded, reads_numbers=formats.key is DataFormat.AUTO)
-        )
-    else:
-        fields, schemas = _schema_readers(registry, topic, report_undecoded)
-        texts = schemas
-    if formats.key.is_explicit or commands.process_for(topic, RecordPart.KEY):
-        texts = replace(texts, key=lambda key, headers: None, all_keys=False)
+    # An example key is shown in the format that it has, even if the user stated another.
+    decoder = Decoder(
+        registry, Masks(target.mask_rules), formats=AUTO_FORMATS, commands=target.decoder_commands
+    )
+    decoder._samples = run._sampler.samples
+    read_json = CachingJsonReader(None, report_undecoded)
     return lambda wanted: (
         DisplayMatcher(
-            wanted.with_decoders(fields, texts),
+            wanted.with_decoders(read_json),
             topic,
             formats,
-            schemas,
+            NO_TEXT_DECODERS,
             commands,
             is_exhaustive=run.spec.reads_all_partitions,
+            _detects_keys=run.spec._detects_keys,
+            _decoder=decoder,
+            _report=report_undecoded,
         ).filter
     )
-
-
-def _schema_readers(
-    registry: SchemaRegistry, topic: str, report_undecoded: Callable[[str], None]
-) -> tuple[CachingJsonReader, TextDecoders]:
-    """Return the functions that decode a topic's records with their schemas, to JSON and to text."""
-    from ktui.adapters.records.decoding.json_values import KeyTextDecoder, ValueJsonDecoder, ValueTextDecoder
-
-    has_keys, has_values = (registry.find_file(topic, part) is not None for part in RecordPart)
-    fields = CachingJsonReader(ValueJsonDecoder(registry, report_undecoded, topic), report_undecoded)
-    texts = TextDecoders(
-        KeyTextReader(KeyTextDecoder(registry, report_undecoded, topic), reads_all=has_keys),
-        ValueTextReader(ValueTextDecoder(registry, report_undecoded, topic), reads_all=has_values),
-        has_keys,
-        has_values,
-    )
-    return fields, texts
 
 
 def create_topic_lookup(pool: BrokerPool, cluster: TailedCluster, topic: str) -> TopicLookup:

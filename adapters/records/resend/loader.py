@@ -52,7 +52,8 @@ async def _load_part(
     schema = decoder.writer_schema(record, part)
     reading = decoder.read_part(record, part)
     if schema is None or not reading.is_by_schema:
-        if detect_writer_schema(data, part, record.headers) is None and schema is None:
+        is_number = decoder._sampled_form(data, record.topic, part, record.headers) is not None
+        if schema is None and (is_number or detect_writer_schema(data, part, record.headers) is None):
             return schemaless_part(data, has_lines=has_lines)
         return read_only_part(
             data, reading.note or "it appears to use a schema, but no Schema Registry is configured"

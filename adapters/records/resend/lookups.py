@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.records.filters.conditions import KeyIs
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.keys import KeyFormat
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordQueue
 from ktui.adapters.records.reading.start import TailedCluster, fetch_nearby_records, stream_tail
@@ -65,7 +66,7 @@ def _is_same_record(truncated: Record, fetched: Record) -> bool:
 
 async def find_newer_records(cluster: TailedCluster, record: Record) -> NewerRecords:
     """Scan the record's partition for later records with the same key, for a few seconds at a tail's default rate."""
-    key_filter = Filter((KeyIs(record.key),), frozenset({record.partition}))
+    key_filter = Filter((KeyIs(record.key, KeyFormat.HEX),), frozenset({record.partition}))
     spec = TailSpec(record.topic, Offset(record.offset + 1), key_filter, follows=False)
     last: deque[Record] = deque(maxlen=_MAX_RETAINED)
     async with stream_tail(cluster, spec) as (engine, records):

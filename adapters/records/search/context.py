@@ -8,7 +8,9 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common.formats import and_more
+from ktui.adapters.records.decoding._format_sample import FormatSampler
 from ktui.adapters.records.lazy_records import MixedRecords
+from ktui.adapters.records.matching._example_key import EXAMPLE
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordReceiver
 from ktui.adapters.records.reading.time_order import MAX_HELD_BYTES, TimestampMerger
@@ -39,6 +41,7 @@ class SearchContext(TailContext):
             if self.spec.delivery is not Delivery.BY_TIME:
                 topic.receiver = self.receiver
             topic.found, topic.budget = self.found, self.budget
+            topic._sampler = FormatSampler(name, self._sampler.samples)
             topic.confirms_absence = True
             topic.order = TimestampMerger(min(MAX_HELD_BYTES, _MAX_HELD_TOTAL // len(names)))
             self.topics[name] = topic
@@ -78,11 +81,7 @@ class SearchContext(TailContext):
             progress=self._total_progress(snapshots, counts.records_per_s),
             notes=(*_merge_notes(snapshots)[-_MAX_NOTES:], *own.notes),
             topics=snapshots,
-            hints=tuple(
-                _merge_notes([replace(each, notes=each.hints, stopped=None) for each in snapshots])[
-                    :_MAX_NOTES
-                ]
-            ),
+            hints=_merge_hints(snapshots, has_matches=bool(counts.matched)),
         )
         return view.with_conclusions()
 
@@ -120,6 +119,22 @@ def _least_advanced_state(snapshots: Sequence[TailSnapshot]) -> TailState:
     states = {snapshot.state for snapshot in snapshots if snapshot.stopped is None}
     default = TailState.READING if snapshots else TailState.STARTING
     return next((state for state in _STATE_ORDER if state in states), default)
+
+
+def _merge_hints(snapshots: Sequence[TailSnapshot], *, has_matches: bool) -> tuple[str, ...]:
+    """Merge the topics' hints. A key that is simply absent gets one example, unless another topic has it."""
+    first = (
+        None
+        if has_matches
+        else next((h for each in snapshots for h in each.hints if h.startswith(EXAMPLE)), None)
+    )
+    hinted = [
+        replace(
+            each, notes=tuple(h for h in each.hints if h == first or not h.startswith(EXAMPLE)), stopped=None
+        )
+        for each in snapshots
+    ]
+    return tuple(_merge_notes(hinted)[:_MAX_NOTES])
 
 
 def _merge_notes(snapshots: Sequence[TailSnapshot]) -> list[str]:

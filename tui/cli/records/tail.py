@@ -40,7 +40,7 @@ _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of t
     "--key",
     metavar="KEY",
     multiple=True,
-    help="Show only records with exactly this key (repeatable: any of the keys).",
+    help="Show only records with this key, or with the fields of this JSON object in their key (repeatable).",
 )
 @click.option(
     "--key-regex",
@@ -51,9 +51,8 @@ _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of t
     "--key-format",
     type=click.Choice([str(form) for form in DataFormat], case_sensitive=False),
     metavar="FORMAT",
-    default="text",
-    show_default=True,
-    help=f"Display and search keys in this format: {', '.join(DataFormat)}. auto detects it, as the console does.",
+    help=f"Display and search keys in this format: {', '.join(DataFormat)}. auto detects it, as the console does.  "
+    "[default: auto, but piped keys are printed as text]",
 )
 @click.option(
     "--value-format",
@@ -201,7 +200,7 @@ def build_tail_spec(
     topic: str,
     key: str | tuple[str, ...] | None,
     key_regex: str | None,
-    key_format: str,
+    key_format: str | None,
     where: tuple[str, ...],
     start: str | None,
     partitions: tuple[str, ...],
@@ -217,6 +216,7 @@ def build_tail_spec(
     keys = (key,) if isinstance(key, str) else tuple(dict.fromkeys(key or ()))
     if keys and key_regex is not None:
         raise click.UsageError(_TWO_KEY_OPTIONS)
+    detects_keys, key_format = key_format is None, key_format or DataFormat.TEXT
     now_ms = time.time_ns() // 1_000_000
     filters = []
     if partitions:
@@ -242,6 +242,7 @@ def build_tail_spec(
         bytes_per_s=bytes_per_s or (DEFAULT_BYTES_PER_S if follows else None),
         isolation=Isolation(isolation),
         formats=RecordFormats(DataFormat(key_format), DataFormat(value_format)),
+        _detects_keys=detects_keys,
     )
 
 

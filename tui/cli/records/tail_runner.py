@@ -13,6 +13,7 @@ import sys
 import time
 from collections.abc import AsyncIterator, Callable, Collection, Iterator, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, contextmanager, suppress
+from dataclasses import replace
 from datetime import UTC
 from functools import partial
 from itertools import islice
@@ -174,6 +175,7 @@ async def tail_topic(
     try:
         await brokers.find_once()
         async with _open_tail(brokers, spec) as (engine, records), progress.track(engine):
+            printer.use_samples(engine.state)
             stdout_closed = asyncio.create_task(output.wait_closed())  # also detected while no records arrive
             stdout_closed.add_done_callback(lambda _: records.close())
             async for batch in records:
@@ -324,6 +326,8 @@ def _record_formatter(
 
 def _output_formats(spec: TailSpec, fields: Sequence[RecordField], *, as_json: bool) -> RecordFormats:
     """Return the formats to print in. Scripts rely on a key format such as hex not to change a record's JSON."""
+    if spec._detects_keys and not as_json and sys.stdout.isatty():
+        return replace(spec.formats, key=DataFormat.AUTO)
     is_record_json = as_json and not fields and spec.query.count_by is None
     is_key_only = spec.formats.key.name in KeyFormat.__members__ and spec.formats.value is DataFormat.TEXT
     return TEXT_FORMATS if is_record_json and is_key_only else spec.formats
@@ -369,6 +373,11 @@ class _RecordPrinter:
             self._format_record = field_formatter(fields, self._decoder, as_json=as_json, as_csv=as_csv)
             self._header = safe(csv_line(field.name for field in fields)) + "\n" if as_csv else ""
         return self
+
+    def use_samples(self, read: TailContext) -> None:
+        """Decode records with the samples that the filter uses."""
+        if self._decoder is not None:
+            self._decoder._samples = read._sampler.samples
 
     async def finish(self, view: TailSnapshot) -> None:
         """Print the CSV header of an empty result."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.common.data_formats import (
@@ -12,6 +13,7 @@ from ktui.adapters.common.data_formats import (
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.common.schema_ids import has_schema_prefix
+from ktui.adapters.records.decoding._stray_bytes import text_or_hex
 from ktui.adapters.records.decoding.formats import foreign_framing, is_text
 from ktui.adapters.records.decoding.plain import read_as
 from ktui.adapters.records.matching.advice import describe_data, detect
@@ -137,21 +139,22 @@ def _format_part(
     If the schema could not be used, the raw data is shown with a warning mark.
     """
     data = record.key if part is RecordPart.KEY else record.value
+    as_stored = partial(_format_bytes, data, limit, is_value=part is RecordPart.VALUE)
     if data is None:
-        return _format_bytes(data, limit)
+        return as_stored()
     if decoder is None or not _is_interpreted(record, part, decoder):
-        return _format_bytes(data, limit) if form is TextForm.TEXT else _format_as(data, limit, form)
+        return as_stored() if form is TextForm.TEXT else _format_as(data, limit, form)
     decoded = decoder.read_part(record, part)
     is_raw = decoded.form is TextForm.TEXT and not decoded.compression
     if decoded.note and not decoded.is_masked:
         chosen = decoder.formats.of(part)
         if part is RecordPart.KEY and chosen.is_explicit:
-            return _format_bytes(data, limit)
+            return as_stored()
         is_detected = chosen is DataFormat.AUTO and not is_raw
-        shown = safe(decoded.text[:limit]) if is_detected else _format_bytes(data, limit)
+        shown = safe(decoded.text[:limit]) if is_detected else as_stored()
         return f"{MARK} {shown} ({safe(decoded.note)})"
     if is_raw and decoded.shows_bytes:
-        return _format_bytes(data, limit)
+        return as_stored()
     return safe(f"{decoded.short_type} {decoded.text[:limit]}".lstrip())
 
 
@@ -181,8 +184,8 @@ def _format_as(data: bytes, limit: int | None, form: TextForm) -> str:
         return _format_bytes(data, limit)
 
 
-def _format_bytes(data: bytes | None, limit: int | None) -> str:
-    """Format data as text, or as hexadecimal if it is not UTF-8.
+def _format_bytes(data: bytes | None, limit: int | None, *, is_value: bool = False) -> str:
+    """Format undecoded data.
 
     Null and empty data get placeholders that real text is unlikely to match.
     """
@@ -190,10 +193,7 @@ def _format_bytes(data: bytes | None, limit: int | None) -> str:
         return ABSENT
     if not data:
         return EMPTY
-    try:
-        return safe(_truncate_utf8(data, limit).decode())
-    except UnicodeDecodeError:
-        return "0x" + data[:limit].hex()
+    return safe(text_or_hex(_truncate_utf8(data, limit), is_value=is_value))
 
 
 def _truncate_utf8(data: bytes, limit: int | None) -> bytes:

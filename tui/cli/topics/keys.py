@@ -14,6 +14,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart
 from ktui.adapters.live.broker_lookup import create_broker_lookup
+from ktui.adapters.records.decoding._format_sample import sample_records
 from ktui.adapters.records.key_stats.model import KeyShare, KeyStats, Percentiles, SampleLimits
 from ktui.adapters.records.key_stats.sampler import TIMEOUTS_PER_SAMPLE, sample_keys
 from ktui.tui.cli.csv_output import print_csv
@@ -62,6 +63,7 @@ async def show_keys(
     """Sample a topic, print its most frequent keys and the sample's statistics, and return the exit code."""
     decoder = create_decoder(target)
     stats = await _sample(target, name, SampleLimits(records, seconds=TIMEOUTS_PER_SAMPLE * target.timeout_s))
+    decoder._samples = sample_records(name, [key.record for key in stats.keys])
     await decoder.prepare(key.record for key in stats.keys[:top])
     keys = [ListedKey(key, decoder.read_part(key.record, RecordPart.KEY)) for key in stats.keys[:top]]
     if as_json:

@@ -15,6 +15,7 @@ from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.plain import decode_prefix, decode_text
 from ktui.adapters.records.filters._wider import suggest_wider
 from ktui.adapters.records.filters.hints import syntax_hint
+from ktui.adapters.records.matching._example_key import EXAMPLE
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import RecordWindow, TailCounts, TailSnapshot, TailState
 from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Offset, Since, Start, StartOffsets
@@ -475,14 +476,17 @@ def footnote_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line
     filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None
     if filter_hint is not None:
         lines.append((TextRun(safe(filter_hint), Tone.WARN),))
+    warnings = [hint for hint in view.hints if not hint.startswith(EXAMPLE)]
     if is_idle:
-        lines += [(TextRun(safe(console_hint(hint)), Tone.WARN),) for hint in view.hints]
+        lines += [(TextRun(safe(console_hint(hint)), Tone.WARN),) for hint in warnings]
     if view.account.older_note:
         lines.append((TextRun(view.account.older_note, Tone.MUTED),))
     lines += [(TextRun(safe(note), Tone.MUTED),) for note in reversed(view.notes)]
-    is_unexplained = has_no_matches and not (filter_hint or view.hints or view.has_undecoded or gaps)
+    is_unexplained = has_no_matches and not (filter_hint or warnings or view.has_undecoded or gaps)
     if is_unexplained and (suggestion := suggest_wider(view.spec.filter)):
         lines.append((TextRun(safe(str(suggestion)), Tone.ACCENT),))
+    if is_idle:
+        lines += [(TextRun(safe(hint), Tone.MUTED),) for hint in view.hints if hint not in warnings]
     return tuple(lines[:2])
 
 
@@ -502,6 +506,8 @@ def empty_list_message(view: TailSnapshot, key: str) -> str:
         is_empty = isinstance(start, LastRecords | Earliest)
         return f"{'This topic is empty' if is_empty else 'No records yet'}. New records will appear here."
     no_matches = f"No matches in {counted(view.counts.seen, 'record')}"
+    if account.of_kind(GapKind.UNDECODED):
+        return f"{no_matches}, but some could not be compared with the filter."
     if isinstance(start, Earliest) or account.starts_at_beginning:
-        return f"{no_matches} (searched from the beginning). Waiting for new records."
+        return f"{no_matches} (searched from the beginning). Waiting for more."
     return f"{no_matches} ({safe(describe_start(start))}). Press {key} to search further back, or wait for new records."

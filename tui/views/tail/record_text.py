@@ -243,12 +243,7 @@ def explain_partition(record: Record, view: TailSnapshot | None) -> str:
         view = next((topic_tail for topic_tail in view.topics if topic_tail.spec.topic == record.topic), view)
     evidence = view.evidence if view is not None else None
     if evidence is None or evidence.partitioner is None:
-        sample_note = (
-            f" (no known partitioner matches the {counted(evidence.samples, 'sample')})"
-            if evidence and evidence.samples
-            else ""
-        )
-        return f"{record.partition}: chosen by the producer{sample_note}"
+        return f"{record.partition}: chosen by the producer"
     return (
         f"{record.partition}: probably the {evidence.partitioner} hash of the key "
         f"(based on {counted(evidence.samples, 'sample')})"

@@ -129,6 +129,8 @@ class TailView(View):
         """
         self._is_changed_since = False
         self._filter_error = ""
+        self._is_typing = False
+        """True until a filter is submitted. Half a filter is often invalid, which needs no explanation yet."""
         self._command_record: Record | None = None
         """The record that a command from the record page acts on. It may be a neighbour that is not in the list."""
         self._stop_timer: Timer | None = None
@@ -251,6 +253,7 @@ class TailView(View):
 
     def _parse_filter(self, text: str) -> Filter | None:
         """Parse a filter expression. If it is invalid, store the error message for display and return None."""
+        self._is_typing = False
         try:
             record_filter = parse_filter(text, round(self.state.now() * 1000), self.state.times.shown_zone)
         except ValueError as error:
@@ -307,6 +310,8 @@ class TailView(View):
         is_empty = snapshot is None or not snapshot.counts.seen
         similar = similar_topic_lines(run.spec.topic, self.state.snapshot) if run and is_empty else ()
         lines = (*lines, *similar)
+        if self._filter_error and not self._is_typing:
+            lines = ((TextRun(f"Filter not applied: {safe(self._filter_error)}", Tone.BAD),),)
         if self._footnotes.display != bool(lines):
             self._footnotes.display = bool(lines)
         if lines != self._footnotes.lines:
@@ -373,9 +378,9 @@ class TailView(View):
         return (*title, *search_lines.search_scope_title(self._tail))
 
     def remarks(self) -> Sequence[Line]:
-        """Return the note next to the title: the filter error if there is one, otherwise the tail's state."""
+        """Return the note next to the title: that the filter is invalid, or else the tail's state."""
         if self._filter_error:
-            return ((TextRun(safe(self._filter_error), Tone.BAD),),)
+            return ((TextRun("invalid filter", Tone.BAD),),)
         remark = tail_lines.state_remark(
             self._tail,
             is_following=self.lines.is_following,
@@ -563,7 +568,7 @@ class TailView(View):
         """Return the selected record and its topic, or only the topic if no record is selected."""
         record = self._command_record or self._selected_record()
         if record is not None:
-            return Selection((record.topic,), resource=SelectedRecord(record))
+            return Selection((record.topic,), resource=SelectedRecord(record, self.decoder._samples))
         is_read = self._tail is not None and self._tail.state in (TailState.WAITING, TailState.ENDED)
         return replace(super().current_selection(), listed="" if is_read else SelectedRecord.kind)
 
@@ -584,8 +589,17 @@ class TailView(View):
 
     def preview_filter(self, text: str) -> None:
         """Validate a filter while it is being typed and show any error, without applying it."""
+        is_explained = bool(self._filter_error) and not self._is_typing
         self._parse_filter(text)
+        self._is_typing = not is_explained
+        self._update_footer()
         self.show_title()
+
+    def _check_filter(self, text: str) -> bool:
+        is_valid = self._parse_filter(text) is not None
+        self._update_footer()
+        self.show_title()
+        return is_valid
 
     def set_filter(self, text: str) -> None:
         """Replace all filters with one, if it is valid. Clearing first discards only a rejected filter."""
@@ -618,6 +632,7 @@ class TailView(View):
             self._change_tail(
                 with_filter(spec, wanted) if spec.query.is_plain else replace(spec, filter=wanted)
             )
+        self._update_footer()
         super().update_view()
 
     # Records

@@ -119,11 +119,13 @@ class NewestRecords:
         head = (_INDENT, title, TextRun(f"{coverage}  ", Tone.MUTED))
         if not result.records:
             return ((*head, TextRun("none found", Tone.MUTED)),)
+        from ktui.adapters.records.decoding._format_sample import sample_records
         from ktui.tui.views.tail.json_columns import JsonColumns
         from ktui.tui.views.tail.lines import TailLineFormatter
         from ktui.tui.views.tail.read_options import create_decoder
 
         self._decoder = self._decoder or create_decoder(self._state.settings, self._changed, AUTO_FORMATS)
+        self._decoder._samples = sample_records(result.records[0].topic, result.records)
         formatter = TailLineFormatter(
             self._decoder, self._state.times, width - len(_INDENT.text), self._state.now()
         )

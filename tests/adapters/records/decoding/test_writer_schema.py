@@ -9,9 +9,9 @@ import pytest
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.compat._filter_decoders import KeyTextDecoder, ValueJsonDecoder
 from ktui.adapters.parsing.json_fields import ABSENT, EvaluationPendingError
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.json_values import KeyTextDecoder, ValueJsonDecoder
 from ktui.adapters.records.decoding.registry_client import SubjectSchemaId
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.decoding.writer_schema import WriterSchema, detect_writer_schema

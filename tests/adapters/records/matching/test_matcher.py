@@ -31,6 +31,14 @@ KEYS = [
     (lambda n: b'"c%d"' % n, "key=c1007", False),
     (lambda n: b"c%d" % n + WINDOW, "key=c1007", False),
     (lambda n: b'{"schema":null,"payload":{"id":%d}}' % n, "key=1007", False),
+    (lambda n: b"Struct{id=%d}" % n, "key=1007", False),
+    (lambda n: b"Struct{id=%d}" % n, "Struct{id=1007}", True),
+    (lambda n: b'{"id":%d,"line":1}' % n, '{"id":1007}', False),
+    (lambda n: b'{"id":%d,"line":1}' % n, "key.id=1007", False),
+    (lambda n: b'{"id":%d.50}' % n, '{"id":1007.5}', False),
+    (lambda n: b"[%d,1]" % n, "key=[1007, 1]", False),
+    (lambda n: b"c\t%d" % n, r"key=c\x091007", False),
+    (lambda n: n.to_bytes(8), "key=0x00000000000003ef", False),
 ]
 
 
@@ -120,7 +128,7 @@ async def test_search_without_matches_gives_a_hint_if_the_filter_does_not_fit_th
     assert (offsets(run), run.filter.interpreter.is_conclusive) == ([], is_conclusive)
 
 
-@pytest.mark.parametrize("text", ["key=c1", ".id = 2", "other"])
+@pytest.mark.parametrize("text", [".id = 2", "other"])
 async def test_search_without_matches_gives_no_hint_if_all_records_were_decoded(text: str) -> None:
     assert (await search(text, [record(0)], AUTO_FORMATS)).view().hints == ()
 
@@ -169,3 +177,44 @@ async def test_search_finds_a_key_encoded_differently_from_the_first_key_of_its_
 ) -> None:
     records = [*(record(n, others) for n in range(1_202)), record(1_202, key)]
     assert offsets(await search("key=4711", records, all_partitions=all_partitions)) == [1_202]
+
+
+@pytest.mark.parametrize(
+    ("text", "value", "suggested"),
+    [
+        ("src=me", b"plain", "header.src"),
+        ("src=me", b'{"id":1}', "header.src"),
+        ("status=PAID", b'{"before":{"status":"NEW"},"after":{"status":"PAID"}}', ".after.status"),
+    ],
+)
+async def test_missing_field_gets_one_hint_whose_name_works(text: str, value: bytes, suggested: str) -> None:
+    records = [record(0, value=value, headers=(("src", b"me"),))]
+    (hint,) = (await search(text, records)).view().hints
+    assert suggested in hint
+    assert offsets(await search(f"{suggested}={text.partition('=')[2]}", records)) == [0]
+
+
+@pytest.mark.parametrize(
+    ("text", "key", "is_certain"),
+    [
+        ("key=c1", b"c42", True),
+        ("key=8", b'{"id":7}', True),
+        ("key=x", b'{"id":7}', False),
+        ("key=7", b'{"id":7,"line":1}', False),
+        ('{"ID":7}', b'{"id":7}', False),
+        ("key.ID=7", b'{"id":7}', False),
+        ("key.id=8", b"Struct{id=7}", True),
+        ("key:int64=7", b'{"id":77}', False),
+    ],
+)
+async def test_miss_shows_a_stored_key_and_is_certain_only_if_the_type_fits(
+    text: str, key: bytes, is_certain: bool
+) -> None:
+    view = (await search(text, [record(0, key)])).view()
+    assert (view.counts.matched, view.has_undecoded) == (0, not is_certain)
+    assert view.hints[-1].endswith(key.decode())
+
+
+async def test_miss_is_certain_if_only_the_latest_keys_have_the_type() -> None:
+    records = [record(n, n.to_bytes(8) if n < 1_200 else b"c%d" % n) for n in range(1_220)]
+    assert not (await search("key=c7", records)).view().has_undecoded

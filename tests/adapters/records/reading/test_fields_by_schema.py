@@ -9,7 +9,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.records.decoding.json_values import ValueJsonDecoder
+from ktui.adapters.compat._filter_decoders import ValueJsonDecoder
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.parser import parse_filter

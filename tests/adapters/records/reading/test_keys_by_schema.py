@@ -12,6 +12,7 @@ from ktui.adapters.client.batches.compiled_reader import has_schema_keys
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.compat._filter_decoders import KeyTextReader
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.partitioning.partitioners import partition_for_key
@@ -24,7 +25,6 @@ from ktui.adapters.records.reading.undecodable import (
     NO_JSON,
     NO_REGISTRY,
     CachingJsonReader,
-    KeyTextReader,
 )
 from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.avro_samples import avro, framed

@@ -173,11 +173,12 @@ async def test_tail_filter_is_validated_while_typed_and_applied_on_enter(tails: 
         await ui.press("slash")
         assert "key=K exact key" in ui.keys
         await ui.type("partition=x")
-        assert "invalid partition list" in ui.lines[2]
+        assert "invalid filter" in ui.lines[2]
         assert tails.last.received == []
         await ui.press("enter")
         assert tails.last.received == []
-        await ui.press("slash", "ctrl+u")
+        assert "invalid partition list" in ui.text
+        await ui.press("ctrl+u")
         await ui.type("id")
         assert tails.last.received == []
         await ui.press("enter")
@@ -370,3 +371,15 @@ async def test_tail_that_could_not_start_during_an_outage_is_retried_once_after_
             await ui.pass_time(1)
             await ui.until(lambda: screen_of(ui)._run._running is tails.last)
             assert tails.count == starts
+
+
+async def test_invalid_tail_filter_keeps_the_prompt_open_and_shows_all_of_its_advice(tails: Tails) -> None:
+    async with tail_of(tails) as ui:
+        await publish_tail(ui, tails.last, numbered(0, 5))
+        await ui.press("slash", *"offset=5", "enter")
+        assert ui.app.filter_bar.is_open
+        assert ":from" in ui.text
+        assert ".offset" in ui.text
+        await ui.press("home", ".", "enter")
+        assert (ui.app.filter_bar.is_open, ui.app.pages.view.filter_text) == (False, ".offset=5")
+        assert "not applied" not in ui.text

@@ -120,6 +120,9 @@ class KeysTab(TopicTab):
         if self.context.view.is_shown:
             self._sampling.reader.refresh_if_due()
         if (stats := self._stats) is not None and stats is not self._listed:
+            from ktui.adapters.records.decoding._format_sample import sample_records
+
+            self._decoder._samples = sample_records(topic.name, [key.record for key in stats.keys])
             self._listed, self._model = (
                 stats,
                 TupleModel(key_rows.rows(stats.keys[:LISTED_KEYS], self._decoder)),
