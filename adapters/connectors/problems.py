@@ -8,7 +8,7 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.connectors.causes import summarize_trace
-from ktui.adapters.connectors.model import FAILED, RUNNING, Connector, ConnectorsSnapshot
+from ktui.adapters.connectors.model import FAILED, UNASSIGNED, Connector, ConnectorsSnapshot
 from ktui.adapters.problems.model import (
     NO_EFFECT,
     Problem,
@@ -98,7 +98,7 @@ def _problem_start(connector: Connector) -> float | None:
     if connector.can_restart:
         return connector.worst_since
     parts = [(connector.state, connector.since), *((task.state, task.since) for task in connector.tasks)]
-    known = [since for state, since in parts if state != RUNNING]
+    known = [since for state, since in parts if state == UNASSIGNED]
     return None if None in known else min((since for since in known if since is not None), default=None)
 
 

@@ -104,3 +104,7 @@ def test_connector_states_are_unknown_while_the_workers_are_unreachable() -> Non
     assert are_connectors_known(ConnectorsSnapshot(()))
     assert not are_connectors_known(ConnectorsSnapshot())
     assert not are_connectors_known(ConnectorsSnapshot((), "connection refused"))
+
+
+def test_time_for_which_a_connector_was_paused_does_not_count_towards_a_lost_worker() -> None:
+    assert problem("PAUSED", task(0, "UNASSIGNED", 990.0), gone=("w:8083",)).since == 990.0

@@ -74,3 +74,11 @@ def test_reassignment_is_not_reported_as_stuck_if_replica_sizes_are_unknown() ->
         moves.at += 60
         moves.reducer.apply([LogDirsObserved(stamp(moves.at), broker, (), {}) for broker in (1, 4)])
     assert moves.advance(0) == []
+
+
+def test_outage_of_the_whole_cluster_does_not_count_as_a_stalled_reassignment() -> None:
+    moves = Moves()
+    moves.advance(120)
+    moves.at += 1_200
+    assert moves.advance(120) == []
+    assert moves.advance(STALLED_AFTER_S)
