@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import lru_cache
 
-from ktui.adapters.groups.health import has_members
+from ktui.adapters.groups.health import has_members, is_recently_active
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.problems.model import Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.group_cells import state_cell
-from ktui.tui.cells.lag_cells import CATCHES_UP, NO_MEMBERS, STATUS_WORDS, status_cell
+from ktui.tui.cells.lag_cells import CATCHES_UP, NO_MEMBERS, is_behind, status_cell
 from ktui.widgets.text.cells import TextRun, Tone
 
 
@@ -32,13 +32,18 @@ def is_running(detail: GroupDetail) -> bool:
     return detail.status is LagStatus.OK and status_cell(detail).text == CATCHES_UP
 
 
+def has_just_stopped(detail: GroupDetail) -> bool:
+    """Return whether records are waiting for members that left a few minutes ago, which may become a problem."""
+    return is_recently_active(detail) and not has_members(detail) and is_behind(detail)
+
+
 def attention_rank(detail: GroupDetail | None, problem_tone: Tone | None) -> int:
-    """Rank groups with a problem first, worst first, then running ones, those not yet read, and the rest."""
+    """Rank groups with a problem first, then those that run or just did, those not yet read, and the rest."""
     if problem_tone is not None:
         return 0 if problem_tone is Tone.BAD else 1
     if detail is None:
         return 3
-    return 2 if is_running(detail) else 4
+    return 2 if is_running(detail) or is_recently_active(detail) else 4
 
 
 def console_state_cell(state: str | None) -> TextRun:
@@ -50,6 +55,6 @@ def toned_status(status: TextRun, problem_tone: Tone | None) -> TextRun:
     """Color a group's status like its problem. Without one, it is never red, and a stopped group is muted."""
     if problem_tone is not None:
         return status if status.tone is Tone.MUTED else TextRun(status.text, problem_tone)
-    if status.text.upper() == STATUS_WORDS[LagStatus.STOPPED]:
+    if status.text.lower() == NO_MEMBERS and status.tone is not Tone.MUTED:
         return TextRun(status.text.lower(), Tone.MUTED, value=status.text)
     return TextRun(status.text, Tone.WARN) if status.tone is Tone.BAD else status

@@ -49,9 +49,13 @@ STATUS_WORDS: Final = {
 }
 CATCHES_UP: Final = "catching up"
 _DEFAULT_COMMIT_INTERVAL_S: Final = 5.0
+_UNDECIDED: Final = (None, LagStatus.OK, LagStatus.WARNING)
+"""The statuses that can outlast a group's consumers by a minute."""
+_TREND_MEMORY_S: Final = 90.0
+"""How long after the last member was seen its commits can still shape the trend."""
 LATE: Final = "lagging"
-NO_MEMBERS: Final = "no members"
-"""Kafka's `Empty`. Unlike a group with no consumers, it may still be read by a client that never joins."""
+NO_MEMBERS: Final = STATUS_WORDS[LagStatus.STOPPED].lower()
+"""Kafka's `Empty`. It has the same name whether or not records are waiting."""
 
 
 def lag_cell(detail: GroupDetail | None) -> TextRun:
@@ -167,10 +171,12 @@ def pace_cells(detail: GroupDetail | None) -> tuple[TextRun, TextRun]:
 def catch_up_cell(detail: GroupDetail | None) -> TextRun:
     """Format the estimated time until the lag reaches zero as a cell.
 
-    The cell shows `never` while the lag grows, and `-` while it is steady or the group is keeping up.
+    The cell shows `never` while the lag grows, and `-` while it is steady or the group is keeping up or has left.
     """
     if detail is None or not detail.lag:
         return TextRun("", Tone.MUTED)
+    if _has_left(detail):
+        return TextRun(NONE, Tone.MUTED)
     trend, seconds = detail.trend, detail.catch_up_s
     if trend is None:
         return TextRun(READING, Tone.MUTED)
@@ -193,6 +199,8 @@ def status_cell(seen: GroupDetail | GroupPartition | None, *, is_empty: bool = F
     status = None if seen is None else seen.status
     if seen is None or (status is None and seen.lag is None):
         return TextRun("", Tone.MUTED)
+    if status in _UNDECIDED and isinstance(seen, GroupDetail) and _has_left(seen) and not seen.lost:
+        return TextRun(NO_MEMBERS, Tone.MUTED)
     if status is None:
         return TextRun(LATE, Tone.WARN) if is_late(seen) else TextRun(READING, Tone.MUTED)
     if status is LagStatus.OK and isinstance(seen, GroupDetail) and seen.standby_of and not seen.lost:
@@ -210,6 +218,13 @@ def status_cell(seen: GroupDetail | GroupPartition | None, *, is_empty: bool = F
             # The lag dipped, but the group may still be hours behind.
             return TextRun(CATCHES_UP if _is_catching_up(seen) else READING, Tone.MUTED)
     return TextRun(STATUS_WORDS[status], STATUS_TONE[status])
+
+
+def _has_left(detail: GroupDetail) -> bool:
+    """Return whether a group's members are gone, and no consumer without membership has taken over."""
+    if detail.manned_at is None or detail.standby_of is not None or has_members(detail):
+        return False
+    return (detail.read_at or 0.0) - detail.manned_at < _TREND_MEMORY_S or detail.status is LagStatus.STOPPED
 
 
 def _is_catching_up(seen: GroupDetail | GroupPartition) -> bool:

@@ -310,7 +310,7 @@ def test_empty_group_has_one_name_on_all_screens() -> None:
         topic_group_row("idle", idle.parts[0].topic, groups).cells,
         summary_lines(group, idle)[0],
     ):
-        assert {"no members", "Empty"} & set(map(plain, cells)) == {"no members"}
+        assert {"no consumers", "Empty"} & set(map(plain, cells)) == {"no consumers"}
 
 
 @pytest.mark.parametrize(

@@ -15,7 +15,13 @@ from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.cells._group_attention import attention_rank, is_running, problem_tones, toned_status
+from ktui.tui.cells._group_attention import (
+    attention_rank,
+    has_just_stopped,
+    is_running,
+    problem_tones,
+    toned_status,
+)
 from ktui.tui.cells.lag_cells import (
     CATCHES_UP,
     NO_MEMBERS,
@@ -43,7 +49,7 @@ _MIN_NAME_WIDTH: Final = 8
 GROUPS: Final = Location(ScreenName.GROUPS)
 _STATUS_LABELS: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
     LagStatus.BEYOND_END: ("offset beyond log end", Tone.BAD),
-    LagStatus.STOPPED: ("no consumers", Tone.WARN),
+    LagStatus.STOPPED: (NO_MEMBERS, Tone.WARN),
     LagStatus.STALLED: ("stuck: no commits", Tone.BAD),
     LagStatus.OPEN_TRANSACTION: ("open transaction", Tone.WARN),
     LagStatus.REWIND: ("rewound", Tone.WARN),
@@ -79,9 +85,13 @@ def lagging_groups(view: GroupsSnapshot) -> tuple[GroupDetail, ...]:
 
 @lru_cache(maxsize=1)
 def _urgent_groups(view: GroupsSnapshot, problems: ProblemsSnapshot) -> tuple[GroupDetail, ...]:
-    """Return the lagging groups that have a problem, worst first, and then those that are running."""
+    """Return the lagging groups that have a problem, worst first, and then those that run or just stopped."""
     tones = problem_tones(problems)
-    urgent = (detail for detail in lagging_groups(view) if detail.name in tones or is_running(detail))
+    urgent = (
+        detail
+        for detail in lagging_groups(view)
+        if detail.name in tones or is_running(detail) or has_just_stopped(detail)
+    )
     return tuple(sorted(urgent, key=lambda detail: attention_rank(detail, tones.get(detail.name))))
 
 
@@ -165,7 +175,8 @@ def _panel_rows(
         for row, line in zip(listed, lines, strict=True)
     ]
     if len(listed) < min(rows, total):
-        others = Counter(row.status for row in ranked[len(listed) :] if row.status.text not in ("", READING))
+        hidden = (row.status for row in ranked[len(listed) :] if row.status.text not in ("", READING))
+        others = Counter(TextRun(status.text, status.tone) for status in hidden)
         if others and (unread := total - len(listed) - others.total()):
             others[TextRun("other", Tone.MUTED)] = unread
         states = (TextRun(f"  {count} {status.text}", status.tone) for status, count in others.items())
@@ -239,13 +250,12 @@ def _is_known_to_keep_up(detail: GroupDetail | None) -> bool:
 
 def _lagging_row(detail: GroupDetail) -> _GroupRow:
     """Format a lagging group's name, status, lag and time lag."""
-    is_catching_up = detail.status is LagStatus.OK and (detail.trend or 0) < 0
-    status, tone = _STATUS_LABELS.get(
-        detail.status, (CATCHES_UP if is_catching_up else "lagging", Tone.NORMAL)
-    )
+    label = status_cell(detail).text
+    state = LagStatus.STOPPED if label == NO_MEMBERS else detail.status
+    status, tone = _STATUS_LABELS.get(state, (label if label == CATCHES_UP else "lagging", Tone.NORMAL))
     if detail.status is LagStatus.OK and detail.lost:
         status, tone = "records lost", Tone.BAD
-    if detail.status is LagStatus.WARNING and detail.trend and detail.trend > 0:
+    if state is LagStatus.WARNING and detail.trend and detail.trend > 0:
         status += f", +{rate(detail.trend)}/s"
     lag, time_lag = (
         TextRun(lag_cell(detail).text, Tone.TITLE),
