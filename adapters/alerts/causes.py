@@ -21,7 +21,7 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.cluster.problems import _flapping
 from ktui.adapters.cluster.problems._quorum_replicas import is_fetching
 from ktui.adapters.groups.availability import Availability
-from ktui.adapters.groups.health import DEFAULT_STALL_TIMEOUT_S, has_age
+from ktui.adapters.groups.health import DEFAULT_STALL_TIMEOUT_S, FAR_BEHIND_S, has_age
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.live.state_publisher import ClusterState
@@ -129,6 +129,8 @@ _PARTITION_KINDS: Final[Mapping[str, PartitionClass]] = {
 _LISTED_LATE: Final = frozenset(
     {ProblemKind.GROUP_STUCK, ProblemKind.OPEN_TRANSACTION, ProblemKind.MOVE_STUCK, *_CONNECTOR_KINDS}
 )
+_MIN_STALL_PENDING_S: Final = 90.0
+"""The time to commit for a group whose stall is found late. An outage that has just ended may have caused it."""
 _MARGIN_S: Final = 120.0
 _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
     ProblemKind.DISK_FULL: growth.MIN_HISTORY_S + growth.SAMPLE_INTERVAL_S + _MARGIN_S,
@@ -177,13 +179,35 @@ def problem_sightings(picture: ClusterState, annotate: Annotate) -> Iterator[Sig
                 annotate(problem) if problem.counts else {},
                 _alert_subject(problem),
                 problem.since,
-                problem.since if problem.kind in _LISTED_LATE else None,
+                _pending_from(problem, picture.groups),
                 is_explained=not problem.counts,
                 is_planned=is_broker_down and about.broker in leaving,
                 is_capped=about.group is not None or about.connector is not None,
                 related=() if sink_group is None else ((ProblemKind.GROUP_STUCK, sink_group),),
                 critical_hold_s=_critical_pending_period_s(problem, flapping),
+                _state=_group_state(problem, picture.groups),
             )
+
+
+def _group_state(problem: Problem, groups: GroupsSnapshot) -> str:
+    """Name the state of a group whose problem has the same key in other states."""
+    if problem.effect.members == 0:
+        return "no consumers"
+    detail = groups.details.get(problem.about.group or "")
+    is_looping = (
+        problem.kind is ProblemKind.GROUP_STUCK and detail is not None and detail._activity.crash_looping
+    )
+    return "crash loop" if is_looping else ""
+
+
+def _pending_from(problem: Problem, groups: GroupsSnapshot) -> float | None:
+    """Return the backdated start of a pending period, for a problem that is listed only after it has lasted."""
+    if problem.kind not in _LISTED_LATE or problem.since is None:
+        return None
+    detail = groups.details.get(problem.about.group or "")
+    if detail is None or detail.read_at is None:
+        return problem.since
+    return max(problem.since, detail.read_at + _MIN_STALL_PENDING_S - PENDING_PERIODS_S[problem.kind])
 
 
 def _alert_subject(problem: Problem) -> str | None:
@@ -346,15 +370,22 @@ def _has_group_recovered(name: str, groups: GroupsSnapshot, watched_s: float) ->
     """Return whether a group's data is fresh and complete enough to confirm that its problem has ended."""
     listed, detail = groups.by_name.get(name), groups.details.get(name)
     if listed is None:
-        return groups.is_listed and not groups.stale_coordinators
+        # A watcher that starts during a coordinator move has not seen the group yet.
+        return groups.is_listed and not groups.stale_coordinators and watched_s >= _MARGIN_S
     if detail is None or detail.parts is None or groups.is_stale(listed):
         return False
     if detail.standby_of is not None:
         return True
+    has_watched = watched_s >= DEFAULT_STALL_TIMEOUT_S + _MARGIN_S
+    # Records from before the watcher started have only their producer's timestamp, which may be too recent.
+    is_dated = has_age(detail) and (has_watched or 2 * (detail.behind_s or 0.0) <= watched_s)
     if detail.status is LagStatus.OK:
-        return has_age(detail) or not detail.lag  # Otherwise it may still be an hour behind.
+        return is_dated or not detail.lag  # Otherwise it may still be an hour behind.
+    if is_dated and (detail.behind_s or 0.0) < FAR_BEHIND_S and detail.lost == 0:
+        return True  # A scheduled job leaves as soon as it has caught up.
     if (listed.state if detail.seen is None else detail.seen.state) in EMPTY_STATES:
         # Its consumers are gone: it is not listed as stuck any more, but records wait unless its topics are gone too.
         return not detail.parts and not detail.is_partial and detail.reason is None
-    is_read = not detail.is_partial and all(partition.end is not None for partition in detail.parts)
-    return is_read and watched_s >= DEFAULT_STALL_TIMEOUT_S + _MARGIN_S
+    return (
+        has_watched and not detail.is_partial and all(partition.end is not None for partition in detail.parts)
+    )

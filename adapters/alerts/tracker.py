@@ -82,6 +82,8 @@ class _Cause:
     """The time since which the cause has not been observed, whether or not it is confirmed gone."""
     is_over_limit: bool = False
     """Whether the cause's alert is due but is covered by the summary alert of its kind."""
+    state: str | None = None
+    """The `_state` of the latest sighting, or None if an earlier release saved the cause."""
 
     @property
     def is_pending(self) -> bool:
@@ -343,7 +345,7 @@ class AlertTracker:
                 and now - (cause.held_from or now) >= _pending_period_s(cause, observation) + FORGET_S
             ):
                 cause = None
-        if cause is None:
+        if cause is None or (cause.is_pending and cause.state not in (None, observation._state)):
             since, held_from = observation.since or now, observation.held_from or now
             cause = self._causes[observation.cause] = _Cause(
                 observation.kind, observation.subject, since, held_from
@@ -354,6 +356,7 @@ class AlertTracker:
         held_from = now if cause.held_from is None else min(cause.held_from + absent_s, now)
         cause.held_from = None if observation.is_explained else held_from
         cause.well_from = cause.absent_from = None
+        cause.state = observation._state
         cause.is_planned |= observation.is_planned
         self.is_changed |= before != (cause.held_from, cause.absent_from, cause.is_planned)
         return cause
@@ -408,6 +411,7 @@ class AlertTracker:
                 list(map(_parse_entry, stored["entries"])),
                 _optional_float(stored.get("absent_from", stored["well_from"])),
                 bool(stored.get("is_over_limit")),
+                stored.get("state"),
             )
         sighted = (name for name, cause in tracker._causes.items() if cause.absent_from is None)
         tracker._restored = {*sighted, *document.get("restored", ())}

@@ -147,7 +147,7 @@ class GroupLists:
             if now - at < MISSING_GROUP_TIMEOUT_S
             and not self._is_deletion_confirmed(self.by_name[name], at, expected)
         }
-        self._moving &= self._missing_since.keys()
+        self._moving = (self._moving & self._missing_since.keys()) | self.offline
         return {name: self.by_name[name] for name in (*self._missing_since, *self.offline)}
 
     def _is_deletion_confirmed(

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus, Stall
+from ktui.adapters.groups.model import PAST_STEP_S, GroupDetail, GroupPartition, LagStatus, Stall
 
 FAR_BEHIND_S: Final = 300.0
 """The time lag at which a group counts as far behind."""
@@ -28,6 +28,8 @@ MEMBER_RESTART_S: Final = 600.0
 """The time within which failed members are expected to be restarted."""
 INACTIVE_S: Final = 3600.0
 """The time after which consumers are assumed not to return."""
+RECENT_S: Final = 86_400.0
+"""A group that was never seen with members is in use if it committed within this time."""
 ABANDONED_S: Final = 7 * 86_400.0
 """The time without members after which a group no longer counts as an outage.
 
@@ -210,8 +212,9 @@ def usual_pause_s(usual_s: float | None, paused_s: float) -> float:
 
 
 def is_catching_up(detail: GroupDetail) -> bool:
-    """Return whether the group's lag has been shrinking noticeably over the last few minutes."""
-    lags = [lag for _, lag in detail.past[-_TREND_SAMPLES:]]
+    """Return whether the group's lag has been shrinking noticeably over the last few minutes, or since it resumed."""
+    first_step = (detail._activity.resumed_at or 0.0) // PAST_STEP_S
+    lags = [lag for step, lag in detail.past[-_TREND_SAMPLES:] if step >= first_step]
     if len(lags) < _MIN_TREND_SAMPLES:
         return (detail.trend or 0.0) * _CATCH_UP_WINDOW_S < (_CATCH_UP_RATIO - 1) * (detail.lag or 0)
     half = len(lags) // 2

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import time
 from array import array
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from math import inf
 from operator import gt
@@ -19,8 +19,9 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, StepTimer, step_chunks
+from ktui.adapters.groups._activity.progress import Interruptions, Progress
 from ktui.adapters.groups._record_search import POSTPONED, FirstRecord
-from ktui.adapters.groups.health import FAR_BEHIND_S, adjust_status, usual_pause_s
+from ktui.adapters.groups.health import FAR_BEHIND_S, adjust_status
 from ktui.adapters.groups.model import (
     CLOCK_SKEW_S,
     NO_THROUGHPUT,
@@ -29,7 +30,6 @@ from ktui.adapters.groups.model import (
     GroupThroughput,
     LagStatus,
     Member,
-    Stall,
 )
 from ktui.adapters.groups.off_by_one import was_at_end
 from ktui.adapters.groups.ranges import OffsetRangeCache, WriteTimeEstimate
@@ -51,8 +51,6 @@ PRECISE_SHARE: Final = 0.1
 _OFF_BY_ONE_FOLLOW_S: Final = 30.0
 """An off-by-one consumer commits a new record within this time. A stuck one that is skipped takes longer."""
 _UNKNOWN: Final = -1
-_AWAITING_FULL_PAUSE: Final = -2
-"""A placeholder for the commit interval: the next pause will be observed from its start."""
 
 
 class Sample(NamedTuple):
@@ -134,28 +132,26 @@ class _FetchedRecord(NamedTuple):
     waits="is_blocked_by_transaction",
 )
 class LagSeries:
-    """The lag samples and commit timing of one partition of one group.
+    """The lag samples of one partition of one group. It reports commits to `progress`, which outlives it.
 
     It stores the samples in the window, and the one before, as plain numbers, because there may be a hundred
     thousand partitions and most do not change for hours.
     """
 
     __slots__ = (
-        "_fetch_offset", "_moved_ms", "_numbers", "_paused_s", "_read", "_rested_ms", "_seen_end", "_seen_ms",
-        "_still_ms", "_was_at_end", "_watched_at", "first_unread", "is_off_by_one",
+        "_fetch_offset", "_has_backlog", "_numbers", "_progress", "_read", "_rested_ms", "_seen_end", "_seen_ms",
+        "_was_at_end", "_watched_at", "first_unread", "is_off_by_one",
     )  # fmt: skip
 
-    def __init__(self) -> None:
+    def __init__(self, progress: Progress | None = None) -> None:
         self._numbers = array("q")
         self._fetch_offset = _UNKNOWN
         self._read: _FetchedRecord | None = None
         self._seen_end = self._seen_ms = 0
         """An end offset beyond the first unread record, and when it was first seen."""
-        self._still_ms = 0
-        """The time of the first sample with the current committed offset and records to read."""
-        self._moved_ms = _UNKNOWN
-        """The time of the latest commit, which only `__consumer_offsets` can provide."""
-        self._paused_s: float = _UNKNOWN
+        self._progress = progress or Progress(Interruptions())
+        self._has_backlog = True
+        """Whether the latest commit left records that the sample before it already had."""
         self._was_at_end = False
         self._rested_ms: int | None = None
         """The time when the offset was last seen resting on the last record."""
@@ -175,8 +171,9 @@ class LagSeries:
             # The topic was recreated.
             del numbers[:]
             self._read, self._was_at_end, self._seen_end = None, False, 0
+            self._progress.offset = None
         self._track_off_by_one(sample, row[0])
-        self._track_commit_interval(sample, row[0])
+        self._track_progress(sample, row[0] / 1000)
         last, last_but_one = numbers[-_WIDTH:], numbers[-2 * _WIDTH : -_WIDTH]
         if row[1:] == last[1:] == last_but_one[1:]:
             numbers[-_WIDTH] = row[0]
@@ -216,28 +213,19 @@ class LagSeries:
             return True
         if self._read is None or not self._is_resting_on_last_record:
             return None
-        if self._moved_ms == _UNKNOWN:
-            return None if self._paused_s == _UNKNOWN else False
+        if (committed_at := self._progress.committed_at) is None:
+            return False if self._progress.is_whole else None
         written_at = self._read.written_at
         is_dated = written_at is not None and written_at <= self._seen_ms / 1000 + CLOCK_SKEW_S
-        return was_at_end(self._moved_ms / 1000, written_at) if written_at is not None and is_dated else None
+        return was_at_end(committed_at, written_at) if written_at is not None and is_dated else None
 
-    def _track_commit_interval(self, sample: Sample, now_ms: int) -> None:
-        """Update the stall start time and the usual commit interval. Call this before adding the sample."""
+    def _track_progress(self, sample: Sample, at: float) -> None:
+        """Report a sample to the partition's history. Call this before adding the sample."""
         numbers, committed, end = self._numbers, sample.committed, sample.end
-        if not numbers:
-            self._still_ms, self._moved_ms, self._paused_s = now_ms, _UNKNOWN, _UNKNOWN
-        elif committed != numbers[_COMMITTED - _WIDTH]:
-            paused_s, usual_s = max(0.0, (numbers[-_WIDTH] - self._still_ms) / 1000), self._paused_s
-            self._still_ms, self._moved_ms = now_ms, _UNKNOWN
-            if usual_s == _UNKNOWN:
-                self._paused_s = _AWAITING_FULL_PAUSE  # This pause started before monitoring began.
-            else:
-                self._paused_s = usual_pause_s(None if usual_s == _AWAITING_FULL_PAUSE else usual_s, paused_s)
-        elif committed == end or (committed < end and not self.has_unread):
-            self._still_ms = now_ms
-            if self._paused_s == _UNKNOWN:
-                self._paused_s = _AWAITING_FULL_PAUSE
+        if numbers and committed != self.committed:
+            self._has_backlog = committed < numbers[_END - _WIDTH]
+        had_work = committed > end or (committed < end and (not numbers or self.has_unread))
+        self._progress.observe(at, committed, had_work=had_work)
 
     def set_commit_pattern(self, offset: int, moved_at: float, paused_s: float | None) -> None:
         """Adopt the last commit time and the commit interval from the commit log, if `offset` is still current.
@@ -245,21 +233,7 @@ class LagSeries:
         `moved_at` is a `time.monotonic()` value.
         """
         if self._numbers and self.committed == offset:
-            self._moved_ms = round(moved_at * 1000)
-            if self._paused_s < 0 and paused_s is not None:
-                self._paused_s = paused_s
-
-    def _current_stall(self, behind_s: float | None) -> Stall | None:
-        """Return the current stall, or None if there is none.
-
-        A stall starts at the last commit or when records became available, whichever is later.
-        """
-        now_ms = self._numbers[-_WIDTH]
-        for_s, is_logged = (now_ms - self._still_ms) / 1000, self._moved_ms != _UNKNOWN
-        if is_logged and behind_s is not None:
-            for_s = max(for_s, min(behind_s, (now_ms - self._moved_ms) / 1000))
-        is_whole = is_logged or self._paused_s != _UNKNOWN
-        return Stall(for_s, None if self._paused_s < 0 else self._paused_s, is_whole) if for_s > 0 else None
+            self._progress.learn(moved_at, paused_s)
 
     def part(
         self,
@@ -289,7 +263,7 @@ class LagSeries:
             samples = samples.without_lag()
         has_unread = self.has_unread and not self._may_be_marker
         behind_s, is_at_least = self._time_lag(key, ranges) if has_unread else (0.0, False)
-        standing = self._current_stall(behind_s) if committed > end or has_unread else None
+        standing = self._progress.stall(behind_s) if committed > end or has_unread else None
         status = evaluate_status(
             samples, is_held=is_held, behind_s=behind_s, waits=self.is_blocked_by_transaction
         )
@@ -383,7 +357,7 @@ class LagSeries:
             PRECISE_S, PRECISE_SHARE * (now - written.at)
         )
         # For a stalled partition the age is not enough: there may be no record at all, or an open transaction.
-        is_progressing = self._numbers[-_WIDTH] - self._still_ms < 1000 * NORMAL_TIME_LAG_S
+        is_progressing = self._progress.sampled_at - self._progress.waiting_since < NORMAL_TIME_LAG_S
         if (is_known or (is_precise and is_progressing)) and not self.is_blocked_by_transaction:
             return None
         self._fetch_offset = offset
@@ -402,7 +376,7 @@ class LagSeries:
         if record is POSTPONED:
             self._postpone_fetch()
             return
-        now, before = time.monotonic(), self._read
+        now, before, was_blocked = time.monotonic(), self._read, self.is_blocked_by_transaction
         age_s = None if record.written_ms is None else time.time() - record.written_ms / 1000
         if self._watched_at is not None and age_s is not None and record.offset == self._fetch_offset:
             age_s = now - self._watched_at
@@ -411,6 +385,16 @@ class LagSeries:
         from_offset = before.from_offset if before is not None and is_continuation else self._fetch_offset
         self._read = _FetchedRecord(from_offset, record, None if age_s is None else now - age_s, now)
         self._update_first_unread()
+        if was_blocked and not self.is_blocked_by_transaction:
+            self._progress.restart(self._progress.sampled_at - 1)  # The wait was not the consumer's.
+
+    def _correct_write_time(self, key: TopicPartition, ranges: OffsetRangeCache) -> None:
+        """Override the fetched record's timestamp if it predates a poll at which the record did not exist."""
+        if (read := self._read) is None or read.written_at is None:
+            return
+        observed = ranges.written(key, read.record.offset)
+        if observed is not None and read.written_at < ranges._absent_at(key, read.record.offset):
+            self._read = read._replace(written_at=observed.at)
 
     def _postpone_fetch(self) -> None:
         """Treat the record as unreadable until it is fetched. An outdated one would overstate the time lag."""
@@ -511,17 +495,21 @@ def evaluate_status(
     return _status_from_progress(samples, behind_s) if has_time else None
 
 
-def downgrade_busy_stalls(parts: Sequence[GroupPartition]) -> Steps[tuple[GroupPartition, ...]]:
+def downgrade_busy_stalls(
+    parts: Sequence[GroupPartition], has_backlog: Callable[[GroupPartition], bool] = lambda part: True
+) -> Steps[tuple[GroupPartition, ...]]:
     """Downgrade STALLED to WARNING for partitions whose member is working through lag in another partition.
 
-    Such a member is too slow rather than stuck.
+    Such a member is too slow rather than stuck. `has_backlog` rules out lag that only awaits the next commit.
     """
     busy: set[object] = set()
     for chunk in step_chunks(parts):
         lagging = (
             part
             for part in chunk
-            if part.status in _PROGRESSING and (part.behind_s or 0.0) >= NORMAL_TIME_LAG_S
+            if part.status in _PROGRESSING
+            and (part.behind_s or 0.0) >= NORMAL_TIME_LAG_S
+            and has_backlog(part)
         )
         busy.update(part.member and part.member.id for part in lagging)
         yield

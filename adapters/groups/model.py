@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, run_steps_sync, step_chunks
+from ktui.adapters.groups._activity.summary import NO_ACTIVITY, ActivitySummary
 from ktui.adapters.groups._topology import Topology
 from ktui.frozen import frozen
 
@@ -327,6 +328,7 @@ class GroupDetail:
     """The alias of the cluster from which MirrorMaker syncs the offsets, if no consumers are expected here."""
     uncommitted: tuple[TopicPartition, ...] = ()
     """The partitions of its topics that have no offset and may hold records. They make the totals lower bounds."""
+    _activity: ActivitySummary = NO_ACTIVITY
     lag: int | None = field(init=False)
     """The total lag, or None if nothing was committed or any partition's lag is unknown or beyond the end."""
     lost: int | None = field(init=False)

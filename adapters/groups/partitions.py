@@ -69,7 +69,9 @@ def build_group_partitions(
         if pace.is_over():
             yield
             pace.restart()
-    adjusted = yield from downgrade_busy_stalls(parts)
+    adjusted = yield from downgrade_busy_stalls(
+        parts, lambda part: series[part.topic, part.index]._has_backlog
+    )
     return (yield from with_totals(adjusted))
 
 

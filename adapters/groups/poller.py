@@ -20,6 +20,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups._activity.ledger import ActivityLedger
 from ktui.adapters.groups._automatic_records import AutomaticRecords
 from ktui.adapters.groups._coordinator_moves import are_moving
 from ktui.adapters.groups._first_read import LIST_THEN_UNREAD, unread_groups
@@ -152,6 +153,10 @@ class GroupPoller:
     def remember(self, last_active: Mapping[str, LastActive]) -> None:
         """Restore the record of which groups an earlier run saw with members."""
         self._store.last_active = dict(last_active)
+
+    def _use_ledger(self, ledger: ActivityLedger) -> None:
+        """Continue the groups' histories from an earlier connection or process."""
+        self._store._use_ledger(ledger)
 
     def refresh(self) -> None:
         """Poll all visible data again immediately."""

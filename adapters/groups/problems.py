@@ -6,13 +6,13 @@ restarting. `ktui group why` knows more, because it reads the group's earlier co
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from math import inf
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.health import classify_by_numbers
 from ktui.adapters.cluster.model import Broker, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
@@ -23,9 +23,11 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.health import (
     ABANDONED_S,
+    CHURN_STALL_TIMEOUT_S,
     DEFAULT_STALL_TIMEOUT_S,
     FAR_BEHIND_S,
     INACTIVE_S,
+    RECENT_S,
     appears_healthy,
     assigned_partitions,
     has_age,
@@ -53,18 +55,19 @@ from ktui.adapters.problems.model import (
 )
 from ktui.aliases import method_aliases
 
-RECENT_S: Final = 86_400.0
-"""A group that was never seen with members is in use if its log shows activity within this time."""
 _MINUTE_S: Final = 60.0
 _CAUSE_WINDOW_S: Final = 90.0
 """A broker that went down more than this long after a group stalled is not the cause."""
 _MAX_CHECKED_PARTITIONS: Final = 20
 """The maximum number of a group's partitions whose brokers are checked as possible causes."""
-_MIN_COMMITS: Final = 3
-"""The number of commits that distinguishes a consumer without membership from an operator who resets offsets."""
+_TREND_WAIT_S: Final = 240.0
+"""The time that a group needs after an interruption to show whether it is catching up."""
 _MAX_LOG_WAIT_S: Final = 2 * DEFAULT_STALL_TIMEOUT_S
 """The stall after which a group is judged without its commit log."""
-_STUCK: Final = frozenset({LagStatus.STALLED, LagStatus.BEYOND_END})
+_CONSOLE_GROUP: Final = re.compile(r"(console|perf)-consumer-\d+")
+"""The names that Kafka's own tools generate for a single run. Nobody returns to such a group."""
+_STALL_KINDS: Final = (ProblemKind.GROUP_STUCK, ProblemKind.OPEN_TRANSACTION)
+_STUCK: Final = frozenset({LagStatus.STALLED, LagStatus.STOPPED, LagStatus.BEYOND_END})
 
 Connectors: TypeAlias = Mapping[str, tuple[str, ...]]
 """For each group, the keys of the possible problems of the connector that consumes through it."""
@@ -76,8 +79,6 @@ class _Assessment(NamedTuple):
     detail: GroupDetail
     problems: tuple[Problem, ...] = ()
     parts: tuple[GroupPartition, ...] = ()
-    commits: Mapping[TopicPartition, int] = {}
-    """How often each partition without a member has advanced while it was far behind."""
 
 
 class _ExplainedAssessment(NamedTuple):
@@ -177,20 +178,24 @@ def assess_group(
 
     `before` is the previous assessment. For `watched_s`, see `GroupsSnapshot`.
     """
+    is_settled = _is_membership_settled(detail)
+    if not is_settled and (looping := _stalled_by_churn(detail)):
+        found = [*_lost_record_problems(detail, looping), *_stall_problems(detail, looping)]
+        return _assessments(found, detail, looping, before)
     if stopped := tuple(_stopped_consumer_problems(detail)):
         return _Assessment(detail, stopped, tuple(_lagging_partitions(detail)))
-    if not _is_membership_settled(detail):
+    if not is_settled:
         carried, parts = _carry_over_problems(detail, before), progressing_partitions(detail)
-        return (
-            carried if carried.problems else _assessments(_lag_problems(detail, parts), detail, parts, before)
-        )
+        if carried.problems:
+            return carried
+        return _assessments(_lag_problems(detail, parts, before), detail, parts, before)
     parts = assigned_partitions(detail)
     if not parts:
         return _assess_unassigned(detail, before)
     stalled = [part for part in parts if is_stalled_too_long(part, detail, watched_s)]
     found = [
         *_lost_record_problems(detail, parts),
-        *(list(_stall_problems(detail, stalled)) or _lag_problems(detail, parts)),
+        *(list(_stall_problems(detail, stalled)) or _lag_problems(detail, parts, before)),
     ]
     return _assessments(found, detail, stalled or parts, before)
 
@@ -198,31 +203,21 @@ def assess_group(
 def _assess_unassigned(detail: GroupDetail, before: _Assessment | None) -> _Assessment:
     """Assess a group without assignments. It is abandoned, unless its consumers commit without joining."""
     parts = detail.parts or ()
-    commits = {} if before is None else _count_commits(parts, before)
-    keys = {key for key, count in commits.items() if count >= _MIN_COMMITS}
-    if keys:
+    if keys := detail._activity.losing_ground:
         consumed = [part for part in parts if (part.topic, part.index) in keys]
-        return _assessments(_lag_problems(detail, consumed), detail, consumed, before)._replace(
-            commits=commits
-        )
+        return _assessments(_lag_problems(detail, consumed, before), detail, consumed, before)
     abandoned = [part for part in parts if part.status is LagStatus.STOPPED]
-    return _Assessment(detail, tuple(_abandoned_group_problems(detail, abandoned)), tuple(abandoned), commits)
+    return _Assessment(detail, tuple(_abandoned_group_problems(detail, abandoned)), tuple(abandoned))
 
 
-def _count_commits(parts: Sequence[GroupPartition], before: _Assessment) -> dict[TopicPartition, int]:
-    """Update the commit counts. They outlast the last commit, so that a consumer's crash does not end its problem."""
-    if not before.commits and not any(part.lag and is_still_committed(part) for part in parts):
-        return {}
-    commits = {}
-    earlier = {(part.topic, part.index): part.committed for part in before.detail.parts or ()}
-    for part in parts:
-        has_caught_up = part.behind_s is not None and part.behind_s < FAR_BEHIND_S
-        if has_caught_up or (part.standing is not None and part.standing.for_s >= RECENT_S):
-            continue
-        offset = earlier.get(key := (part.topic, part.index))
-        if count := before.commits.get(key, 0) + (offset is not None and offset < (part.committed or 0)):
-            commits[key] = count
-    return commits
+def _stalled_by_churn(detail: GroupDetail) -> Sequence[GroupPartition]:
+    """Return the partitions of a crash loop, which are stuck even while no member is assigned to them."""
+    keys = detail._activity.crash_looping
+    return [
+        part
+        for part in (_lagging_partitions(detail) if keys else ())
+        if (part.topic, part.index) in keys and is_stalled_too_long(part, detail)
+    ]
 
 
 def _assessments(
@@ -255,8 +250,14 @@ def _is_membership_settled(detail: GroupDetail) -> bool:
 
 
 def _carry_over_problems(detail: GroupDetail, before: _Assessment | None) -> _Assessment:
-    """Keep the previous problems of a rebalancing group until its committed offsets advance."""
+    """Keep the previous problems of a rebalancing group until its committed offsets advance.
+
+    A brief stall ends when the members leave: a killed consumer looks stuck until its session expires.
+    """
     if before is None or not before.problems or before.problems[0].effect.members == 0:
+        return _Assessment(detail)
+    stalls = [each.since or 0.0 for each in before.problems if each.kind in _STALL_KINDS]
+    if stalls and not has_members(detail) and (detail.manned_at or 0.0) - min(stalls) < CHURN_STALL_TIMEOUT_S:
         return _Assessment(detail)
     offsets = {(part.topic, part.index): part.committed for part in detail.parts or ()}
     is_same = all(offsets.get((part.topic, part.index)) == part.committed for part in before.parts)
@@ -314,14 +315,27 @@ def _lost_record_problems(detail: GroupDetail, parts: Sequence[GroupPartition]) 
         yield replace(problem, effect=replace(problem.effect, lost=lost), may_follow_from=causes)
 
 
-def _lag_problems(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Iterator[Problem]:
+def _lag_problems(
+    detail: GroupDetail, parts: Sequence[GroupPartition], before: _Assessment | None
+) -> Iterator[Problem]:
     """Yield a warning if the partitions are far behind and the group is not catching up."""
     time_lag_s = max((part.behind_s or 0.0 for part in parts), default=0.0)
-    if time_lag_s >= FAR_BEHIND_S and not is_catching_up(detail):
+    if time_lag_s >= FAR_BEHIND_S and _is_known_to_be_slow(detail, before):
         since = detail.behind_since or (detail.read_at or 0.0) - time_lag_s
         problem = _build_problem(ProblemKind.GROUP_BEHIND, Severity.AMBER, detail, since)
         minutes = time_lag_s // _MINUTE_S * _MINUTE_S
         yield replace(problem, effect=replace(problem.effect, behind_s=minutes))
+
+
+def _is_known_to_be_slow(detail: GroupDetail, before: _Assessment | None) -> bool:
+    """Return whether a group fails to catch up. One that has just resumed keeps its verdict until it has a trend."""
+    resumed_at = detail._activity.resumed_at
+    if resumed_at is None or (detail.read_at or 0.0) - resumed_at >= _TREND_WAIT_S:
+        return not is_catching_up(detail)
+    return before is not None and any(
+        each.kind is ProblemKind.GROUP_BEHIND and each.affects_health and each.effect.members != 0
+        for each in before.problems
+    )
 
 
 def _abandoned_group_problems(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Iterator[Problem]:
@@ -340,7 +354,7 @@ def _abandoned_group_problems(detail: GroupDetail, parts: Sequence[GroupPartitio
 def _stopped_consumer_problems(detail: GroupDetail) -> Iterator[Problem]:
     """Yield problems for an empty group that was recently in use and is lagging or losing records."""
     since, was_seen = detail.manned_at or detail.stopped_at, detail.manned_at is not None
-    if since is None or has_members(detail):
+    if since is None or has_members(detail) or _CONSOLE_GROUP.fullmatch(detail.name):
         return
     if not FAR_BEHIND_S <= (detail.read_at or 0.0) - since < (ABANDONED_S if was_seen else RECENT_S):
         return

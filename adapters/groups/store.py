@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import chain, islice
 from typing import Final, NamedTuple, TypeVar
@@ -24,6 +24,8 @@ from ktui.adapters.common.steps import (
     run_steps_sync,
     step_chunks,
 )
+from ktui.adapters.groups._activity.ledger import ActivityLedger
+from ktui.adapters.groups._activity.summary import ActivitySummary
 from ktui.adapters.groups._uncommitted import find_uncommitted, without_empty
 from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.group_lists import GroupLists
@@ -31,7 +33,6 @@ from ktui.adapters.groups.health import appears_healthy, is_far_behind, stopped_
 from ktui.adapters.groups.history.commit_patterns import GroupCommitPatterns
 from ktui.adapters.groups.lag import LagSeries, Sample
 from ktui.adapters.groups.log_offsets import common_partitions
-from ktui.adapters.groups.membership import assigned_topics, membership_times
 from ktui.adapters.groups.model import (
     Committed,
     GroupDetail,
@@ -96,7 +97,9 @@ class GroupStore:
         self.in_sight: Collection[str] = frozenset()
         """The visible groups, which are never evicted."""
         self.last_active: dict[str, LastActive] = {}
-        """Groups that an earlier run saw with members; each entry is used once."""
+        """Groups that an earlier run saw with members. The next report moves them to the ledger."""
+        self._ledger = ActivityLedger()
+        self._is_offline: Callable[[str], bool] = lambda name: False
         self.defers_details = False
         """Whether writes leave rebuilding the groups' details to `flush`, so that many responses share the work."""
         self._lock = asyncio.Lock()
@@ -106,14 +109,16 @@ class GroupStore:
         self._reports: dict[str, _TimedReport] = {}
         self._ranges = OffsetRangeCache()
         self._series: dict[str, dict[TopicPartition, LagSeries]] = {}
-        self._behind_since: dict[str, float] = {}
-        self._stopped: dict[str, LastActive] = {}
         self._cached_partitions = 0
         self._uncommitted_ranges = 0
         """The number of ranges that the last pruning kept beyond the cached partitions."""
         self._lists = GroupLists()
         self._failures: dict[tuple[str, str], ReadFailure] = {}
         self._clock_offset_s = _clock_offset_s()
+
+    def _use_ledger(self, ledger: ActivityLedger) -> None:
+        """Continue the histories in `ledger`, which outlives this store."""
+        self._ledger, self._series = ledger, {}
 
     async def write(self, steps: Steps[T]) -> T:
         """Run one of the store's incremental methods under the write lock, and return its result.
@@ -168,6 +173,7 @@ class GroupStore:
         asked_at = time.monotonic() if asked_at is None else asked_at
         has_changed = yield from self._lists.take(broker, groups, expected, asked_at)
         self._publish_lists(expected, is_new=has_changed)
+        self._ledger.drop_deleted(self.view, self._is_offline, time.time())
 
     def _vanished(self, broker: int, groups: Collection[GroupListing]) -> list[GroupListing]:
         """Return the groups that the broker listed before, but that are not in its new list."""
@@ -186,7 +192,7 @@ class GroupStore:
 
     def take_availability(self, availability: Availability) -> None:
         """Record which groups cannot be listed now. Call this before storing a list."""
-        self._lists.is_offline = availability.may_be_offline
+        self._lists.is_offline, self._is_offline = availability.may_be_offline, availability.is_offline
         if (fault := availability.fault(time.time())) is None:
             self.clear_fault(*OFFLINE_FAILURE_KEY)
         else:
@@ -253,11 +259,16 @@ class GroupStore:
         `has_members` says whether members were requested. A report without them does not replace that of a
         visible group. `topics` shows which partitions have no committed offset.
         """
+        self._ledger.remember(self.last_active)
+        self.last_active = {}
         for name, report in told.items():
             is_gone = self.view.is_listed and name not in self.view.by_name
             if not is_gone and (has_members or name not in self.in_sight or name not in self._reports):
                 uncommitted = [] if topics is None else (yield from find_uncommitted(report, topics))
                 self._reports[name] = _TimedReport(report, read_at, uncommitted)
+                self._ledger.follow_members(
+                    name, report.seen, self.view.by_name.get(name), read_at, time.monotonic()
+                )
         if shows:
             self._mark_dirty(told)
         yield
@@ -322,14 +333,17 @@ class GroupStore:
         for name, offsets in committed.items():
             if name not in self._reports:
                 continue  # It was deleted meanwhile.
-            series = self._series.setdefault(name, {})
+            series, record = self._series.setdefault(name, {}), self._ledger.of(name)
+            was_read = self._reports[name].report.offsets is not None
             yield from keep_only(series, offsets)
+            if was_read and len(record.progress) > len(series):
+                yield from keep_only(record.progress, offsets)
             for key in common_partitions(offsets, ends):
                 (end, at), start = ends[key], self._ranges.starts.get(key)
                 lag = offsets[key].lag(end, start or 0)
                 offset = offsets[key]._offset_for_loss(start or 0)
                 if key not in series:
-                    series[key] = LagSeries()
+                    series[key] = LagSeries(record.progress_of(key))
                 series[key].add(Sample(at, offset, end, lag, start))
                 if pace.is_over():
                     yield
@@ -367,6 +381,7 @@ class GroupStore:
                 record = found.get(PartitionOffset(*key, series.asked))
                 if record is not None:
                     series.set_first_record(record)
+                    series._correct_write_time(key, self._ranges)
                     self._mark_dirty((name,))
                 if pace.is_over():
                     yield
@@ -378,11 +393,13 @@ class GroupStore:
         for key in habits.of.keys() & series.keys():
             offset, moved_at, paused_s = habits.of[key]
             series[key].set_commit_pattern(offset, moved_at - clock_offset_s, paused_s)
-        if name in self._reports and habits.behind_since is not None:
-            self._behind_since[name] = habits.behind_since
+        record = self._ledger.of(name)
+        record.behind_since = habits.behind_since or record.behind_since
+        for at in () if record.interruptions.returns else habits.returns:
+            record.interruptions.note_return(at - clock_offset_s)
         detail = self.view.details.get(name)
         if detail is not None and stopped_before_monitoring(detail) and habits.last_active is not None:
-            self._stopped[name] = habits.last_active
+            record.stopped = habits.last_active
         self._mark_dirty((name,))
         yield
 
@@ -422,12 +439,16 @@ class GroupStore:
             parts = yield from build_group_partitions(report, listed, series, self._ranges)
             lag = parts.totals.lag if has_lag and parts is not None and not report.is_partial else None
             uncommitted = yield from without_empty(entry.uncommitted, self._ranges)
-            rebuilt[name] = self._build_detail(name, entry._replace(uncommitted=uncommitted), parts, lag)
+            record = self._ledger.of(name)
+            if lag is not None:
+                record.lags = append_lag_sample(record.lags, time.time(), lag)
+            activity = yield from record.follow_lag(parts, self._clock_offset_s)
+            rebuilt[name] = self._build_detail(name, entry._replace(uncommitted=uncommitted), parts, activity)
             yield
             if appears_healthy(rebuilt[name]) and not is_far_behind(rebuilt[name]):
-                self._behind_since.pop(name, None)
+                record.behind_since = None
             if not stopped_before_monitoring(rebuilt[name]):
-                self._stopped.pop(name, None)
+                record.stopped = None
             yield
         details = dict(self.view.details)
         for name, detail in rebuilt.items():
@@ -443,33 +464,30 @@ class GroupStore:
             self._evict_groups(list(islice(oldest, 1 + len(details) * excess // self._cached_partitions)))
 
     def _build_detail(
-        self, name: str, entry: _TimedReport, parts: tuple[GroupPartition, ...] | None, new_lag: int | None
+        self,
+        name: str,
+        entry: _TimedReport,
+        parts: tuple[GroupPartition, ...] | None,
+        activity: ActivitySummary,
     ) -> GroupDetail:
-        """Build a group's `GroupDetail` from its latest report and its previous detail."""
-        (report, read_at, uncommitted), before = entry, self.view.details.get(name)
-        past = () if before is None else before.past
-        if new_lag is not None:
-            past = append_lag_sample(past, time.time(), new_lag)
-        active = self.last_active.pop(name, None)
-        if active is not None and (before is None or before.manned_at is None):
-            before = GroupDetail(name, manned_at=active.at, assigned_topics=active.topics)
-        stopped_at, topics = self._stopped.get(name, (None, None))
+        """Build a group's `GroupDetail` from its latest report and its history."""
+        (report, read_at, uncommitted), record = entry, self._ledger.of(name)
+        presence, (stopped_at, topics) = record.presence, record.stopped or (None, None)
         return GroupDetail(
-            name, report.seen, parts, report.reason, read_at, past, report.is_partial,
-            *membership_times(report, self.view.by_name.get(name), before, read_at), self._behind_since.get(name),
-            assigned_topics(report, before) or topics, stopped_at, uncommitted=tuple(uncommitted),
+            name, report.seen, parts, report.reason, read_at, record.lags, report.is_partial,
+            presence.steady_since, presence.last_member_at, record.behind_since, presence.topics or topics,
+            stopped_at, uncommitted=tuple(uncommitted), _activity=activity,
         )  # fmt: skip
 
     def _evict_groups(self, names: Collection[str]) -> None:
-        """Remove all cached data about these groups."""
+        """Remove all cached data about these groups. Their history stays in the ledger."""
         details = dict(self.view.details)
         for name in names:
             detail = details.pop(name, None)
             self._cached_partitions -= len((detail and detail.parts) or ())
             self._reports.pop(name, None)
             self._series.pop(name, None)
-            self._behind_since.pop(name, None)
-            self._stopped.pop(name, None)
+            self._ledger.of(name).shrink()
         if len(details) < len(self.view.details):
             self._publish(details=details)
 

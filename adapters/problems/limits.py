@@ -64,10 +64,8 @@ class ProblemLimits:
         if name is None or problem.since is None or problem.kind not in LAG_KINDS:
             return False
         lag_s = now - problem.since
-        if problem.effect.members == 0:
-            # Its topics may have been idle for most of the time since its consumers stopped.
-            lag_s = min(lag_s, problem.effect.behind_s or lag_s)
-        return lag_s < self._allowance_s(name)
+        # The time lag can be shorter: its topics may have been idle, or it may trail at a constant distance.
+        return min(lag_s, problem.effect.behind_s or lag_s) < self._allowance_s(name)
 
     def _allowance_s(self, group: str) -> float:
         """Return the group's lag allowance, or 0 if it has none."""

@@ -12,6 +12,7 @@ from typing import Final
 from ktui.adapters.cluster import events
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.connectors.model import Connector
+from ktui.adapters.groups.model import GroupDetail
 
 EVENT_CLASSES: Final[Mapping[str, type[events.ClusterEvent]]] = {
     "AclsChanged": events.AclsChanged,
@@ -36,5 +37,8 @@ STORED_NAMES: Final[Mapping[type, str]] = {event_class: name for name, event_cla
 
 PORTABLE_BYTES: Final = frozenset({(events.TopicState, "id"), (Topic, "id")})
 """The `bytes` fields that have the same meaning in every process. No other `bytes` field can be recorded."""
-NEVER_WRITTEN: Final = frozenset({(Connector, "config")})
-"""The fields that are left out of recordings. Any connector config can hold a password, whatever its name."""
+NEVER_WRITTEN: Final = frozenset({(Connector, "config"), (GroupDetail, "_activity")})
+"""The fields that are left out of recordings. Any connector config can hold a password, whatever its name.
+
+A group's activity only serves to detect problems, and those are recorded.
+"""

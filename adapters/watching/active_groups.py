@@ -1,4 +1,4 @@
-"""Remembers across restarts which groups had members, to distinguish crashed consumers from abandoned groups."""
+"""Saves the groups' histories across restarts, to distinguish crashed consumers from abandoned groups."""
 
 from __future__ import annotations
 
@@ -6,11 +6,13 @@ import asyncio
 import time
 from collections.abc import Callable
 from math import inf
-from typing import Any, Final
+from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.steps import Steps, run_steps, run_steps_sync
+from ktui.adapters.groups._activity.ledger import ActivityLedger
+from ktui.adapters.groups._activity.stored import decode_ledger, encode_ledger
 from ktui.adapters.groups.availability import Availability
-from ktui.adapters.groups.health import ABANDONED_S
 from ktui.adapters.groups.model import LastActive
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.live.state_publisher import ClusterState
@@ -19,61 +21,68 @@ from ktui.adapters.watching.state_store import WatchStateStore
 FILE: Final = "groups"
 UPDATE_INTERVAL_S: Final = 5.0
 SAVE_INTERVAL_S: Final = 60.0
-"""The interval between writes of the file when only timestamps have changed."""
-DELETED_AFTER_S: Final = 60.0
-"""The time after which a group that no broker lists counts as deleted. A new coordinator lists it sooner."""
+"""The interval between writes of the file while no group starts or stops."""
 
 
 class ActiveGroups:
-    """A persistent record of the groups that recently had members. `groups` maps each name to its last activity."""
+    """The file that holds the ledger of group histories, which the group poller updates."""
 
     def __init__(self, memory: WatchStateStore) -> None:
         self._store = memory
-        self.groups = memory.read(FILE, _groups_from_json) or {}
-        self._saved = self.groups
-        self._saved_at = -inf
-        self._absent_since: dict[str, float] = {}
+        self._ledger = (
+            memory.read(FILE, lambda stored: decode_ledger(stored, _clock_offset_s())) or ActivityLedger()
+        )
+        self._saved: object = None if self._ledger.records else {}
+        self._saved_at, self._saved_revision = -inf, self._ledger.revision
+
+    @property
+    def groups(self) -> dict[str, LastActive]:
+        """Return when each group last had members."""
+        return self._ledger.last_active()
+
+    @groups.setter
+    def groups(self, groups: dict[str, LastActive]) -> None:
+        self._ledger.records.clear()
+        self._ledger.remember(groups)
 
     async def run(self, picture: Callable[[], ClusterState]) -> None:
-        """Update the record periodically from the latest cluster state, until cancelled."""
+        """Save the ledger whenever that is due, until cancelled."""
         while True:
-            newest = picture()
-            await asyncio.to_thread(self.update, newest.groups, newest.snapshot, time.time())
+            if self._is_due(now := time.time()):
+                newest = picture()
+                self._follow(newest.groups, newest.snapshot, now)
+                await asyncio.to_thread(self._save, await run_steps(self._encode(now)))
             await asyncio.sleep(UPDATE_INTERVAL_S)
 
     def update(self, view: GroupsSnapshot, snapshot: ClusterSnapshot, now: float) -> None:
-        """Add the groups that have members, drop deleted and abandoned ones, and save the result. This blocks
-        on disk I/O.
-        """
-        groups = dict(self.groups)
-        for name, detail in view.details.items():
-            if detail.seen is not None and detail.seen.is_live and detail.manned_at is not None:
-                groups[name] = LastActive(detail.manned_at, detail.assigned_topics)
-        availability = Availability(snapshot)
-        is_complete = view.is_listed and not view.stale_coordinators
-        self._absent_since = {
-            name: self._absent_since.get(name, now)
-            for name in groups.keys() - view.by_name.keys()
-            if is_complete and not availability.is_offline(name)
-        }
-        self.groups = {
-            name: active
-            for name, active in groups.items()
-            if now - active.at < ABANDONED_S and now - self._absent_since.get(name, now) < DELETED_AFTER_S
-        }
-        is_due = self.groups.keys() != self._saved.keys() or not 0 <= now - self._saved_at < SAVE_INTERVAL_S
-        if is_due and self.groups != self._saved and self._store.write(FILE, _groups_to_json(self.groups)):
-            self._saved, self._saved_at = self.groups, now
+        """Add the groups that have members, drop deleted ones, and save the result. This blocks on disk I/O."""
+        self._follow(view, snapshot, now)
+        if self._is_due(now):
+            self._save(run_steps_sync(self._encode(now)))
 
-
-def _groups_to_json(groups: dict[str, LastActive]) -> object:
-    return {name: active._asdict() for name, active in groups.items()}
-
-
-def _groups_from_json(document: Any) -> dict[str, LastActive]:
-    return {
-        name: LastActive(
-            float(entry["at"]), None if entry["topics"] is None else tuple(map(str, entry["topics"]))
+    def _follow(self, view: GroupsSnapshot, snapshot: ClusterSnapshot, now: float) -> None:
+        """Update the ledger from a snapshot, for callers whose poller does not share it."""
+        live = (each for each in view.details.values() if each.seen is not None and each.seen.is_live)
+        self._ledger.remember(
+            {each.name: LastActive(each.manned_at, each.assigned_topics) for each in live if each.manned_at}
         )
-        for name, entry in document.items()
-    }
+        self._ledger.drop_deleted(view, Availability(snapshot).is_offline, now)
+
+    def _is_due(self, now: float) -> bool:
+        return (
+            self._ledger.revision != self._saved_revision or not 0 <= now - self._saved_at < SAVE_INTERVAL_S
+        )
+
+    def _encode(self, now: float) -> Steps[dict[str, object]]:
+        self._saved_at, self._saved_revision = now, self._ledger.revision
+        return encode_ledger(self._ledger, now, _clock_offset_s())
+
+    def _save(self, document: object) -> None:
+        if document == self._saved or self._store.write(FILE, document):
+            self._saved = document
+        else:
+            self._saved_at = -inf
+
+
+def _clock_offset_s() -> float:
+    return time.time() - time.monotonic()

@@ -200,7 +200,7 @@ class ClusterWatcher:
             interval_s=self.orders.interval_s,
             is_alone=self.orders.is_alone,
         )
-        cluster.groups.remember(self._active_groups.groups)
+        cluster.groups._use_ledger(self._active_groups._ledger)
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(self._active_groups.run(lambda: cluster.pictures.picture))
             tasks.create_task(supervise_watch("metrics", self._exporter.run, cluster.pictures))

@@ -62,6 +62,8 @@ class GroupCommitPatterns(NamedTuple):
     """Whether reading the log failed for a reason other than permissions."""
     last_active: LastActive | None = None
     """The last commit or membership change, or None if the log has neither."""
+    returns: tuple[float, ...] = ()
+    """The times at which a member joined the empty group, oldest first."""
 
 
 ReadCommitPatterns = Callable[[str], Awaitable[GroupCommitPatterns]]
@@ -83,7 +85,15 @@ class CommitPatternReader:
         if past.whole_from is None and past.reason is not None and not past.is_denied:
             return GroupCommitPatterns({}, has_failed=True)
         since = await behind_since(self._pool, self._snapshot().topics, past)
-        return GroupCommitPatterns(commit_patterns_by_partition(past), since, last_active=last_active(past))
+        patterns = commit_patterns_by_partition(past)
+        return GroupCommitPatterns(
+            patterns, since, last_active=last_active(past), returns=_return_times(past)
+        )
+
+
+def _return_times(past: GroupLog) -> tuple[float, ...]:
+    changes = pairwise(past.generations)
+    return tuple(after.at_ms / 1000 for before, after in changes if before.members == () and after.members)
 
 
 def last_active(past: GroupLog) -> LastActive | None:

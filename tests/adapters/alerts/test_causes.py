@@ -146,7 +146,7 @@ def test_stuck_group_alert_resolves_only_after_the_group_has_been_observed_for_l
     late = view(listed("g"), details={"g": detail("g", part(0, 5, 900))})
     assert not is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", cluster_state(small(), late), 100)
     assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "g", cluster_state(small(), late), 600)
-    assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "billing", cluster_state(small(), view()), 1)
+    assert is_confirmed_recovered(ProblemKind.GROUP_STUCK, "billing", cluster_state(small(), view()), 120)
 
 
 @pytest.mark.parametrize(("committed", "is_recovered"), [(5, False), (900, True)])

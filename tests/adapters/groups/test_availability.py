@@ -63,6 +63,7 @@ async def test_group_stays_listed_as_stale_while_its_offsets_partition_is_offlin
 ) -> None:
     monkeypatch.setattr(watch_module, "LIST_INTERVAL_S", 0.0)
     monkeypatch.setattr(group_lists, "COORDINATOR_SETTLE_S", 0.0)
+    monkeypatch.setattr(group_lists, "MOVE_TIMEOUT_S", 0.0)
     one, two = Coordinator([STORED_ONLINE]), Coordinator([STORED_OFFLINE])
     async with watching(one, two) as watch:
         healthy = broken = watch.snapshot()
