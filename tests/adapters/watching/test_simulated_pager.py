@@ -1,0 +1,41 @@
+"""The watcher alerts once for each simulated incident, and never for routine work."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import pytest
+
+from tests.support.pager.schedule import Schedule
+from tests.support.pager.simulation import simulate
+from tests.support.pager.verdict import mistakes
+from tests.support.pager.world import DAY, HOUR, MINUTE
+
+SEED = int(os.environ.get("KTUI_TEST_SEED", "1"))
+
+
+def test_three_busy_hours_on_stub_brokers_raise_exactly_the_documented_alerts(tmp_path: Path) -> None:
+    schedule = Schedule(1, 3 * HOUR, groups=10, intervals=(30,), pause_s=2 * MINUTE)
+    incidents = {"dead consumer", "crash loop", "stuck partition", "slow consumer", "retention"}
+    assert incidents <= {each.incident for each in schedule.expected}
+
+    assert list(mistakes(schedule, simulate(schedule.world, tmp_path, uses_sockets=True))) == []
+
+
+@pytest.mark.matrix
+@pytest.mark.timeout(3_600)
+@pytest.mark.parametrize(
+    ("seconds", "intervals", "pause_s"),
+    [(7 * DAY, (5, 30, *[60] * 6), 3 * HOUR), (4 * HOUR, (5,), 5 * MINUTE)],
+    ids=["week", "default-interval"],
+)
+def test_fifty_groups_raise_exactly_the_documented_alerts(
+    tmp_path: Path, seconds: float, intervals: tuple[float, ...], pause_s: float
+) -> None:
+    schedule = Schedule(SEED, seconds, 50, intervals, pause_s)
+
+    pages = simulate(schedule.world, tmp_path, uses_sockets=False)
+
+    print(f"seed {SEED}: {len(pages)} alerts, {len(schedule.expected)} due, from {dict(schedule.counts)}")  # noqa: T201
+    assert not (found := list(mistakes(schedule, pages))), "\n".join(found)

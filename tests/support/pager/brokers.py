@@ -1,0 +1,180 @@
+"""Serves a simulated world to the group poller, through stub brokers or directly."""
+
+from __future__ import annotations
+
+import time
+from bisect import bisect_left
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+import pytest
+
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.offsets.wire import EARLIEST
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.groups.history.commit_patterns import CommitPattern, GroupCommitPatterns
+from ktui.adapters.groups.model import Committed, GroupDescription, GroupListing, GroupType, Member
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.unread import FirstRecord
+from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.connections.stub import ReceivedRequest
+from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, read
+from tests.adapters.groups.requests.assignments import assignment
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
+from tests.support.broker_faults import cluster
+from tests.support.pager.world import BROKERS, EPOCH, HOUR, Group, World, stand_in
+from tests.tui.builders import partition, topic
+
+
+def metadata(world: World, down: int | None, *, shows_offsets_topic: bool) -> ClusterSnapshot:
+    def topic_of(group: Group) -> Any:
+        replicas = sorted(BROKERS, key=lambda broker: broker != group.home)
+        isr, leader = [each for each in replicas if each != down], stand_in(group.home, down)
+        rows = [partition(index, replicas, isr, leader=leader) for index in range(group.partitions)]
+        return topic(group.name, rows, id=None, settings=TopicSettings(min_isr=2))
+
+    topics = [*world.groups.values(), *[Group("__consumer_offsets", 1, 1, 0, 0)] * shows_offsets_topic]
+    return cluster(*map(topic_of, topics), states={down: BrokerState.MISSING} if down else {})
+
+
+async def read_commit_log(world: World, name: str) -> GroupCommitPatterns:
+    """Return when each offset was first committed, as far as the last hour shows."""
+    group, now = world.groups[name], int(time.monotonic())
+    hour = range(now - HOUR, now + 1)
+
+    def pattern(index: int, offset: int) -> CommitPattern:
+        first = bisect_left(hour, True, key=lambda at: group.committed(at)[index] == offset)
+        return CommitPattern(offset, EPOCH + hour[first], group.commit_s)
+
+    return GroupCommitPatterns(
+        {(name, index): pattern(index, each) for index, each in enumerate(group.committed(now))}
+    )
+
+
+def _listing(world: World, broker: int) -> tuple[GroupListing, ...]:
+    homes = world.coordinated_by(broker, now := time.monotonic())
+    own = (group for group in world.groups.values() if group.home in homes and group.exists(now))
+    return tuple(
+        GroupListing(each.name, broker, GroupType.CLASSIC, "consumer", each.state(now)) for each in own
+    )
+
+
+def _report(group: Group, homes: set[int]) -> GroupReport:
+    name, now = group.name, time.monotonic()
+    if group.home not in homes:
+        return GroupReport(None, None, "not the coordinator", has_moved=True)
+    if not group.exists(now):
+        return GroupReport(GroupDescription(name, "Dead", (), ""), {})
+    state, member = group.state(now), group.phase(now).member
+    assigned = {name: tuple(range(group.partitions))} if state == "Stable" else {}
+    members = (Member(member, None, "client", "host", assigned),) if member else ()
+    offsets = {(name, index): Committed(offset) for index, offset in enumerate(group.committed(now))}
+    return GroupReport(GroupDescription(name, state, members, "range"), offsets)
+
+
+def _offset(group: Group, timestamp: int) -> int:
+    return (group.log_start if timestamp == EARLIEST else group.end)(time.monotonic())
+
+
+class SimulatedBroker(Coordinator):
+    """A stub broker that responds with the world's current state."""
+
+    def __init__(self, world: World, broker: int) -> None:
+        super().__init__([])
+        self._world, self._id = world, broker
+        self.responses[LIST] = self._list_groups
+
+    def _reply(self, request: ReceivedRequest, **values: object) -> bytes:
+        self.received.clear()
+        return NO_TAGS + response(request.api_key, request.version, values)
+
+    def _report(self, name: str) -> GroupReport:
+        return _report(self._world.groups[name], self._world.coordinated_by(self._id, time.monotonic()))
+
+    def _list_groups(self, request: ReceivedRequest) -> bytes:
+        kind = {"protocol_type": "consumer", "group_type": "classic"}
+        groups = [
+            {"group_id": g.name, "group_state": g.state, **kind} for g in _listing(self._world, self._id)
+        ]
+        return self._reply(request, groups=groups)
+
+    def _describe(self, request: ReceivedRequest) -> bytes:
+        return self._reply(request, groups=list(map(self._description, read(request).groups)))
+
+    def _description(self, name: str) -> Mapping[str, Any]:
+        if (seen := self._report(name).seen) is None:
+            return {"group_id": name, "error_code": ErrorCode.NOT_COORDINATOR}
+        members = [
+            {"member_id": each.id, "member_assignment": assignment(*(each.assigned or {}).items())}
+            for each in seen.members
+        ]
+        return {"group_id": name, "group_state": seen.state, "protocol_type": "consumer", "members": members}
+
+    def _offsets(self, name: str) -> Mapping[str, Any]:
+        if (offsets := self._report(name).offsets) is None:
+            return {"group_id": name, "error_code": ErrorCode.NOT_COORDINATOR}
+        rows = [{"partition_index": key[1], "committed_offset": each.offset} for key, each in offsets.items()]
+        return {"group_id": name, "topics": [{"name": name, "partitions": rows}]}
+
+    def _ends(self, request: ReceivedRequest) -> bytes:
+        def rows(group: Group, parts: Iterable[Any]) -> list[object]:
+            return [
+                {"partition_index": p.partition_index, "offset": _offset(group, p.timestamp)} for p in parts
+            ]
+
+        groups = self._world.groups
+        topics = [
+            {"name": t.name, "partitions": rows(groups[t.name], t.partitions)} for t in read(request).topics
+        ]
+        return self._reply(request, topics=topics)
+
+    def _records(self, request: ReceivedRequest) -> bytes:
+        def row(group: Group, part: Any) -> object:
+            end, offset = group.end(time.monotonic()), part.fetch_offset
+            records = batch([SampleRecord(offset, group.timestamp_ms(offset), None, b"", [])])
+            return {
+                "partition_index": part.partition,
+                "high_watermark": end,
+                "last_stable_offset": end,
+                "records": records,
+            }
+
+        topics = [
+            {
+                "topic": each.topic,
+                "partitions": [row(self._world.groups[each.topic], p) for p in each.partitions],
+            }
+            for each in read(request).topics
+        ]
+        return self._reply(request, responses=topics)
+
+
+def bypass_sockets(world: World, patch: pytest.MonkeyPatch) -> None:
+    """Give the poller the stub brokers' responses without encoding them, which would take most of a long run."""
+
+    async def list_groups(link: int, broker: int) -> object:
+        return _listing(world, broker)
+
+    async def read_batch(broker: int, kind: object, names: Iterable[str], *, with_members: bool) -> object:
+        homes = world.coordinated_by(broker, time.monotonic())
+        return {name: _report(world.groups[name], homes) for name in names}
+
+    async def list_offsets(pool: object, leader: int, parts: Any, timestamp: int, value: Any) -> object:
+        found = {name: value(_offset(world.groups[name], timestamp), time.monotonic()) for name in parts}
+        return {(name, index): found[name] for name in parts for index in parts[name]}
+
+    async def read_records(reader: object, topics: object, leader: int, positions: Any) -> object:
+        pairs, now = ((each, world.groups[each.topic]) for each in positions), time.monotonic()
+        return {
+            at: FirstRecord(at.offset, group.timestamp_ms(at.offset), group.end(now)) for at, group in pairs
+        }
+
+    for name, replacement in {
+        "poller.GroupPoller._link": lambda poller, broker: broker,
+        "poller.list_groups": list_groups,
+        "reading._read_batch": read_batch,
+        "log_offsets._list_offsets": list_offsets,
+        "_automatic_records.AutomaticRecords.read": read_records,
+    }.items():
+        patch.setattr(f"ktui.adapters.groups.{name}", replacement)
