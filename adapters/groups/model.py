@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, run_steps_sync, step_chunks
-from ktui.adapters.groups._activity.summary import NO_ACTIVITY, ActivitySummary
+from ktui.adapters.groups._activity_summary import NO_ACTIVITY, ActivitySummary
 from ktui.adapters.groups._topology import Topology
 from ktui.frozen import frozen
 

@@ -25,7 +25,7 @@ from ktui.adapters.common.steps import (
     step_chunks,
 )
 from ktui.adapters.groups._activity.ledger import ActivityLedger
-from ktui.adapters.groups._activity.summary import ActivitySummary
+from ktui.adapters.groups._activity_summary import ActivitySummary
 from ktui.adapters.groups._uncommitted import find_uncommitted, without_empty
 from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.group_lists import GroupLists

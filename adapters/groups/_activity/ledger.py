@@ -12,7 +12,7 @@ from ktui.adapters.common.steps import Steps, step_chunks
 from ktui.adapters.groups._activity.ground import Ground
 from ktui.adapters.groups._activity.presence import Presence
 from ktui.adapters.groups._activity.progress import CRASH_LOOP_RETURNS, Interruptions, Progress
-from ktui.adapters.groups._activity.summary import NO_ACTIVITY, ActivitySummary
+from ktui.adapters.groups._activity_summary import NO_ACTIVITY, ActivitySummary
 from ktui.adapters.groups.health import FAR_BEHIND_S, RECENT_S
 from ktui.adapters.groups.model import (
     NORMAL_TIME_LAG_S,
