@@ -23,6 +23,7 @@ from ktui.adapters.common.errors import (
     WrongClusterError,
 )
 from ktui.adapters.live.advice import with_advice
+from ktui.tui.cli._fitting.width import fit_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty._installation import REPLACED_MESSAGE, was_replaced
 
@@ -133,7 +134,7 @@ def report_internal_error(error: Exception) -> ExitCode:
 
 def print_error(sentence: str) -> None:
     """Print a sanitised message to standard error with the prefix `ktui: `, preserving its line breaks."""
-    write_error("ktui: " + "\n".join(map(safe, sentence.splitlines())) + "\n")
+    write_error(fit_text("ktui: " + "\n".join(map(safe, sentence.splitlines())), sys.stderr) + "\n")
 
 
 def print_note(sentence: str) -> None:

@@ -9,6 +9,7 @@ import sys
 from collections.abc import Iterable, Iterator, Mapping
 
 from ktui.adapters.cluster.model import _CUT_OFF, _LISTED_AS_PROBLEMS, CERTIFICATE, ReadFailure
+from ktui.tui.cli._fitting.width import fit_text, output_width
 from ktui.tui.cli.exits import SignalError, print_error, print_note
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import unsupported_names, unsupported_note
@@ -19,6 +20,11 @@ def print_lines(lines: Iterable[str]) -> None:
     with contextlib.suppress(BrokenPipeError), _interruptible_by_signals():
         sys.stdout.writelines(f"{line}\n" for line in lines)
         sys.stdout.flush()
+
+
+def print_text(lines: Iterable[str]) -> None:
+    """Print lines for people, which are wrapped on a terminal. Use `print_lines` for data."""
+    print_lines(lines if output_width() is None else map(fit_text, lines))
 
 
 @contextlib.contextmanager
@@ -53,13 +59,13 @@ def print_json(document: Mapping[str, object]) -> None:
     print_lines((json.dumps(document, ensure_ascii=False),))
 
 
-def print_change_result(line: str) -> None:
+def print_change_result(line: str, *, is_json: bool = False) -> None:
     """Print the outcome of a change, falling back to standard error if standard output is not writable.
 
     The change has already been applied, so a write error must not make the exit code report a failure.
     """
     try:
-        sys.stdout.write(f"{line}\n")
+        sys.stdout.write(f"{line if is_json else fit_text(line)}\n")
         sys.stdout.flush()
     except OSError as error:
         print_error(line)

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from ktui.tui.cli._fitting.layout import GAP, Column
+from ktui.tui.cli._fitting.prose import printed_width
+from ktui.tui.cli._fitting.table import fitted_lines
+from ktui.tui.cli._fitting.width import output_width
 from ktui.tui.cli.colour import colourise
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, Tone, plain
-from ktui.widgets.text.fitting import text_width
-
-GAP = "  "
 
 
 def table_lines(
@@ -19,13 +20,36 @@ def table_lines(
     right: Sequence[str] = (),
     tones: Sequence[Tone] = (),
     is_coloured: bool = False,
+    essential: Sequence[str] = (),
+    indent: str = "",
 ) -> Iterator[str]:
-    """Yield the header and the rows of an aligned text table.
+    """Yield the header and the rows of an aligned text table, fitted to standard output if that is a terminal.
 
-    `right` lists the titles of the right-aligned columns. `tones` gives the colour of each row's last cell.
+    `right` lists the titles of the right-aligned columns, and `essential` those that stay even if they are empty.
+    `tones` gives the colour of each row's last cell.
     """
+    if (width := output_width()) is None:
+        yield from (indent + line for line in _aligned_lines(titles, rows, right, tones, is_coloured))
+        return
+    cells = [[row[index] for row in rows] for index in range(len(titles))]
+    for index, tone in enumerate(tones):
+        cells[-1][index] = colourise(cells[-1][index], tone, is_coloured=is_coloured)
+    columns = [
+        Column(title, each, title in right, title in essential)
+        for title, each in zip(titles, cells, strict=True)
+    ]
+    yield from fitted_lines(columns, width, indent, is_coloured=is_coloured)
+
+
+def _aligned_lines(
+    titles: Sequence[str],
+    rows: Sequence[Sequence[str]],
+    right: Sequence[str],
+    tones: Sequence[Tone],
+    is_coloured: bool,
+) -> Iterator[str]:
     widths = [
-        max([text_width(title), *(text_width(row[column]) for row in rows)])
+        max([printed_width(title), *(printed_width(row[column]) for row in rows)])
         for column, title in enumerate(titles)
     ]
     yield colourise(_join_cells(titles, titles, widths, right).rstrip(), Tone.TITLE, is_coloured=is_coloured)
@@ -54,6 +78,6 @@ def _join_cells(
     """Pad the cells to their column widths and join them into one line."""
     padded = []
     for cell, title, width in zip(cells, titles, widths, strict=True):
-        space = " " * (width - text_width(cell))
+        space = " " * (width - printed_width(cell))
         padded.append(space + cell if title in right else cell + space)
     return GAP.join(padded)

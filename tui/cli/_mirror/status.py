@@ -16,7 +16,7 @@ from ktui.adapters.live._sides import open_side
 from ktui.tui.cli._two_clusters import NamedCluster, open_named
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.exits import ExitCode, print_error
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text import _mirror as words
 from ktui.tui.text.sanitise import safe
@@ -31,7 +31,7 @@ async def show_status(source: NamedCluster | None, target: NamedCluster, *, as_j
     if as_json:
         print_json(status_document(report))
     else:
-        print_lines(_text_lines(report))
+        print_text(_text_lines(report))
     for line in () if as_json else report.not_checked:
         print_error(f"could not check {line}")
     if not report.flows:

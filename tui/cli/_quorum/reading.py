@@ -13,7 +13,7 @@ from ktui.adapters.cluster.problems.node_states import NodeHealth, observer_heal
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import Scope
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.problems.descriptions import problem_title, shell_step
 from ktui.tui.text.formats import UNKNOWN, number
@@ -33,7 +33,7 @@ async def describe_quorum(target: ConnectionConfig, *, as_json: bool) -> int:
     if as_json:
         print_json(_document(snapshot, quorum))
         return ExitCode.DONE
-    print_lines(_lines(snapshot, quorum))
+    print_text(_lines(snapshot, quorum))
     if not is_dynamic(quorum):
         print_note(f"{STATIC_QUORUM}.")
     return ExitCode.DONE

@@ -14,7 +14,7 @@ from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.printing import print_json, print_lines, print_text
 from ktui.tui.cli.text_table import screen_table_lines, table_lines
 from ktui.tui.text._access import access_label
 from ktui.tui.text.sanitise import safe
@@ -81,7 +81,7 @@ async def check_access(
         (operation.value, access_label(verdict), safe(verdict.explanation))
         for operation, verdict in by_operation.items()
     ]
-    print_lines([*table_lines(("OPERATION", "ANSWER", "REASON"), rows), acl_rows.SUPER_USERS_NOTE])
+    print_text([*table_lines(("OPERATION", "ANSWER", "REASON"), rows), acl_rows.SUPER_USERS_NOTE])
     return ExitCode.DONE
 
 

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import shutil
 import sys
-import textwrap
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
@@ -14,7 +12,7 @@ from ktui.adapters.latency.model import Activity, BrokerLatency
 from ktui.adapters.latency.oneshot import measure_latency
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.exits import ExitCode, print_note
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text import latency as text
@@ -60,7 +58,7 @@ async def diagnose_brokers(
             {"brokers": [*map(_broker_document, latencies)], "not_checked": text.not_checked(latencies)}
         )
     else:
-        print_lines([*_table_lines(latencies), "", *_wrap(_explanation_lines(latencies))])
+        print_text([*_table_lines(latencies), "", *_explanation_lines(latencies)])
         others = (each for each in measured.brokers.values() if broker not in (None, each.broker))
         if slow := text.slow_brokers_text(others):
             print_note(f"{slow}. Omit the broker ID to see why.")
@@ -121,9 +119,3 @@ def _explanation_lines(latencies: Sequence[BrokerLatency]) -> Iterator[str]:
         yield text.MEDIANS_NOTE
     if gaps := text.not_checked(latencies):
         yield from ("Not checked:", *(f"  {gap}" for gap in gaps))
-
-
-def _wrap(lines: Iterator[str]) -> Iterator[str]:
-    width = shutil.get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize
-    for line in lines:
-        yield from textwrap.wrap(line, width, subsequent_indent="  ", break_on_hyphens=False)

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.tui.cli.colour import colourise, supports_colour
-from ktui.tui.cli.printing import print_lines
+from ktui.tui.cli.printing import print_text
 from ktui.tui.text.disk_chart import concentration_lines, disk_chart
 from ktui.tui.tty.charset import Charset, detect_charset
 from ktui.widgets.text.ascii_symbols import TABLE
@@ -24,7 +24,7 @@ def print_drawing(lines: Iterable[Line]) -> None:
     """Print styled lines to standard output."""
     is_coloured = supports_colour()
     symbols = {} if detect_charset() is Charset.UNICODE else TABLE
-    print_lines(
+    print_text(
         "".join(
             colourise(run.text.translate(symbols), run.tone, is_coloured=is_coloured) for run in runs
         ).rstrip()

@@ -16,9 +16,10 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import GuardError
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.tui.cli._fitting.width import fit_text
 from ktui.tui.cli.changes.drawing import print_disk_chart
 from ktui.tui.cli.exits import ExitCode, print_error
-from ktui.tui.cli.printing import print_change_result, print_lines
+from ktui.tui.cli.printing import print_change_result, print_text
 from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
@@ -145,7 +146,7 @@ async def obtain_confirmation(plan: ChangePlan, confirmed: str | None) -> str | 
             f"Nothing was changed: {safe(plan.name)} was not confirmed. Without a terminal, confirm "
             f"with --confirm {safe(shlex.quote(confirmation.expected))}.",
         )
-    lines = [*map(safe, plan.facts)]
+    lines = [fit_text(safe(fact), sys.stderr) for fact in plan.facts]
     spaces_hint = ", including the leading or trailing spaces," if confirmation.has_surrounding_spaces else ""
     return await prompt_line(
         "\n".join([*lines, f"Type {safe(confirmation.expected)}{spaces_hint} to continue: "])
@@ -232,7 +233,7 @@ def report_outcome(outcome: ChangeOutcome, tells: Callable[[str], None] = print_
 
 def print_message(sentence: str) -> None:
     """Sanitise a message and print it to standard output."""
-    print_lines((safe(sentence),))
+    print_text((safe(sentence),))
 
 
 def is_interactive() -> bool:

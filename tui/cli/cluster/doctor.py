@@ -24,7 +24,7 @@ from ktui.tui.cli.exits import ExitCode, print_error, run_command
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.log import default_log_path
 from ktui.tui.cli.options import connection_options, has_address
-from ktui.tui.cli.printing import print_lines
+from ktui.tui.cli.printing import print_text
 from ktui.tui.profiles._url_logins import redact_url_logins
 from ktui.tui.profiles.config import config_path, read_config
 from ktui.tui.profiles.redaction import redact_config
@@ -84,7 +84,7 @@ async def _run_doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zo
     def emit(line: str) -> None:
         """Print a line and keep it for the bundle."""
         printed.append(line)
-        print_lines((line,))
+        print_text((line,))
 
     for line in (*installation_lines(), *guard_lines(target), *property_lines(target)):
         emit(line)

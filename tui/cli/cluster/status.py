@@ -21,6 +21,7 @@ from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.output import has_reader
 from ktui.tui.cli.param_types import Seconds
+from ktui.tui.cli.printing import print_text
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.config import ConnectionConfig
@@ -188,7 +189,7 @@ def _print_report(
     from ktui.tui.cli.cluster.status_json import status_document
     from ktui.tui.cli.cluster.status_problems import problem_list_lines, problems_document
     from ktui.tui.cli.cluster.status_text import status_lines
-    from ktui.tui.cli.printing import print_json, print_lines
+    from ktui.tui.cli.printing import print_json
 
     snapshot, connectors, problems = report.snapshot, report.connectors, report.wrong
     if as_json:
@@ -204,4 +205,4 @@ def _print_report(
             problems, time.time(), limit=text_limit, not_looked_at=skipped, passes=code is ExitCode.DONE
         )
         lines = status_lines(snapshot, limit=text_limit, problems=problems.problems)
-        print_lines([*problem_lines, *lines, *(() if connectors is None else connectors.lines())])
+        print_text([*problem_lines, *lines, *(() if connectors is None else connectors.lines())])

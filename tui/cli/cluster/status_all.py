@@ -38,7 +38,7 @@ from ktui.tui.cli.connection_notes import print_connection_notes
 from ktui.tui.cli.exits import ExitCode, run_command
 from ktui.tui.cli.log import start_log
 from ktui.tui.cli.output import has_reader
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, is_on_command_line
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.clusters.summary import NEEDS_LOGIN, state_began_at
@@ -171,7 +171,7 @@ async def _report_all(clusters: Sequence[ProfileStatus], given: dict[str, Any]) 
             if given["as_json"]:
                 print_json({"clusters": list(map(_profile_document, ordered))})
             else:
-                print_lines(
+                print_text(
                     [
                         *_status_table_lines(ordered, with_groups=given["groups_s"] is not None),
                         *[""] * bool(watch_s),

@@ -52,15 +52,7 @@ def problem_list_lines(
     yield _headline(view, not_looked_at, passes=passes)
     shown = view.problems[:limit]
     if shown:
-        title, *rows = table_lines(_TITLES, [_problem_row(problem, now) for problem in shown])
-        yield f"  {title}"
-        is_coloured = supports_colour()
-        for problem, row in zip(shown, rows, strict=True):
-            severity = SEVERITY_WORDS[problem.severity]
-            yield (
-                "  "
-                f"{colourise(severity, SEVERITY_TONE[problem.severity], is_coloured=is_coloured)}{row[len(severity) :]}"
-            )
+        yield from table_lines(_TITLES, [_problem_row(problem, now) for problem in shown], indent="  ")
     if len(shown) < len(view.problems):
         yield f"  and {len(view.problems) - len(shown)} more (use --all to list them)"
     if len(view.counted_problems) > 1 and (steps := recovery_steps(view.problems)):
@@ -91,7 +83,9 @@ def _problem_row(problem: Problem, now: float) -> tuple[str, ...]:
     if problem.next is SuggestedAction.CHECK_LISTENERS:  # The headline has the reason.
         reason = "clients on this machine cannot produce or consume"
     return (
-        SEVERITY_WORDS[problem.severity],
+        colourise(
+            SEVERITY_WORDS[problem.severity], SEVERITY_TONE[problem.severity], is_coloured=supports_colour()
+        ),
         f"{'' if problem.explained_by is None else '  '}{problem_title(problem)}",
         problem_duration(problem, now),
         f"{impact} ({reason})" if impact and reason else impact or reason,

@@ -10,7 +10,7 @@ from ktui.adapters.connectors.configuration import ConfigSecrets, ConnectorConfi
 from ktui.adapters.connectors.offsets import masked_offsets_document
 from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.printing import print_json, print_lines, print_text
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
 
@@ -29,9 +29,9 @@ async def validate_config_file(target: ConnectionConfig, name: str, file: str, *
         errors = [{"setting": setting.name, "reason": setting.complaint} for setting in invalid]
         print_json({"name": name, "connect": worker.url, "valid": not invalid, "errors": errors})
     elif invalid:
-        print_lines(safe(f"{setting.name}: {setting.complaint}") for setting in invalid)
+        print_text(safe(f"{setting.name}: {setting.complaint}") for setting in invalid)
     else:
-        print_lines((safe(f"{file} is a valid config for {name} (validated by {worker.url})."),))
+        print_text((safe(f"{file} is a valid config for {name} (validated by {worker.url})."),))
     return ExitCode.REFUSED if invalid else ExitCode.DONE
 
 

@@ -19,7 +19,7 @@ from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.parsing.timestamps import iso_utc, parse_timestamp_ms
 from ktui.adapters.polling.scope import ALL_TOPICS
 from ktui.tui.cli.exits import ExitCode, print_error
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
@@ -49,7 +49,7 @@ async def show_history(target: ConnectionConfig, group: str, since_ms: int, *, a
     if as_json:
         print_json(history_document(history))
     elif has_history:
-        print_lines(history_lines(history, min(_MAX_WIDTH, shutil.get_terminal_size().columns)))
+        print_text(history_lines(history, min(_MAX_WIDTH, shutil.get_terminal_size().columns)))
     else:
         reason = past.reason or "the group does not appear in its coordinator's log"
         print_error(f"No history found for group {safe(group)}: {safe(reason).removesuffix('.')}.")

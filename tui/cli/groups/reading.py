@@ -19,7 +19,7 @@ from ktui.tui.cli.groups._opening import open_for_groups
 from ktui.tui.cli.groups.json import describe_document
 from ktui.tui.cli.groups.listing import require_response
 from ktui.tui.cli.groups.text import describe_lines
-from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
+from ktui.tui.cli.printing import print_json, print_read_failures, print_text
 from ktui.tui.text.internal_topics import no_groups_reason
 from ktui.tui.text.sanitise import safe
 
@@ -64,7 +64,7 @@ async def describe_groups(
     else:
         for group in groups:
             detail = details.get(group.name)
-            print_lines(describe_lines(group, detail, settings, is_coloured=supports_colour()))
+            print_text(describe_lines(group, detail, settings, is_coloured=supports_colour()))
         print_read_failures(reader.faults)
     missing = [name for name in requested if name not in known]
     _print_missing(missing, offline, list(known))

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
 
 from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.tui.cells.group_cells import group_type_label
+from ktui.tui.cli._fitting.width import output_width
+from ktui.tui.cli.groups._terminal_text import terminal_tables
 from ktui.tui.cli.groups.list_text import resolve_placeholder
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
@@ -16,6 +20,9 @@ from ktui.tui.views.groups import group_rows as rows
 from ktui.tui.views.groups.notes import TopicRetention
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, plain
+
+_UNMEASURED: Final = re.compile(r"   (?:trend|catch-up|status) \?")
+"""The figures that need --rates."""
 
 
 def describe_lines(
@@ -30,6 +37,10 @@ def describe_lines(
     facts = rows.summary_lines(group, detail, retention)
     first, *others = ("".join(resolve_placeholder(run.text) for run in line) for line in facts)
     yield f"{safe(quote_if_padded(group.name))}  {group_type_label(group)}  {first}"
+    if detail is not None and output_width() is not None:
+        yield from (f"  {_UNMEASURED.sub('', line)}" for line in others)
+        yield from terminal_tables(detail, is_coloured=is_coloured)
+        return
     yield from (f"  {line}" for line in others)
     parts = () if detail is None else detail.parts or ()
     if detail is not None and parts:
@@ -49,7 +60,7 @@ def _indented_table(
     titles = [column.title for column in columns]
     right = [column.title for column in columns if column.align == "right"]
     table = [tuple(resolve_placeholder(plain(cell)) for cell in row.cells) for row in table_rows]
-    yield from (f"  {line}" for line in table_lines(titles, table, right=right, is_coloured=is_coloured))
+    return table_lines(titles, table, right=right, is_coloured=is_coloured, indent="  ")
 
 
 def _match_all(_: str) -> bool:

@@ -4,10 +4,8 @@ it lags.
 
 from __future__ import annotations
 
-import shutil
-import sys
 from collections.abc import Iterator, Sequence
-from typing import Any, Final
+from typing import Any
 
 from ktui.adapters._mirror.inspection import StandbyAwareInspection
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -18,8 +16,10 @@ from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S
 from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.tui.cli._fitting.prose import wrap
+from ktui.tui.cli._fitting.width import output_width
 from ktui.tui.cli.exits import ExitCode, print_error
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.exports.record_json import bytes_to_json
 from ktui.tui.text.formats import age
 from ktui.tui.text.internal_topics import no_groups_reason
@@ -33,11 +33,8 @@ from ktui.tui.views.causes.explanations import (
     uncommitted_partitions_message,
     without_masked_keys,
 )
-from ktui.widgets.text.cells import TextRun, plain
-from ktui.widgets.text.fitting import wrap_line
 
 Json = dict[str, Any]
-_MIN_WIDTH: Final = 40
 
 
 async def diagnose_group(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: bool) -> int:
@@ -59,8 +56,8 @@ async def diagnose_group(target: ConnectionConfig, name: str, *, most_s: float |
     if as_json:
         print_json(diagnosis_document(facts, findings))
     else:
-        width = shutil.get_terminal_size().columns if sys.stdout.isatty() else None
-        print_lines(diagnosis_lines(facts, findings, width))
+        width = output_width()
+        print_text(diagnosis_lines(facts, findings, width))
     return ExitCode.REFUSED if facts.is_partial and not findings else ExitCode.DONE
 
 
@@ -115,10 +112,7 @@ def diagnosis_lines(facts: GroupFacts, found: Sequence[Finding], width: int | No
 
 
 def _wrap_and_indent(text: str, indent: int, width: int | None) -> Iterator[str]:
-    lines = (
-        [text] if width is None else map(plain, wrap_line((TextRun(text),), max(_MIN_WIDTH, width - indent)))
-    )
-    yield from (" " * indent + line.rstrip() for line in lines)
+    return wrap(" " * indent + text.rstrip(), width, indent)
 
 
 def _format_time(at: float | None) -> str | None:

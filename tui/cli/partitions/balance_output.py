@@ -17,7 +17,7 @@ from ktui.adapters.changes.reassignments.reassignment_file import format_reassig
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.placement.model import BrokerUsage, Move
 from ktui.tui.cli.changes.drawing import print_disk_chart, print_drawing
-from ktui.tui.cli.printing import print_lines
+from ktui.tui.cli.printing import print_lines, print_text
 from ktui.tui.text.moves import move_lines
 from ktui.tui.text.sanitise import safe
 
@@ -33,7 +33,7 @@ def print_plan(plan: ChangePlan, moves: Sequence[Move]) -> None:
     if plan.disks:
         print_disk_chart(plan)
         print_lines(("",))
-    print_lines(map(safe, plan.facts))
+    print_text(map(safe, plan.facts))
 
 
 def plan_document(change: BalanceDisks | ResumeBalance | CancelBalance) -> dict[str, object]:

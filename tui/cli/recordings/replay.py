@@ -14,7 +14,7 @@ from ktui.tui.cli.log import start_log
 from ktui.tui.cli.log_options import log_options
 from ktui.tui.cli.options import ascii_option
 from ktui.tui.cli.param_types import Speed
-from ktui.tui.cli.printing import print_lines
+from ktui.tui.cli.printing import print_text
 from ktui.tui.cli.screens import RECORDED
 from ktui.tui.tty import terminal
 from ktui.tui.tty.charset import detect_charset
@@ -177,7 +177,7 @@ def _print_recorded_status(player: Player, given: dict[str, Any]) -> int:
     lines += status_lines(
         player.snapshot, limit=MAX_TEXT_PROBLEMS, is_replay=True, problems=problems.problems
     )
-    print_lines(lines)
+    print_text(lines)
     return code
 
 

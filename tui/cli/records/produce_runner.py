@@ -283,7 +283,7 @@ def _describe_offsets(tally: ProduceProgress) -> str:
 
 
 def _print_json_summary(topic: str, tally: ProduceProgress) -> None:
-    print_change_result(json.dumps(_summary_document(topic, tally)))
+    print_change_result(json.dumps(_summary_document(topic, tally)), is_json=True)
 
 
 def _summary_document(topic: str, tally: ProduceProgress) -> dict[str, object]:

@@ -12,7 +12,7 @@ from ktui.adapters.schemas.check import check_compatibility as check_schema
 from ktui.adapters.schemas.references import parse_references
 from ktui.adapters.schemas.subjects import SubjectRegistry, call_registry
 from ktui.tui.cli.exits import ExitCode, print_error
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.suggestions import did_you_mean, similar_names
 from ktui.tui.text.sanitise import safe
 
@@ -38,7 +38,7 @@ async def check(
     if as_json:
         print_json(outcome_document(subject, outcome))
     else:
-        print_lines((safe(check_result_message(subject, file, outcome)),))
+        print_text((safe(check_result_message(subject, file, outcome)),))
     if outcome.rule is None and (similar := await _similar_subjects(registry, subject)):
         print_error(safe(f"note: there is no subject {subject}. {did_you_mean(similar)}"))
     return ExitCode.DONE if outcome.broken_with is None else ExitCode.REFUSED

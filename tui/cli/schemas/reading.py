@@ -27,7 +27,7 @@ from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.output import AsyncStdout
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.printing import print_json, print_lines, print_text
 from ktui.tui.cli.text_table import row_line
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.tail.json_colours import highlight_json
@@ -199,7 +199,7 @@ async def diff(
     lines = [
         colourise(safe(str(change)), _TONES[str(change)[0]], is_coloured=is_coloured) for change in changes
     ]
-    print_lines(lines or [f"Versions {old_version.number} and {new_version.number} have the same fields."])
+    print_text(lines or [f"Versions {old_version.number} and {new_version.number} have the same fields."])
     return ExitCode.DONE
 
 

@@ -63,7 +63,13 @@ async def show_configs(
         print_message(f"No overrides are set on {owner.text}. Use --all to show all effective values.")
         return ExitCode.DONE
     titles = ("NAME", "VALUE", "SOURCE", *(("DOCUMENTATION",) if is_documented else ()))
-    print_lines(table_lines(titles, [_config_row(value, is_documented=is_documented) for value in selected]))
+    print_lines(
+        table_lines(
+            titles,
+            [_config_row(value, is_documented=is_documented) for value in selected],
+            essential=("VALUE",),
+        )
+    )
     return ExitCode.DONE
 
 

@@ -44,7 +44,7 @@ async def diff_topics(
         print_json({"differences": [one._asdict() for one in differences], "not_checked": not_checked})
     elif differences:
         titles = ("TOPIC", "DIFFERENCE", f"SOURCE ({safe(source.name)})", f"TARGET ({safe(target.name)})")
-        print_lines(table_lines(titles, list(map(_row, differences))))
+        print_lines(table_lines(titles, list(map(_row, differences)), essential=titles))
     elif not not_checked:
         print_lines([f"No differences in {counted(len(names), 'topic')}."])
     for line in () if as_json else not_checked:

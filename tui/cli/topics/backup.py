@@ -27,7 +27,7 @@ from ktui.tui.cli.changes.change_command import parse_field_values
 from ktui.tui.cli.changes.change_progress import apply_with_progress, terminal_progress
 from ktui.tui.cli.changes.run_change import print_plan_notes, report_outcome
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui.tui.cli.printing import print_change_result, print_lines
+from ktui.tui.cli.printing import print_change_result, print_lines, print_text
 from ktui.tui.text.backups import backup_summary
 from ktui.tui.text.formats import percent
 from ktui.tui.text.sanitise import safe
@@ -99,7 +99,7 @@ async def _restore(target: ConnectionConfig, change: RestoreTopic, *, executes: 
         executor = cluster.operator
         plan = await executor.plan(change)
         if not as_json:
-            print_lines(map(safe, plan.facts))
+            print_text(map(safe, plan.facts))
         if not executes:
             if as_json:
                 print_lines((_restore_json(plan, None),))
@@ -112,7 +112,7 @@ async def _restore(target: ConnectionConfig, change: RestoreTopic, *, executes: 
             print_note(safe(note))
         outcome = await apply_with_progress(executor, plan, plan.confirmation.expected)
     if as_json:
-        print_change_result(_restore_json(plan, outcome))
+        print_change_result(_restore_json(plan, outcome), is_json=True)
     return report_outcome(outcome, (lambda _: None) if as_json else print_change_result)
 
 

@@ -29,7 +29,7 @@ from ktui.tui.cli.cluster.status_json import ClassifiedPartition, _partition_doc
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
-from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
+from ktui.tui.cli.printing import print_json, print_lines, print_read_failures, print_text
 from ktui.tui.cli.topics._users import gap_notes, user_fields, user_lines
 from ktui.tui.cli.topics.json import describe_document, list_document
 from ktui.tui.cli.topics.text import describe_lines, list_lines, problem_lines
@@ -299,11 +299,11 @@ def _print_descriptions(
     """Print each topic's details, its users and any dead-letter hint, followed by the read failures."""
     faults = list(snapshot.faults)
     for topic, details in described:
-        print_lines(describe_lines(snapshot, topic, details, is_coloured=supports_colour()))
-        print_lines(user_lines(users[topic.name]))
+        print_text(describe_lines(snapshot, topic, details, is_coloured=supports_colour()))
+        print_text(user_lines(users[topic.name]))
         if description := dead_letters.get(topic.name):
             command = join_ktui_args(("dlq", "causes", Positional(topic.name)))
-            print_lines((f"  contains {description} (see {safe(command)})",))
+            print_text((f"  contains {description} (see {safe(command)})",))
         faults += details.faults
     for note in gap_notes(users.values()):
         print_note(note)

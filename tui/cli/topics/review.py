@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import shutil
 import sys
-import textwrap
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
@@ -16,11 +14,13 @@ from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.review.model import Finding, Skew, TopicReview, Unchecked, reclaimable_bytes
 from ktui.adapters.review.reviewer import TopicReviewer
+from ktui.tui.cli._fitting import prose
+from ktui.tui.cli._fitting.width import output_width
 from ktui.tui.cli.cluster.status_json import fault_documents
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
-from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
+from ktui.tui.cli.printing import print_json, print_read_failures, print_text
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
@@ -71,7 +71,7 @@ async def review_topics(
     if as_csv:
         print_csv(_CSV_COLUMNS, (_finding_document(finding, review, target) for finding in review.findings))
     else:
-        print_lines(_text_lines(review, target))
+        print_text(_text_lines(review, target))
     for note in _unknown_notes(review):
         print_note(note)
     print_read_failures(review.faults)
@@ -113,15 +113,11 @@ def _finding_document(finding: Finding, review: TopicReview, target: ConnectionC
 
 def _text_lines(review: TopicReview, target: ConnectionConfig) -> Iterator[str]:
     """Yield a paragraph for each finding, then each caveat once, and the totals."""
-    width = min(shutil.get_terminal_size().columns, _MAX_WIDTH) if sys.stdout.isatty() else None
+    width = (columns := output_width()) and min(columns, _MAX_WIDTH)
     is_coloured, caveats = supports_colour(), dict[str, None]()
 
-    def wrap(text: str, indent: str) -> list[str]:
-        if width is None:
-            return [indent + safe(text)]
-        return textwrap.wrap(
-            safe(text), width, initial_indent=indent, subsequent_indent=indent, break_on_hyphens=False
-        )
+    def wrap(text: str, indent: str) -> Iterator[str]:
+        return prose.wrap(indent + safe(text), width, len(indent))
 
     for finding in review.findings:
         explanation = explain(finding, review)

@@ -88,7 +88,9 @@ def problem_lines(
     ]
     tones = [state.tone for state in states]
     right = ("PARTITION", "LEADER", "MIN ISR")
-    yield from table_lines(_PROBLEM_TITLES, rows, right=right, tones=tones, is_coloured=is_coloured)
+    yield from table_lines(
+        _PROBLEM_TITLES, rows, right=right, tones=tones, is_coloured=is_coloured, essential=("ISR",)
+    )
 
 
 def describe_lines(
@@ -110,8 +112,15 @@ def describe_lines(
     rows = [_partition_row(row, details, state.text) for row, state in described]
     tones = [state.tone for _, state in described]
     right = ("PARTITION", "LEADER", "EPOCH", "EARLIEST", "LATEST")
-    for line in table_lines(_PARTITION_TITLES, rows, right=right, tones=tones, is_coloured=is_coloured):
-        yield f"  {line}"
+    yield from table_lines(
+        _PARTITION_TITLES,
+        rows,
+        right=right,
+        tones=tones,
+        is_coloured=is_coloured,
+        essential=("ISR",),
+        indent="  ",
+    )
     yield from _config_lines(details)
 
 

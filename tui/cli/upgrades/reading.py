@@ -18,7 +18,7 @@ from ktui.adapters.upgrades.check import UpgradeCheck
 from ktui.adapters.upgrades.facts import Evidence
 from ktui.adapters.upgrades.levels import Release
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, write_error
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.printing import print_json, print_lines, print_text
 from ktui.tui.cli.upgrades.text import feature_lines, features_document, report_document, report_lines
 
 _EXIT_CODES: Final = {True: ExitCode.DONE, False: ExitCode.UNHEALTHY, None: ExitCode.NO_CONNECTION}
@@ -43,7 +43,7 @@ async def check_upgrade(target: ConnectionConfig, release: Release, *, as_json: 
     if as_json:
         print_json(report_document(report))
     else:
-        print_lines(report_lines(report))
+        print_text(report_lines(report))
     return _EXIT_CODES[report.is_ready]
 
 

@@ -1,0 +1,125 @@
+"""Decides where each column of a table goes on a terminal. No value is ever cut."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from itertools import groupby
+from typing import Final
+
+from ktui.tui.cli._fitting.prose import printed_width
+from ktui.tui.text.formats import UNKNOWN
+
+GAP: Final = "  "
+BLANKS: Final = frozenset({"", "-"})
+_SHORT_TITLES: Final = {"PARTITION": "PART", "PARTITIONS": "PARTS", "COORDINATOR": "COORD"}
+_LONG_TEXT: Final = 20
+"""The width from which a column holds names or sentences, and not states or numbers."""
+_MIN_SUBJECT_WIDTH: Final = 28
+_MIN_SHARED_WIDTH: Final = 9
+
+
+@dataclass(eq=False)
+class Column:
+    """A column's cells, which may be coloured, and the width that it has been given."""
+
+    title: str
+    cells: Sequence[str]
+    is_right: bool = False
+    is_essential: bool = False
+    """Whether an empty or unknown value is worth showing."""
+    width: int = field(init=False)
+
+    def __post_init__(self) -> None:
+        self._widths = sorted(map(printed_width, self.cells)) or [0]
+        self.width = self.full_width
+
+    @property
+    def full_width(self) -> int:
+        return max(printed_width(self.title), self._widths[-1])
+
+    @property
+    def usual_width(self) -> int:
+        """Return the width that holds three quarters of the cells."""
+        return max(printed_width(self.title), self._widths[len(self._widths) * 3 // 4])
+
+
+class Layout:
+    """The columns of a table, divided between the grid and the places around it."""
+
+    def __init__(self, columns: Sequence[Column], width: int) -> None:
+        self._columns, self._width = columns, width
+        self.grid = [*columns]
+        self.unknown: list[Column] = []
+        """The columns without any known value, which a footnote names."""
+        self.shared: list[Column] = []
+        """The columns with only one value, which a caption shows."""
+        self.heading: Column | None = None
+        """The first column, if each of its values is shown once above its rows."""
+        self.below: list[Column] = []
+        """The columns whose cells get a line of their own below the row."""
+        self._omit_empty_columns()
+        for step in (
+            self._show_repeats_once,
+            self._shorten_titles,
+            self._move_long_text,
+            self._move_last_columns,
+        ):
+            if self._excess > 0:
+                step()
+        self.below.sort(key=columns.index)
+        for column in sorted(self.grid, key=lambda each: each.full_width - each.width):
+            column.width = min(column.full_width, column.width - min(0, self._excess))
+
+    @property
+    def _excess(self) -> int:
+        return sum(column.width + len(GAP) for column in self.grid) - len(GAP) - self._width
+
+    def _move(self, column: Column, place: list[Column]) -> None:
+        self.grid.remove(column)
+        place.append(column)
+
+    def _omit_empty_columns(self) -> None:
+        for column in self._columns[1:]:
+            if column.cells and not column.is_essential and BLANKS.union([UNKNOWN]).issuperset(column.cells):
+                self._move(column, self.unknown if UNKNOWN in column.cells else [])
+
+    def _show_repeats_once(self) -> None:
+        for column in sorted(self.grid, key=lambda each: -each.width):
+            cells = column.cells
+            if self._excess <= 0 or len(self.grid) == 1 or len(cells) < 2 or not column.title:
+                continue
+            if len(set(cells)) == 1 and printed_width(cells[0]) >= _MIN_SHARED_WIDTH:
+                self._move(column, self.shared)
+            elif self._is_name(column) and 2 * sum(1 for _ in groupby(cells)) <= len(cells):
+                self.heading = self.grid.pop(0)
+
+    def _is_name(self, column: Column) -> bool:
+        return column is self._columns[0] and column.full_width >= _LONG_TEXT
+
+    def _shorten_titles(self) -> None:
+        for column in self.grid:
+            column.title = _SHORT_TITLES.get(column.title, column.title)
+            column.width = column.full_width
+
+    def _move_long_text(self) -> None:
+        """Let unusually long cells overflow, and then move whole columns, starting from the right."""
+        texts = [column for column in self.grid if column.width >= _LONG_TEXT and not column.is_right]
+        for column in texts:
+            column.width = column.usual_width
+        for column in reversed(texts[1:]):
+            if self._excess > 0 and column.width >= _LONG_TEXT:
+                self._move(column, self.below)
+        if not texts or self._excess <= 0:
+            return
+        subject = texts[0]
+        if subject.width - self._excess >= _MIN_SUBJECT_WIDTH or len(self.grid) == 1:
+            subject.width -= self._excess
+        elif self._is_name(subject):
+            self.heading = self.grid.pop(0)
+        else:
+            self._move(subject, self.below)
+
+    def _move_last_columns(self) -> None:
+        while self._excess > 0 and len(self.grid) > 1:
+            self._move(self.grid[-1], self.below)

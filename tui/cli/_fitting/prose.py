@@ -1,0 +1,70 @@
+"""Wraps text between words, but never inside a name, a quotation or a command.
+
+Half of a pasted command would run without its other options, so the terminal is left to wrap one that is too long.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import Final
+
+import click
+
+from ktui.widgets.text.fitting import text_width
+
+_SUBCOMMANDS: Final = (
+    "acl|broker|completion|config|connector|demo|dlq|doctor|events|group|mirror|partition|produce|quorum|quota|record"
+    "|replay|sandbox|schema|serve|status|tail|topic|transaction|upgrade|user|watch"
+)
+_QUOTED: Final = r"""`[^`]*+`|"[^"]*+"|(?<!\w)'[^']*+'"""
+_PROGRAM: Final = (
+    rf"ktui (?:-|(?:{_SUBCOMMANDS})\b)|(?:kafka-[\w.-]++|ssh|keytool|ulimit) -|(?:openssl|chmod|pipx|uv) "
+)
+_COMMAND: Final = rf"(?:\$ )?\b(?:{_PROGRAM})(?:{_QUOTED}|(?![.,;)] ).)*+"
+_WORD: Final = re.compile(rf"( *+)((?:{_COMMAND}|{_QUOTED}|(?<![\w-])--[a-z-]++ (?! )|[^ ])++)")
+_LABEL: Final = re.compile(r"ktui: |.{1,12}? {2,}(?<!.{17})(?=\S)")
+"""The start of a line below which its continuation lines stay blank."""
+_FIELD_GAP: Final = "  "
+
+
+def printed_width(text: str) -> int:
+    """Return the number of cells that the text occupies, without its colours."""
+    return text_width(click.unstyle(text) if "\x1b" in text else text)
+
+
+def wrap(text: str, width: int | None, indent: int | None = None) -> Iterator[str]:
+    """Yield the lines of the text within `width`. By default, continuation lines are indented past a short label."""
+    for line in text.split("\n"):
+        if width is None or printed_width(line) <= width:
+            yield line
+        else:
+            yield from _fill(line, width, _hanging_indent(click.unstyle(line)) if indent is None else indent)
+
+
+def _hanging_indent(line: str) -> int:
+    label = _LABEL.match(line)
+    return label.end() if label else len(line) - len(line.lstrip(" ")) + len(_FIELD_GAP)
+
+
+def _fill(text: str, width: int, indent: int) -> Iterator[str]:
+    line = ""
+    for gap, piece in _pieces(text, width - indent):
+        if line and printed_width(line + gap + piece) > width:
+            yield line
+            line = " " * min(indent, width - printed_width(piece)) + piece
+        else:
+            line += gap + piece
+    yield line
+
+
+def _pieces(text: str, room: int) -> Iterator[tuple[str, str]]:
+    """Yield the unbreakable pieces, each after its gap. A field, which wider gaps delimit, stays whole if it fits."""
+    fields: list[list[tuple[str, str]]] = []
+    for gap, word in _WORD.findall(text):
+        if not fields or gap.startswith(_FIELD_GAP):
+            fields.append([])
+        fields[-1].append((gap, word))
+    for words in fields:
+        whole = " ".join(word for _, word in words)
+        yield from [(words[0][0], whole)] if printed_width(whole) <= room else words

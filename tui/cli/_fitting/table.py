@@ -1,0 +1,72 @@
+"""Prints a table by its `Layout`. A cell that overflows pushes the rest of its row to the next line, as in `df`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from ktui.tui.cli._fitting.layout import BLANKS, GAP, Column, Layout
+from ktui.tui.cli._fitting.prose import printed_width, wrap
+from ktui.tui.cli.colour import colourise
+from ktui.widgets.text.cells import Tone
+
+_DETAIL_INDENT: Final = "    "
+_ACRONYMS: Final = frozenset({"ID", "ISR", "RF"})
+_MAX_NAME_SPACES: Final = 2
+"""A cell with more spaces is a sentence, and may be wrapped."""
+_MIN_SENTENCE_WIDTH: Final = 24
+
+
+def fitted_lines(columns: Sequence[Column], width: int, indent: str, *, is_coloured: bool) -> Iterator[str]:
+    """Yield the lines of a table. Only a single word or command that is wider than `width` exceeds it."""
+    layout = Layout(columns, width - len(indent))
+    if layout.shared:
+        caption = GAP.join(f"{_label(column)} {column.cells[0]}" for column in layout.shared)
+        yield from wrap(indent + caption, width)
+    for line in _row_lines(layout.grid, [column.title for column in layout.grid], width, indent):
+        yield colourise(line, Tone.TITLE, is_coloured=is_coloured)
+    heading = None
+    for index in range(len(columns[0].cells)):
+        if layout.heading is not None and layout.heading.cells[index] != heading:
+            heading = layout.heading.cells[index]
+            yield from _overflow_lines(heading, len(indent), width)
+        yield from _row_lines(layout.grid, [column.cells[index] for column in layout.grid], width, indent)
+        for column in layout.below:
+            if (cell := column.cells[index]) not in BLANKS:
+                label = f"{indent}{_DETAIL_INDENT}{_label(column)}: "
+                yield from wrap(label + cell, width, len(label))
+    if layout.unknown:
+        yield from wrap(f"{indent}Unknown: {', '.join(map(_label, layout.unknown))}", width)
+
+
+def _label(column: Column) -> str:
+    return " ".join(
+        word.lower() if word.isupper() and word not in _ACRONYMS else word for word in column.title.split()
+    )
+
+
+def _row_lines(grid: Sequence[Column], cells: Sequence[str], width: int, indent: str) -> list[str]:
+    lines, used, start = [""], 0, len(indent)
+    for column, cell in zip(grid, cells, strict=True):
+        size = printed_width(cell)
+        at = start + column.width - size if column.is_right else start
+        start += column.width + len(GAP)
+        for piece in _overflow_lines(cell, at, width) if cell else ():
+            text = piece.lstrip(" ")
+            offset = len(piece) - len(text)
+            if used and offset < used + len(GAP):
+                lines.append("")
+                used = 0
+            lines[-1] += " " * (offset - used) + text
+            used = offset + printed_width(text)
+    return lines
+
+
+def _overflow_lines(cell: str, start: int, width: int) -> Iterator[str]:
+    """Yield a cell indented by `start`. To stay within `width`, a sentence wraps and a name moves to the left."""
+    size = printed_width(cell)
+    if start + size <= width or cell.count(" ") <= _MAX_NAME_SPACES:
+        yield " " * min(start, width - size) + cell
+        return
+    for line in wrap(cell, max(_MIN_SENTENCE_WIDTH, width - start), 0):
+        yield " " * min(start, width - printed_width(line)) + line
