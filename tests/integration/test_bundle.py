@@ -21,6 +21,7 @@ from tests.integration.secured_nodes import CA, SecuredNode, combined_node
 from tests.support.network import sshd
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal
+from tests.tui.tty.test_job_control import suspend_and_expect_return
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(1500)]
 BUNDLE: Final = "opt/my tools/ktui"
@@ -180,6 +181,20 @@ def test_standalone_bundle_connects_through_an_ssh_tunnel(
         hidden = f"{sshd.NAMES[0]}:{node.sasl.partition(':')[2]}"  # Only the SSH server knows this name.
         options = ("-b", hidden, "-c", "/etc/kcat.conf", "--via", f"ssh:root@{server.address}")
         assert "orders" in output_of(*as_user(root, "ktui", "topic", "list", *options))
+
+
+def test_console_survives_ctrl_z_under_ssh(unpacked: Path, tmp_path: Path) -> None:
+    if not shutil.which("sshd", path="/usr/sbin"):
+        pytest.skip("needs OpenSSH's sshd")
+    with sshd.Sshd(tmp_path) as server:
+        ssh = [str(tmp_path / "bin/ssh"), "-t", "-S", "none", "-oForkAfterAuthentication=no"]
+        command = [*ssh, f"ssh://{server.address}", f"HOME={tmp_path} {unpacked}/ktui demo"]
+        with Terminal(command, keeps_bytes=True) as console:
+            console.wait_for("Busiest topics")
+            suspend_and_expect_return(console)
+            console.wait_for("Busiest topics")
+            console.press("q")
+            assert console.wait_exit() == 0
 
 
 def test_bundle_suggests_xdg_state_home_when_the_audit_log_is_not_writable(

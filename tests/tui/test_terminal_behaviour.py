@@ -1,10 +1,9 @@
-"""Rapid resizes, suspension, tmux and a lost terminal, tested on a single console to save time."""
+"""Rapid resizes, tmux and a lost terminal, tested on a single console to save time."""
 
 from __future__ import annotations
 
 import os
 import shutil
-import signal
 import subprocess
 import sys
 import time
@@ -12,10 +11,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-import psutil
 import pytest
 
-from tests.support.clients.independent import wait_until
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal
 
@@ -38,11 +35,7 @@ def is_fully_drawn(columns: int, rows: int, lines: list[str]) -> bool:
     return len(lines) == rows and not is_wide and "3 Topic" in lines[1] and "help" in lines[-1]
 
 
-def is_stopped(pid: int) -> bool:
-    return psutil.Process(pid).status() == psutil.STATUS_STOPPED
-
-
-def test_console_redraws_completely_after_rapid_resizes_and_after_suspend_and_resume(
+def test_console_redraws_completely_after_rapid_resizes_and_exits_on_hangup(
     console: Terminal,
 ) -> None:
     for number in range(RESIZES):
@@ -50,12 +43,6 @@ def test_console_redraws_completely_after_rapid_resizes_and_after_suspend_and_re
     console.resize(101, 31)
     console.wait_for(lambda lines: is_fully_drawn(101, 31, lines), 20)
 
-    console.press("ctrl+z")
-    wait_until(lambda: is_stopped(console.pid), PROCESS_PATIENCE_S, "it is stopped")
-    console.wait_for(lambda _: not console.emulator.is_alternate)
-    assert console.emulator.is_cursor_shown
-    console.signal(signal.SIGCONT)
-    console.wait_for(lambda lines: is_fully_drawn(101, 31, lines) and console.emulator.is_alternate, 20)
     assert console.shows(TITLE)
     assert console.shows("payments")
     console.press("1")

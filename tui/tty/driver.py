@@ -5,8 +5,11 @@ check for shutdown.
 from __future__ import annotations
 
 import os
+import signal
+import termios
 from codecs import getincrementaldecoder
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from functools import partial
 from select import select
 from threading import Event
@@ -75,6 +78,23 @@ class BlockingInputDriver(LinuxDriver):
         self._report_error: Callable[[Exception], object] = partial(app.call_later, _reraise)
         if hasattr(self, "exit_event"):
             self.exit_event: _SelectableEvent = _SelectableEvent()
+
+    def _sigtstp_application(self, *_: object) -> None:
+        """Restore the terminal and suspend the whole job, which may include a wrapper script.
+
+        Textual sends SIGSTOP. The kernel instead discards a SIGTSTP if no shell could resume it, as under `ssh -t`.
+        """
+        self.suspend_application_mode()
+        self._must_signal_resume = True
+        handlers = {
+            number: signal.signal(number, signal.SIG_DFL) for number in (signal.SIGTSTP, signal.SIGCONT)
+        }
+        os.killpg(os.getpgrp(), signal.SIGTSTP)
+        with suppress(termios.error):  # After `bg`, this makes the kernel stop the job again until `fg`.
+            termios.tcdrain(self.fileno)
+        for number, handler in handlers.items():
+            signal.signal(number, handler)
+        self.resume_application_mode()
 
     def _get_terminal_size(self) -> tuple[int, int]:
         """Return the size of the terminal that is drawn on. Textual asks standard output, which may be a pipe."""

@@ -73,6 +73,8 @@ def unsupported_terminal_reason(environ: Mapping[str, str] | None = None) -> str
         return "The console requires a terminal with cursor movement, but TERM is dumb. Use `ktui status` instead."
     # The screen is drawn on standard error, and keys are read from standard input.
     if not _is_terminal(0) or not _is_terminal(2):
+        if "SSH_CONNECTION" in env and "SSH_TTY" not in env:
+            return "The console requires a terminal, but SSH has not allocated one. Use `ssh -t`, or run `ktui status`."
         return (
             "The console requires a terminal, but standard input or standard error is redirected. Use "
             "`ktui status` instead."
@@ -81,12 +83,16 @@ def unsupported_terminal_reason(environ: Mapping[str, str] | None = None) -> str
 
 
 def prepare(environ: MutableMapping[str, str] | None = None) -> None:
-    """Save the terminal's current mode and set Textual's environment defaults. Call this before importing Textual."""
+    """Save the terminal's current mode and correct its variables. Call this before importing Textual."""
     global _saved_mode
     with contextlib.suppress(OSError, termios.error):
         _saved_mode = termios.tcgetattr(0)
     env = os.environ if environ is None else environ
     env.setdefault("TEXTUAL_ANIMATIONS", "none")
+    # GNU Screen passes on the outer terminal's COLORTERM, but version 4 misreads 24-bit colors.
+    is_screen = "STY" in env or (env.get("TERM", "").startswith("screen") and "TMUX" not in env)
+    if is_screen and not is_served(env):
+        env.pop("COLORTERM", None)
 
 
 def tune_for_responsiveness() -> None:

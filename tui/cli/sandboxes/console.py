@@ -90,7 +90,8 @@ def _run_console_process(status: SandboxStatus, wants_traffic: bool) -> int:
     )
     child = subprocess.Popen([sys.executable, "-m", __name__, *addresses])
     try:
-        return _wait_for_exit(child)
+        code = child.wait()
+        return code if code >= 0 else 128 - code
     except SignalError as interrupted:
         child.send_signal(signal.SIGHUP if interrupted.code == 128 + signal.SIGHUP else signal.SIGTERM)
         with contextlib.suppress(subprocess.TimeoutExpired):
@@ -101,20 +102,6 @@ def _run_console_process(status: SandboxStatus, wants_traffic: bool) -> int:
             child.kill()
             child.wait()
         traffic.stop()
-
-
-def _wait_for_exit(child: subprocess.Popen[bytes]) -> int:
-    """Wait for the child to exit and return its exit code.
-
-    If the user suspends the child, this process suspends itself too, as the shell expects.
-    """
-    while True:
-        _, status = os.waitpid(child.pid, os.WUNTRACED)
-        if not os.WIFSTOPPED(status):
-            code = os.waitstatus_to_exitcode(status)
-            child.returncode = code
-            return code if code >= 0 else 128 - code
-        os.kill(os.getpid(), signal.SIGSTOP)
 
 
 def _raise_on_signals() -> AbstractContextManager[None]:
