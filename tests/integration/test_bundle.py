@@ -197,6 +197,17 @@ def test_console_survives_ctrl_z_under_ssh(unpacked: Path, tmp_path: Path) -> No
             assert console.wait_exit() == 0
 
 
+def test_bundle_restarts_itself_without_importing_from_the_working_directory(
+    unpacked: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "queue.py").write_text("raise SystemExit(9)")
+    monkeypatch.chdir(tmp_path)
+    with Terminal([str(unpacked / "ktui")]) as console:
+        console.wait_for("Play the demo")
+        console.press("down", "down", "enter")
+        console.wait_for("Busiest topics")
+
+
 def test_bundle_suggests_xdg_state_home_when_the_audit_log_is_not_writable(
     root: Path, node: SecuredNode
 ) -> None:

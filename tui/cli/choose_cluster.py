@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.authentication.server_properties import find_server_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common._relaunch import module_command
 from ktui.tui.cli.exits import report_internal_error
 from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, target_from_options
 from ktui.tui.connect.choices import (
@@ -127,7 +128,7 @@ def _resolve_choice(choice: Choice, given: Options, current: ConnectionConfig | 
         case KeepCluster() if current is not None:
             return current
         case RunCommand(name=name):
-            os.execv(sys.executable, [sys.executable, *["-I"] * sys.flags.isolated, "-m", "ktui", name])
+            os.execv(sys.executable, module_command("ktui", name))
     raise AssertionError(choice)
 
 

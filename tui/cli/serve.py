@@ -11,6 +11,7 @@ from typing import Any, Final
 
 import click
 
+from ktui.adapters.common._relaunch import module_command
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.connect_option import with_connect
@@ -104,15 +105,7 @@ def visitor_command(taken: dict[str, Any]) -> list[str]:
 
     The console is always read-only, regardless of the options. No secret is added beyond what the user typed.
     """
-    args = [
-        sys.executable,
-        *["-I"] * sys.flags.isolated,
-        "-m",
-        "ktui",
-        "--read-only",
-        "--timeout",
-        str(taken["timeout_s"]),
-    ]
+    args = module_command("ktui", "--read-only", "--timeout", str(taken["timeout_s"]))
     for name, value in taken.items():
         if value and name not in _NOT_FORWARDED:
             flag = "--kafka-connect" if name == "connect" else f"--{name.replace('_', '-')}"

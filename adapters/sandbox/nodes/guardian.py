@@ -12,6 +12,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+from ktui.adapters.common._relaunch import module_command
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.nodes import processes
 from ktui.adapters.sandbox.state import ProcessIdentity, load_state
@@ -23,7 +24,7 @@ class GuardianPipe:
     def __init__(self, data_dir: Path, owner: ProcessIdentity) -> None:
         self.owner = owner
         read_end, self._write_end = os.pipe()
-        command = [sys.executable, "-m", __name__, str(data_dir), str(owner.pid), owner.started]
+        command = module_command(__name__, str(data_dir), str(owner.pid), owner.started)
         try:
             self._guardian = subprocess.Popen(
                 command,
@@ -31,7 +32,6 @@ class GuardianPipe:
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
                 start_new_session=True,
-                env={**os.environ, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))},
             )
         finally:
             os.close(read_end)

@@ -12,6 +12,7 @@ import time
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.common._relaunch import module_command
 from ktui.adapters.sandbox.nodes import processes
 from ktui.adapters.sandbox.state import ProcessIdentity
 
@@ -21,9 +22,8 @@ _RUNNING_S: Final = 0.1
 
 def start_staller(server: ProcessIdentity) -> ProcessIdentity:
     """Start the helper for a server, and return the helper's process."""
-    command = [sys.executable, "-m", __name__, str(server.pid), server.started]
-    environment = {**os.environ, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
-    return processes.spawn(command, Path(os.devnull), environment)
+    command = module_command(__name__, str(server.pid), server.started)
+    return processes.spawn(command, Path(os.devnull), os.environ)
 
 
 def _stall(server: ProcessIdentity) -> None:

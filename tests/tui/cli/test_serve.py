@@ -368,4 +368,4 @@ def fetch_page(address: str) -> str:
 def consoles_of(pid: int) -> list[psutil.Process]:
     """Return the visitors' console processes, which may be children of a shell."""
     children = psutil.Process(pid).children(recursive=True)
-    return [child for child in children if child.cmdline()[1:3] == ["-m", "ktui"]]
+    return [child for child in children if "ktui" in child.cmdline()]

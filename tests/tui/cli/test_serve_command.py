@@ -21,7 +21,7 @@ NOTHING: Final[dict[str, Any]] = {
 
 def test_web_visitor_gets_a_read_only_console_of_the_same_cluster() -> None:
     words = visitor_command(NOTHING)
-    assert words[:4] == [sys.executable, "-m", "ktui", "--read-only"]
+    assert words[words.index("ktui") + 1] == "--read-only"
     assert "--allow-writes" not in words
     assert words[words.index("--bootstrap-server") + 1] == "b1:9092"
     assert words[words.index("--expect-cluster-id") + 1] == "abc"

@@ -18,6 +18,7 @@ from contextlib import AbstractContextManager
 from types import FrameType
 from typing import Final
 
+from ktui.adapters.common._relaunch import module_command
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxStatus
 from ktui.adapters.sandbox.traffic import Traffic
@@ -88,7 +89,7 @@ def _run_console_process(status: SandboxStatus, wants_traffic: bool) -> int:
         status.kafka_connect or "",
         status.broker_metrics,
     )
-    child = subprocess.Popen([sys.executable, "-m", __name__, *addresses])
+    child = subprocess.Popen(module_command(__name__, *addresses))
     try:
         code = child.wait()
         return code if code >= 0 else 128 - code
