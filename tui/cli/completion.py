@@ -13,6 +13,7 @@ from ktui.tui.cli.printing import print_lines
 
 VARIABLE: Final = "_KTUI_COMPLETE"
 SHELLS: Final = ("bash", "zsh", "fish")
+_ZSH_SETUP: Final = "(( $+functions[compdef] )) || { autoload -Uz compinit && compinit -i }"
 
 
 @click.command(cls=CliCommand)
@@ -20,7 +21,7 @@ SHELLS: Final = ("bash", "zsh", "fish")
 def completion(shell: str) -> None:
     """Print a shell completion script.
 
-    The script completes commands, options and profile names.
+    The script completes commands, options, profile names and file names.
     """
     completion_class = get_completion_class(shell)
     if completion_class is None:
@@ -30,6 +31,8 @@ def completion(shell: str) -> None:
         completion_class.source_template
         % completion_class(click.Command("ktui"), {}, "ktui", VARIABLE).source_vars()
     )
+    if shell == "zsh":  # The first line must remain `#compdef`.
+        script = script.replace("\n", f"\n{_ZSH_SETUP}\n", 1)
     print_lines((script.rstrip("\n"),))
 
 

@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+import os
+import re
 import shutil
 import subprocess
+import sys
+from pathlib import Path
 
 import pytest
 
 from ktui.tui.profiles.config import config_path
 from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.programs.terminal import Terminal
 from tests.tui.cli.ktui_runner import ktui
 
 
@@ -41,3 +46,45 @@ def test_completion_refuses_an_unknown_shell_and_lists_the_supported_ones() -> N
     done = ktui("completion", "tcsh")
     assert done.returncode == 2
     assert "bash" in done.stderr
+
+
+@pytest.mark.parametrize(
+    ("words", "kind"),
+    [
+        ("-c", "file"),
+        ("status --server-config", "file"),
+        ("topic restore", "file"),
+        ("topic delete orders --backup", "dir"),
+        ("group reset billing --from-file", "file"),
+        ("user set alice --password-file", "file"),
+        ("schema register orders-value", "file"),
+        ("connector create sink", "file"),
+        ("mirror status --source", None),
+    ],
+)
+def test_paths_are_left_to_the_shell(words: str, kind: str | None) -> None:
+    # Completion changes the commands' parameters, so it needs a process of its own.
+    place = str(len(words.split()) + 1)
+    done = ktui(_KTUI_COMPLETE="bash_complete", COMP_WORDS=f"ktui {words} cl", COMP_CWORD=place)
+    assert done.stdout.split() == ([f"{kind},cl"] if kind else [])
+
+
+@pytest.mark.parametrize(
+    ("shell", "option", "setup"),
+    [
+        ("bash", "--norc", 'eval "$(ktui completion bash)"'),
+        ("zsh", "-f", 'eval "$(ktui completion zsh)"'),
+        ("fish", "--private", "ktui completion fish | source"),
+    ],
+)
+def test_tab_completes_a_file_name_in_a_real_shell(shell, option, setup, tmp_path, monkeypatch) -> None:
+    if not (program := shutil.which(shell)):
+        pytest.skip(f"needs {shell}")
+    (tmp_path / "client.properties").touch()
+    monkeypatch.chdir(tmp_path)
+    env = {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": str(tmp_path)}
+    with Terminal([program, option], env=env) as terminal:
+        terminal.type(f"{setup} && echo load''ed\r")
+        terminal.wait_for("loaded")
+        terminal.type("ktui status -c clie\t --json")
+        terminal.wait_for(lambda lines: any(re.search("client.properties +--json", line) for line in lines))
