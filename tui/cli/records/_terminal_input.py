@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 import signal
+import sys
 import termios
 import tty
 from contextlib import suppress
@@ -45,7 +46,7 @@ class TerminalInput:
             if characters[index] not in _DISABLED_KEYS
         }
         self._editor = LineEditor(
-            keys, echo=self._echoed.append, deliver=self._deliver, interrupt=self._interrupt
+            keys, echo=self._echoed.append, deliver=self._deliver, interrupt=self._interrupt, columns=_columns
         )
 
     @staticmethod
@@ -90,7 +91,8 @@ class TerminalInput:
         """Ask a yes/no question. Earlier input, and the rest of a paste, remain records and cannot answer it."""
         while self._loop.time() < self._input_at + _PASTE_PAUSE_S:  # noqa: ASYNC110 - silence is not an event
             await asyncio.sleep(_PASTE_PAUSE_S)
-        unfinished, self._editor.line = "".join(self._editor.line), []
+        unfinished = self._editor.take_line()
+        self._flush_echo()
         self._answer = self._loop.create_future()
         _write(("\n" if unfinished else "") + f"{question} [y/N] ")
         if (await self._answer).strip().lower() not in (b"y", b"yes"):
@@ -167,6 +169,12 @@ def _read_typed_ahead() -> bytes | None:
             "before ktui had started. Wait a moment before you paste, or redirect a file to standard input."
         )
     return data
+
+
+def _columns() -> int:
+    with suppress(OSError):
+        return os.get_terminal_size(0).columns or sys.maxsize
+    return sys.maxsize
 
 
 def _write_control(sequence: str) -> None:
