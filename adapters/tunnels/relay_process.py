@@ -69,7 +69,7 @@ class _RelayProcess:
         os.set_blocking(stderr_fd, False)
         with _open_pidfd(self._process.pid) as pidfd:
             poller = select.poll()
-            poller.register(self._child_socket, 0)  # Watch only for POLLHUP.
+            poller.register(self._child_socket, select.POLLHUP)  # macOS reports only the requested events.
             poller.register(stderr_fd, select.POLLIN)
             if pidfd is not None:
                 poller.register(pidfd, select.POLLIN)

@@ -53,7 +53,7 @@ def has_reader() -> bool:
     except (OSError, ValueError):
         return True
     poll = select.poll()
-    poll.register(fd, 0)
+    poll.register(fd, select.POLLHUP)  # macOS reports only the requested events.
     return not any(state & (select.POLLERR | select.POLLHUP) for _, state in poll.poll(0))
 
 
