@@ -18,7 +18,8 @@ MIN_PYTHON = (3, 11)
 if sys.version_info < MIN_PYTHON:
     # Try each candidate first: a version manager's shim can exist without its Python.
     probe = f"import sys; sys.exit(sys.version_info < {MIN_PYTHON})"
-    for newer in filter(None, map(shutil.which, ("python3.14", "python3.13", "python3.12", "python3.11"))):
+    minors = (14, 13, 12, 11, *range(15, 30))  # From 3.15, aiokafka has no wheels and needs a compiler.
+    for newer in filter(None, (shutil.which(f"python3.{minor}") for minor in minors)):
         if subprocess.call([newer, "-c", probe], stderr=subprocess.DEVNULL) == 0:
             os.execv(newer, [newer, *sys.argv])
     this = ".".join(str(number) for number in sys.version_info[:2])
@@ -153,13 +154,16 @@ def create_symlinks() -> None:
     """Create the package symlinks in src/ktui, which a checkout has but a source distribution lacks."""
     for name in LINKS:
         link = ROOT / name
-        if not link.exists():
-            if link.is_file() or link.is_symlink():
+        target = Path("../..") / link.name
+        if link.is_file() and link.read_bytes() == bytes(target):  # Some zip tools unpack a link as text.
+            link.unlink()
+        if not link.is_dir():
+            if os.path.lexists(link):
                 raise DevError(
                     f"{name} must be a symbolic link to a directory. Check out the repository with "
                     "symbolic links enabled"
                 )
-            link.symlink_to(Path("../..") / link.name)
+            link.symlink_to(target)
 
 
 def update_venv(is_developer: bool) -> None:
@@ -361,7 +365,7 @@ def command_dist(arguments: list[str]) -> None:
             ROOT / "tests" / "tools" / "distributions.py",
             DIST,
         )
-        (wheel,), (sdist,) = DIST.glob("*.whl"), DIST.glob("*.tar.gz")
+        (wheel,), (sdist,) = DIST.glob("*.whl"), DIST.glob("kafka_ktui-*.tar.gz")
         log_step("installing the distributions in a temporary environment")
         python = temp_dir / "venv" / "bin" / "python"
         run_captured([sys.executable, "-m", "venv", temp_dir / "venv"], "creating a temporary environment")

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+import runpy
+import shutil
 import subprocess
 import sys
 import zipapp
@@ -29,7 +31,7 @@ def test_dev_py_reruns_itself_with_a_newer_python_when_started_with_python_3_9(t
     (tmp_path / "python3.14").write_text("#!/bin/sh\nexit 127\n")
     (tmp_path / "python3.14").chmod(0o755)
     assert "this is 3.9" in run_as((3, 9), tmp_path, ROOT / "dev.py", "help").stderr
-    (tmp_path / "python3.12").symlink_to(sys.executable)
+    (tmp_path / "python3.16").symlink_to(sys.executable)
     assert "unknown command 'two words'" in run_as((3, 9), tmp_path, ROOT / "dev.py", "two words").stderr
 
 
@@ -80,3 +82,27 @@ def test_zipapp_reports_startup_problems_such_as_an_unsupported_python_version(
     result = run_as(version, tmp_path, file)
     assert result.returncode == code
     assert message in result.stderr
+
+
+def test_dev_py_repairs_links_that_a_zip_tool_unpacked_as_text(tmp_path: Path) -> None:
+    shutil.copy(ROOT / "dev.py", tmp_path)
+    (tmp_path / "src/ktui").mkdir(parents=True)
+    for package in ("adapters", "tui", "widgets"):
+        (tmp_path / package).mkdir()
+        (tmp_path / "src/ktui" / package).write_text(f"../../{package}")
+    runpy.run_path(str(tmp_path / "dev.py"))["create_symlinks"]()
+    assert (tmp_path / "src/ktui/tui").samefile(tmp_path / "tui")
+
+
+@pytest.mark.matrix
+@pytest.mark.parametrize("python", ["3.11", "3.14"])
+def test_documented_pythons_need_no_compiler(python: str, tmp_path: Path) -> None:
+    options = [
+        "--dry-run",
+        "--no-deps",
+        "--only-binary=:all:",
+        f"--python-version={python}",
+        f"--target={tmp_path}",
+    ]
+    lock = runpy.run_path(str(ROOT / "dev.py"))["PROGRAM_LOCK"]
+    subprocess.run([sys.executable, "-m", "pip", "install", "-q", *options, "-r", lock], check=True)

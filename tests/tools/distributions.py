@@ -6,7 +6,6 @@ As a program: ``python tests/tools/distributions.py FOLDER`` builds into FOLDER;
 from __future__ import annotations
 
 import os
-import shutil
 import subprocess
 import sys
 import tarfile
@@ -54,7 +53,8 @@ def package_files() -> set[str]:
 
 def build(folder: Path) -> tuple[Path, Path]:
     """Build the sdist, build the wheel from it, and return the paths of the wheel and the sdist."""
-    shutil.rmtree(folder, ignore_errors=True)
+    for earlier in (*folder.glob("kafka_ktui-*"), *folder.glob("ktui.pyz")):  # A bundle stays.
+        earlier.unlink()
     command = [sys.executable, "-m", "build", "--no-isolation", "--outdir", str(folder), str(ROOT)]
     env = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
     done = subprocess.run(
@@ -62,7 +62,7 @@ def build(folder: Path) -> tuple[Path, Path]:
     )
     if done.returncode != 0:
         raise RuntimeError(f"building failed:\n{done.stdout}{done.stderr}")
-    (wheel,), (sdist,) = folder.glob("*.whl"), folder.glob("*.tar.gz")
+    (wheel,), (sdist,) = folder.glob("*.whl"), folder.glob("kafka_ktui-*.tar.gz")
     return wheel, sdist
 
 
