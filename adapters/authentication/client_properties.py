@@ -28,6 +28,7 @@ from ktui.adapters.authentication.security import (
     TlsSettings,
 )
 from ktui.adapters.authentication.ssl_properties import parse_tls_settings, reload_tls_settings
+from ktui.adapters.common._extras import requires_extra
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import (
     PropertyEntry,
@@ -234,9 +235,7 @@ def _required_option(properties: PropertyValues, options: Mapping[str, str], opt
 def _parse_kerberos_login(properties: PropertyValues, options: Mapping[str, str]) -> KerberosLogin:
     """Build the Kerberos settings. Raises ConfigError if gssapi is not installed or a required setting is missing."""
     if find_spec("gssapi") is None:
-        reason = (
-            "GSSAPI requires a Kerberos library and an optional dependency; install 'kafka-ktui[kerberos]'"
-        )
+        reason = f"GSSAPI {requires_extra('kerberos')}"
         raise properties.error(_MECHANISM, reason)
     service = properties.text(_SERVICE) or options.get("serviceName")
     if not service:
@@ -257,9 +256,7 @@ def _parse_aws_login(properties: PropertyValues, key: str, options: Mapping[str,
     Raises ConfigError if the signer is not installed or an option is unsupported.
     """
     if find_spec(_AWS_PACKAGE) is None:
-        raise properties.error(
-            key, "AWS IAM authentication requires an optional dependency; install 'kafka-ktui[msk-iam]'"
-        )
+        raise properties.error(key, f"AWS IAM authentication {requires_extra('msk-iam')}")
     if "awsRoleExternalId" in options or "awsRoleAccessKeyId" in options:
         raise properties._advised_error(
             _JAAS,

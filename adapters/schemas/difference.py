@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ktui.adapters.common._extras import requires_extra
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import parse_commented_json
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF
@@ -44,7 +45,7 @@ def parse_schema_fields(kind: str, text: str) -> dict[str, SchemaField]:
     try:
         return dict(_iter_fields(kind, text))
     except ImportError:
-        raise ConfigError("Protobuf requires kafka-ktui[registry]") from None
+        raise ConfigError(f"Protobuf {requires_extra('registry')}") from None
     except RecursionError:
         raise ConfigError("the schema is nested too deeply") from None
     except ValueError as error:

@@ -11,6 +11,7 @@ from typing import Any, Final
 
 import click
 
+from ktui.adapters.common._extras import requires_extra
 from ktui.adapters.common._relaunch import module_command
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import ConfigError
@@ -85,9 +86,7 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
     try:
         from ktui.tui.cli.web_server import ConsoleServer
     except ImportError:
-        raise ConfigError(
-            "ktui serve requires the textual-serve package. Install it with: pipx inject kafka-ktui textual-serve"
-        ) from None
+        raise ConfigError(f"The web view {requires_extra('serve')}") from None
     try:
         # The consoles inherit the environment. Passed as options, its values would override the profile.
         command = shlex.join(visitor_command(without_environment(connection | given)))

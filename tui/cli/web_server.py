@@ -59,8 +59,7 @@ class ConsoleServer(Server):
         if missing := [method for method in _GUARDED_METHODS if not hasattr(Server, method)]:
             raise ConfigError(
                 f"textual-serve {version('textual-serve')} is not supported, because ktui needs its "
-                f"{missing[0]} method to check incoming requests. Install a supported version: pipx inject "
-                "--force kafka-ktui textual-serve==1.1.3"
+                f"{missing[0]} method to check incoming requests. Install textual-serve==1.1.3 beside ktui."
             )
         os.environ.update(_TERMINAL_ENV)
         os.environ.pop("NO_COLOR", None)

@@ -44,7 +44,7 @@ _MODULES: Final = {
     PROTOBUF: (TextForm.PROTOBUF, "ktui.adapters.records.decoding.protobuf"),
 }
 _MAX_CACHED_SAMPLES: Final = 1_000
-_MISSING_EXTRA: Final = "needs kafka-ktui[registry]"
+_MISSING_EXTRA: Final = "needs the registry extra"
 
 
 @method_aliases(

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, Final
 from urllib.parse import urljoin
 
+from ktui.adapters.common._extras import requires_extra
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.text_files import read_text, strip_comments, typographic_quote_message
@@ -33,7 +34,7 @@ def read_schema(file: SchemaFile) -> Schema:
             return _load_json_file(path, is_avro=suffix == _JSON_SUFFIXES[0])
         from ktui.adapters.records.decoding import proto_files
     except ImportError:
-        raise ConfigError(f"{path}: reading this file requires kafka-ktui[registry]") from None
+        raise ConfigError(f"{path}: reading this file {requires_extra('registry')}") from None
     read = proto_files.load_proto_file if suffix == _PROTO else proto_files.load_descriptor_set
     return Schema(PROTOBUF, *read(path, file.message), message=file.message)
 

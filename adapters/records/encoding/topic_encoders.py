@@ -11,6 +11,7 @@ from dataclasses import replace
 from functools import cache
 from typing import Any, Final
 
+from ktui.adapters.common._extras import requires_extra
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.exact_json import describe_json_error, parse_json
@@ -249,7 +250,7 @@ def create_encoder(schema: Schema, what: str) -> Encoder:
     try:
         module = importlib.import_module(f"ktui.adapters.records.encoding.{_MODULES[schema.kind]}")
     except ImportError:
-        raise ConfigError(f"{what}: encoding {schema.kind} requires kafka-ktui[registry]") from None
+        raise ConfigError(f"{what}: encoding {schema.kind} {requires_extra('registry')}") from None
     try:
         encoder: Encoder = module.create_encoder(schema)
     except Exception as error:  # noqa: BLE001 - each library has errors of its own for what is not a schema

@@ -13,6 +13,7 @@ from typing import Final
 
 from ktui.adapters.authentication.jaas import LoginModule, parse_jaas
 from ktui.adapters.authentication.jaas_file import read_login_module
+from ktui.adapters.common._extras import requires_extra
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.frozen import frozen
@@ -57,10 +58,7 @@ def parse_zk_sasl(given: Mapping[str, str], what: str) -> ZkSasl | None:
     except ConfigError as error:
         raise ConfigError(f"{what}: {key}: {error}") from error
     if not _is_installed():
-        raise ConfigError(
-            f"{what}: {key}: SASL for ZooKeeper requires an optional dependency; install "
-            "'kafka-ktui[zookeeper-sasl]'"
-        )
+        raise ConfigError(f"{what}: {key}: SASL for ZooKeeper {requires_extra('zookeeper-sasl')}")
     return credentials
 
 
@@ -83,7 +81,7 @@ def _unusable_reason(module: LoginModule) -> str | None:
     # ZooKeeper's client uses DIGEST-MD5 with any module that has a password. Brokers often name PlainLoginModule.
     if "password" not in module.options:
         return f"{module.short_name} is not supported there"
-    return None if _is_installed() else "'kafka-ktui[zookeeper-sasl]' is not installed"
+    return None if _is_installed() else "the zookeeper-sasl extra is not installed"
 
 
 def _read_jaas_section(path: str, name: str) -> LoginModule:

@@ -243,4 +243,4 @@ def test_kerberos_config_is_rejected_if_the_service_name_or_the_kerberos_extra_i
     assert login == KerberosLogin("kafka", keytab="/k", principal="a@R")
     assert "sasl.kerberos.service.name: required" in error_of(*KERBEROS)
     monkeypatch.setattr(client_properties, "find_spec", lambda _: None)
-    assert "install 'kafka-ktui[kerberos]'" in error_of(*KERBEROS)
+    assert "'.[kerberos]'" in error_of(*KERBEROS)

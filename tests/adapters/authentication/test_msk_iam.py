@@ -143,5 +143,5 @@ def test_msk_iam_error_names_the_extra_to_install_if_the_dependency_is_missing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(client_properties, "find_spec", lambda _: None)
-    with pytest.raises(ConfigError, match=r"install 'kafka-ktui\[msk-iam\]'"):
+    with pytest.raises(ConfigError, match=r"msk-iam extra"):
         parse_security(AS_JAVA, "x")

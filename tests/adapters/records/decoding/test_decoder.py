@@ -270,7 +270,7 @@ async def test_decoder_says_which_package_to_install_if_the_avro_library_is_miss
         decoder_module._MODULES, "AVRO", (TextForm.AVRO, "ktui.adapters.records.decoding.not_installed")
     )
     read = await Reader(stub).read(framed(12, b"x"))
-    assert read.note == "schema 12: avro needs kafka-ktui[registry]"
+    assert read.note == "schema 12: avro needs the registry extra"
 
 
 async def test_masks_apply_to_fields_of_schema_decoded_records(stub: StubRegistry) -> None:

@@ -164,7 +164,7 @@ def test_jar_download_error_gives_the_install_command_if_the_jgo_package_is_miss
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setitem(sys.modules, "jgo.config", None)
-    with pytest.raises(MissingExtraError, match="pipx inject kafka-ktui jgo"):
+    with pytest.raises(MissingExtraError, match="sandbox extra"):
         jars.class_path("kafka", lambda _: None)
 
 

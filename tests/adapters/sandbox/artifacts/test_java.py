@@ -50,7 +50,7 @@ def test_error_for_missing_java_includes_the_install_command(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("JAVA_HOME", str(tmp_path / "gone"))
-    with pytest.raises(MissingExtraError, match="pipx inject kafka-ktui jgo"):
+    with pytest.raises(MissingExtraError, match="sandbox extra"):
         find_java()
 
 

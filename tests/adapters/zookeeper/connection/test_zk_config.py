@@ -107,7 +107,7 @@ def test_zookeeper_config_error_says_what_to_install_if_the_sasl_library_is_miss
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(zk_sasl, "find_spec", lambda name: None)
-    with pytest.raises(ConfigError, match=r"install 'kafka-ktui\[zookeeper-sasl\]'"):
+    with pytest.raises(ConfigError, match=r"zookeeper-sasl extra"):
         parse_zk_config(f"zookeeper.sasl.jaas.config={JAAS}", "f")
 
 
