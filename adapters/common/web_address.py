@@ -41,7 +41,7 @@ def parse_web_address(text: str, what: str) -> WebAddress:
     except ValueError:
         host = None
     if host is None:
-        raise ConfigError(what)
+        raise ConfigError(f"{what}. Percent-encode a password, such as / as %2F" if "@" in text else what)
     login = None
     if parts.username is not None:
         pair = f"{urllib.parse.unquote(parts.username)}:{urllib.parse.unquote(parts.password or '')}"

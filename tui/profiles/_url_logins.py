@@ -15,6 +15,8 @@ _PHRASE: Final = re.compile(
 """A URL or a quoted address, up to its closing quote, the next URL or the end of the line."""
 _HOST_BEFORE_SLASH: Final = re.compile(r"(?:[\w.-]++|\[[^]]*+\])(?::\d++)?+(?::?\s|[,;)]|(?=/))[^/]*+/")
 """A login cannot contain a slash, so an `@` after this is part of a path or of other text."""
+_SPACED_PASSWORD: Final = re.compile(r"[\w.-]++:\d++/\S*+\s")
+_HOST_AND_PORT: Final = re.compile(r"[\w.-]++:\d")
 
 
 def redact_url_logins(text: str) -> str:
@@ -25,7 +27,13 @@ def redact_url_logins(text: str) -> str:
 def _redact_phrase(phrase: re.Match[str]) -> str:
     """Redact a login that may contain spaces. If in doubt, hide too much."""
     login, _, host = phrase["rest"].rpartition("@")
-    return phrase[0] if not login or _HOST_BEFORE_SLASH.match(login) else f"{phrase['start']}***@{host}"
+    # A path has no spaces, so `ann:12/ab c@host` is a login if it is quoted or a port follows.
+    is_spaced = _SPACED_PASSWORD.match(login) and (phrase["quote"] or _HOST_AND_PORT.match(host))
+    return (
+        phrase[0]
+        if not login or (_HOST_BEFORE_SLASH.match(login) and not is_spaced)
+        else f"{phrase['start']}***@{host}"
+    )
 
 
 def _redact_word(word: re.Match[str]) -> str:

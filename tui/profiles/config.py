@@ -105,11 +105,16 @@ def read_config(path: Path | None = None) -> Config:
 
 
 def _may_exist(file: Path) -> bool:
-    """Return False only if the file is certainly missing. For other errors, reading the file reports the cause."""
+    """Return False only if the file is certainly missing. Raises ConfigError if its directory is closed."""
     try:
         file.stat()
     except FileNotFoundError:
         return False
+    except PermissionError:
+        raise ConfigError(
+            f"{file} cannot be read: permission denied for its directory. If HOME belongs to another user, set "
+            "XDG_CONFIG_HOME to a directory of your own"
+        ) from None
     except OSError:
         return True
     return True

@@ -383,3 +383,13 @@ def test_user_key_binding_overrides_a_default_binding_added_in_a_later_release(f
     keymap = read(file, "[keys]\nhistory = 'H'").keymap
     assert keymap == {"history": "H", "abort-transaction": ""}
     assert how_to_run(BY_NAME["abort-transaction"], keymap) == ":abort-transaction"
+
+
+def test_home_of_another_user_names_the_variable_that_avoids_it(monkeypatch: pytest.MonkeyPatch) -> None:
+    def deny(*_, **__):
+        raise PermissionError
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Path, "stat", deny)
+        with pytest.raises(ConfigError, match="XDG_CONFIG_HOME"):
+            read_config()

@@ -12,8 +12,9 @@ from ktui.adapters.authentication.security import PLAINTEXT, Security, SecurityP
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectStep
+from ktui.adapters.common.errors import ConfigError, ConnectStep
 from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, ConnectionCheck, check_connection
 from ktui.tui.cli.cluster import doctor
 from ktui.tui.cli.cluster.doctor_text import finding_lines, guard_lines
@@ -297,3 +298,16 @@ def test_login_with_a_space_is_redacted_in_an_unquoted_url(login: str) -> None:
 )
 def test_url_without_a_login_is_kept_if_an_at_sign_follows_it(text: str) -> None:
     assert redact_config(text) == text
+
+
+@pytest.mark.parametrize(
+    "line", ['url = "https://ann:12/hunter 2@registry"', "# https://ann:12/hunter 2@registry:8081"]
+)
+def test_password_that_looks_like_a_port_and_a_path_is_redacted(line: str) -> None:
+    assert "hunter" not in redact_config(line)
+
+
+def test_password_with_a_slash_gets_advice_without_being_quoted() -> None:
+    with pytest.raises(ConfigError, match="%2F") as raised:
+        parse_web_address("http://ann:hunter/2@127.0.0.1:1", "invalid URL")
+    assert "hunter" not in str(raised.value)
