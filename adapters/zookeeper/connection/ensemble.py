@@ -54,8 +54,13 @@ def parse_ensemble(text: str, what: str) -> Ensemble:
 
 def _with_default_port(address: str) -> str:
     """Return the address with ZooKeeper's default port appended if it has no port."""
-    after_brackets = address.rpartition("]")[2]
-    return address if ":" in after_brackets else f"{address}:{DEFAULT_PORT}"
+    if (
+        address.count(":") > 2 and "[" not in address
+    ):  # ZooKeeper splits a bare IPv6 address at its last colon.
+        host, _, port = address.rpartition(":")
+        address = address if host.endswith(":") else f"[{host}]:{port}"
+    address = address.removesuffix(":")
+    return address if ":" in address.rpartition("]")[2] else f"{address}:{DEFAULT_PORT}"
 
 
 def _parse_chroot(chroot: str, label: str) -> str:

@@ -15,6 +15,8 @@ ZK1 = Address("zk1", 2181)
         ("zk1:2181", Ensemble((Address("zk1", 2181),))),
         ("zk1:2181,zk2:2182/kafka", Ensemble((Address("zk1", 2181), Address("zk2", 2182)), "/kafka")),
         ("zk1,[::1]:2199,[::2]/a/b/", Ensemble((ZK1, Address("::1", 2199), Address("::2", 2181)), "/a/b")),
+        ("zk1:2181/kafka,zk2:2181/kafka", Ensemble((ZK1,), "/kafka,zk2:2181/kafka")),
+        ("zk1:, ::1:2199,", Ensemble((ZK1, Address("::1", 2199)))),
         ("zk1:2181/", Ensemble((Address("zk1", 2181),))),
     ],
 )
