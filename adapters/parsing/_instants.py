@@ -49,6 +49,11 @@ def parse_instant(text: str, zone: tzinfo | None) -> int | None:
     return whole + int(fraction[:9].ljust(9, "0")) if fraction else whole
 
 
+def is_impossible_time(text: str) -> bool:
+    """Return whether the text has the form of an ISO date or time that does not exist, such as February 30."""
+    return _ISO_TIME.fullmatch(text) is not None and parse_instant(text, UTC) is None
+
+
 def names_zone(text: str) -> bool:
     """Return whether the text is an ISO time with a zone or a UTC offset."""
     match = _ISO_TIME.fullmatch(text)

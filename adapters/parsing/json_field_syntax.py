@@ -12,6 +12,7 @@ import json
 import re
 from typing import Final
 
+from ktui.adapters.parsing._instants import is_impossible_time
 from ktui.adapters.parsing.json_fields import FieldPath, Literal, PathStep, RecursiveStep, WildcardStep
 
 NAME: Final = r"[\w@$-]+"
@@ -83,6 +84,8 @@ def parse_bare_literal(word: str, *, is_ordered: bool) -> Literal:
         raise ValueError("write numbers without digit separators, such as 1000 or 0.5")
     if not word or _RESERVED_CHARACTERS.search(word) or (is_ordered and not _DATE_PREFIX.match(word)):
         raise ValueError(_EXPECTED)
+    if is_ordered and is_impossible_time(word):
+        raise ValueError(f"no such date or time: {word}")
     return word
 
 
