@@ -34,8 +34,8 @@ SHARDS: Final = {
     ),
     # Slow brokers and their causes, with three kinds of metrics endpoint.
     "latency": integration("slow_broker*"),
-    # Existing client and broker files; the bundle in a minimal Debian.
-    "hosts": integration("bundle existing_files"),
+    # Existing client and broker files; the bundle in a minimal Debian; every command on a narrow terminal.
+    "hosts": integration("bundle existing_files narrow_terminal"),
     # The console, `watch` and commands at 300 ms and 2 Mbit/s, with slow logins and a dropped link.
     "remote": integration("remote"),
     # Expiring and rotated keytabs, tickets, OAuth tokens and certificates.

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from ktui.tui.cli._fitting.layout import GAP, Column
 from ktui.tui.cli._fitting.prose import printed_width
-from ktui.tui.cli._fitting.table import fitted_lines
+from ktui.tui.cli._fitting.table import fitted_lines, fitted_row
 from ktui.tui.cli._fitting.width import output_width
 from ktui.tui.cli.colour import colourise
 from ktui.widgets.tables.rows import Row
@@ -69,6 +69,8 @@ def screen_table_lines(columns: Sequence[ColumnSpec], rows: Sequence[Row]) -> It
 
 def row_line(cells: Sequence[str], widths: Sequence[int]) -> str:
     """Format one row with fixed column widths, for output whose other rows are not known yet."""
+    if (width := output_width()) is not None:
+        return "\n".join(fitted_row(cells, widths, width))
     return _join_cells(cells, cells, widths, ()).rstrip()
 
 

@@ -16,7 +16,8 @@ _SHORT_TITLES: Final = {"PARTITION": "PART", "PARTITIONS": "PARTS", "COORDINATOR
 _LONG_TEXT: Final = 20
 """The width from which a column holds names or sentences, and not states or numbers."""
 _MIN_SUBJECT_WIDTH: Final = 28
-_MIN_SHARED_WIDTH: Final = 9
+_MIN_TEXT_WIDTH: Final = 14
+_MANY_ROWS: Final = 5
 
 
 @dataclass(eq=False)
@@ -31,6 +32,8 @@ class Column:
     width: int = field(init=False)
 
     def __post_init__(self) -> None:
+        self.name = self.title
+        """The title before it was abbreviated."""
         self._widths = sorted(map(printed_width, self.cells)) or [0]
         self.width = self.full_width
 
@@ -60,14 +63,15 @@ class Layout:
         """The columns whose cells get a line of their own below the row."""
         self._omit_empty_columns()
         for step in (
-            self._show_repeats_once,
             self._shorten_titles,
+            self._show_repeats_once,
             self._move_long_text,
             self._move_last_columns,
         ):
             if self._excess > 0:
                 step()
         self.below.sort(key=columns.index)
+        self.shared.sort(key=columns.index)
         for column in sorted(self.grid, key=lambda each: each.full_width - each.width):
             column.width = min(column.full_width, column.width - min(0, self._excess))
 
@@ -89,10 +93,15 @@ class Layout:
             cells = column.cells
             if self._excess <= 0 or len(self.grid) == 1 or len(cells) < 2 or not column.title:
                 continue
-            if len(set(cells)) == 1 and printed_width(cells[0]) >= _MIN_SHARED_WIDTH:
+            if len(set(cells)) == 1 and self._is_worth_a_caption(column):
                 self._move(column, self.shared)
             elif self._is_name(column) and 2 * sum(1 for _ in groupby(cells)) <= len(cells):
                 self.heading = self.grid.pop(0)
+
+    def _is_worth_a_caption(self, column: Column) -> bool:
+        """Return whether a constant column may leave the grid. The last one usually holds the state, and stays."""
+        is_minor = len(column.cells) >= _MANY_ROWS and column is not self.grid[-1] and not column.is_essential
+        return is_minor or printed_width(column.cells[0]) >= _LONG_TEXT
 
     def _is_name(self, column: Column) -> bool:
         return column is self._columns[0] and column.full_width >= _LONG_TEXT
@@ -106,9 +115,13 @@ class Layout:
         """Let unusually long cells overflow, and then move whole columns, starting from the right."""
         texts = [column for column in self.grid if column.width >= _LONG_TEXT and not column.is_right]
         for column in texts:
-            column.width = column.usual_width
+            column.width = max(_MIN_TEXT_WIDTH, column.usual_width)
         for column in reversed(texts[1:]):
-            if self._excess > 0 and column.width >= _LONG_TEXT:
+            if self._excess <= 0 or column.width < _LONG_TEXT:
+                continue
+            if column is self._columns[-1] and column.width - self._excess >= _MIN_SUBJECT_WIDTH:
+                column.width -= self._excess  # Nothing follows it, so it can wrap in place.
+            else:
                 self._move(column, self.below)
         if not texts or self._excess <= 0:
             return

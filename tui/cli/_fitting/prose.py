@@ -23,8 +23,8 @@ _PROGRAM: Final = (
 )
 _COMMAND: Final = rf"(?:\$ )?\b(?:{_PROGRAM})(?:{_QUOTED}|(?![.,;)] ).)*+"
 _WORD: Final = re.compile(rf"( *+)((?:{_COMMAND}|{_QUOTED}|(?<![\w-])--[a-z-]++ (?! )|[^ ])++)")
-_LABEL: Final = re.compile(r"ktui: |.{1,12}? {2,}(?<!.{17})(?=\S)")
-"""The start of a line below which its continuation lines stay blank."""
+_LABEL: Final = re.compile(r"ktui: |.{1,12}? {2,}(?<!.{17})(?=\S)(?!(?:.*?\S  ){3})")
+"""The start of a line below which its continuation lines stay blank. The first of many fields is no label."""
 _FIELD_GAP: Final = "  "
 
 

@@ -22,7 +22,7 @@ def fitted_lines(columns: Sequence[Column], width: int, indent: str, *, is_colou
     layout = Layout(columns, width - len(indent))
     if layout.shared:
         caption = GAP.join(f"{_label(column)} {column.cells[0]}" for column in layout.shared)
-        yield from wrap(indent + caption, width)
+        yield from wrap(f"{indent}All rows:{GAP}{caption}", width)
     for line in _row_lines(layout.grid, [column.title for column in layout.grid], width, indent):
         yield colourise(line, Tone.TITLE, is_coloured=is_coloured)
     heading = None
@@ -39,9 +39,16 @@ def fitted_lines(columns: Sequence[Column], width: int, indent: str, *, is_colou
         yield from wrap(f"{indent}Unknown: {', '.join(map(_label, layout.unknown))}", width)
 
 
+def fitted_row(cells: Sequence[str], widths: Sequence[int], width: int) -> list[str]:
+    """Return the lines of a row whose other rows are not known yet. Only the first column shrinks."""
+    grid = [Column(" " * each, ()) for each in widths]
+    grid[0].width = min(widths[0], max(0, width - sum(each + len(GAP) for each in widths[1:])))
+    return _row_lines(grid, cells, width, "")
+
+
 def _label(column: Column) -> str:
     return " ".join(
-        word.lower() if word.isupper() and word not in _ACRONYMS else word for word in column.title.split()
+        word.lower() if word.isupper() and word not in _ACRONYMS else word for word in column.name.split()
     )
 
 

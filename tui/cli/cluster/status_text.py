@@ -28,12 +28,16 @@ from ktui.adapters.cluster.problems.node_states import (
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem
+from ktui.tui.cli._fitting.width import output_width
+from ktui.tui.cli.cluster._partition_table import partition_table
 from ktui.tui.cli.cluster.status_json import (
     ClassifiedPartition,
     count_unhealthy_partitions,
     partition_counts,
     unhealthy_partitions,
 )
+from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.labels import CORDONED_LABEL
 from ktui.tui.text.migration import describe_broker_modes, dual_write_status
 from ktui.tui.text.sanitise import safe
@@ -135,11 +139,42 @@ def _broker_lines(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Ite
     else:
         unreachable = ", none reachable at its advertised address" if snapshot.listener_fault else ""
         yield f"Brokers     {up} of {len(snapshot.brokers)} up{unreachable}"
+    yield from (_labelled_brokers if output_width() is None else _broker_table)(snapshot, problems)
+
+
+def _broker_table(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Iterator[str]:
+    titles = ("ID", "ADDRESS", "STATE", "LEADERS", "REPLICAS", "IN SYNC", "RACK", "VERSION")
+    rows = [
+        (
+            str(broker.id),
+            _format_address(broker),
+            _broker_state_text(broker, snapshot, problems),
+            *_broker_counts(broker, snapshot),
+            safe(broker.rack or ""),
+            str(broker.release or ""),
+        )
+        for broker in snapshot.brokers
+    ]
+    if rows:
+        yield from table_lines(titles, rows, right=("ID", *titles[3:6]), indent="  ")
+
+
+def _broker_counts(broker: Broker, snapshot: ClusterSnapshot) -> tuple[str, str, str]:
+    """Return a broker's numbers of leaders, replicas and in-sync replicas."""
+    share = snapshot.shares.get(broker.id, BrokerShare())
+    if not snapshot.knows_topics:
+        return "?", "?", "?"
+    leaders = "?" if may_lead_unseen(snapshot, broker.id) else str(share.leaders)
+    return (
+        (leaders, str(share.replicas), str(share.in_sync)) if snapshot.knows_replicas else (leaders, "?", "?")
+    )
+
+
+def _labelled_brokers(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Iterator[str]:
+    """Yield the lines for a pipe, each of which makes sense on its own."""
     width = max((len(_format_address(broker)) for broker in snapshot.brokers), default=0)
     for broker in snapshot.brokers:
-        share = snapshot.shares.get(broker.id, BrokerShare())
-        replicas, in_sync = (share.replicas, share.in_sync) if snapshot.knows_replicas else ("?", "?")
-        leaders = "?" if may_lead_unseen(snapshot, broker.id) else share.leaders
+        leaders, replicas, in_sync = _broker_counts(broker, snapshot)
         numbers = (
             f"leaders {leaders:>6}  replicas {replicas:>6}  in sync {in_sync:>6}"
             if snapshot.knows_topics
@@ -185,7 +220,10 @@ def _unhealthy_partition_lines(snapshot: ClusterSnapshot, limit: int | None) -> 
     heading = f"Problems    {counted(total, 'partition')}"
     yield heading + (f", showing the worst {len(shown):,}" if len(shown) < total else "")
     stalls = lasting_stalls(snapshot)
-    yield from (_format_partition(problem, stalls) for problem in shown)
+    if output_width() is None:
+        yield from (_format_partition(problem, stalls) for problem in shown)
+    else:
+        yield from partition_table(shown, stalls, is_coloured=supports_colour())
 
 
 def _format_partition(problem: ClassifiedPartition, stalls: Stalls | None) -> str:

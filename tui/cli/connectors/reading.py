@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -25,13 +25,13 @@ from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.options import has_address
-from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.printing import print_json, print_lines, print_text
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors import lines as connector_lines
 from ktui.tui.views.connectors.order import connector_severity_key
-from ktui.widgets.text.cells import Line, plain
+from ktui.widgets.text.cells import plain
 
 Lags = Mapping[str, GroupDetail]
 _CSV_COLUMNS: Final = (
@@ -74,12 +74,11 @@ async def describe_connector(target: ConnectionConfig, name: str, *, as_json: bo
     if as_json:
         print_json({"connectors": [connector_description(connector, lags)]})
         return ExitCode.DONE
-    lines: Iterable[Line] = (
-        *connector_lines.detail_lines(connector, lambda at: iso_timestamp(at) or ""),
-        *connector_lines.config_lines(connector),
-        *connector_lines.trace_lines(connector),
+    details = connector_lines.detail_lines(connector, lambda at: iso_timestamp(at) or "")
+    print_text([safe(connector.name), *map(plain, details)])
+    print_lines(
+        map(plain, (*connector_lines.config_lines(connector), *connector_lines.trace_lines(connector)))
     )
-    print_lines([safe(connector.name), *(plain(line) for line in lines)])
     return ExitCode.DONE
 
 

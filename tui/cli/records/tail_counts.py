@@ -9,6 +9,8 @@ from collections.abc import Iterator, Sequence
 from ktui.adapters.records.query_spec import Absence, GroupCount, RecordCounts, RecordField
 from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.adapters.records.tail_start import Since
+from ktui.tui.cli._fitting.width import output_width
+from ktui.tui.cli.text_table import table_lines
 from ktui.tui.exports.csv_table import csv_lines
 from ktui.tui.exports.record_fields import field_title, group_cells, group_labels, value_json
 from ktui.tui.text.sanitise import safe
@@ -41,6 +43,10 @@ def _table_lines(counts: RecordCounts, fields: Sequence[RecordField]) -> Iterato
             labels = list(map(safe, group_labels(group, counts)))
             yield labels, f"{group.records:,}", f"{group.records / counts.total:.1%}"
 
+    if output_width() is not None:
+        titles, *cells = ((*labels, records, share) for labels, records, share in rows())
+        yield from (f"{line}\n" for line in table_lines(titles, cells, right=titles[-2:], essential=titles))
+        return
     widths, digits = [0] * len(fields), max(len("RECORDS"), len(f"{counts.total:,}"))
     for labels, _, _ in rows():
         widths = [

@@ -23,6 +23,7 @@ from ktui.aliases import method_aliases
 from ktui.tui.lists.search_messages import SINCE_WIDTH, describe_search_scope, format_time_delta
 from ktui.tui.text.labels import ABSENT, EMPTY
 from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.fitting import cut, text_width
 
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.decoder import Decoder
@@ -59,7 +60,7 @@ def record_line(
 ) -> str:
     """Format a record as `time  p4  182711  key  {headers}  value`, cut to `width` unless that is None.
 
-    The key is shown in `key_form` if it is valid in that format.
+    The key is shown in `key_form` if it is valid in that format. Headers are cut before the value.
     """
     limit = None if width is None else _MAX_DISPLAY_CHARS
     key = _format_part(record, RecordPart.KEY, limit, decoder, key_form)
@@ -68,14 +69,12 @@ def record_line(
     if between is not None:
         parts[1:1] = between.cells_for(record)
     if headers := record.headers if decoder is None else decoder.masked_headers(record):
-        parts.append(
-            "{" + ", ".join(_format_header(name, value, limit, decoder) for name, value in headers) + "}"
-        )
-    parts.append(value)
-    line = "  ".join(parts)
-    if width is not None and len(line) > width:
-        line = line[: max(1, width - 1)] + "…"
-    return line + "\n"
+        text = "{" + ", ".join(_format_header(name, value, limit, decoder) for name, value in headers) + "}"
+        if width is not None and (excess := text_width("  ".join([*parts, text, value])) - width) > 0:
+            text = cut(text[:-1], max(len("{…"), text_width(text) - excess - 1)) + "}"
+        parts.append(text)
+    line = "  ".join([*parts, value])
+    return f"{line if width is None else cut(line, width)}\n"
 
 
 def tail_summary(view: TailSnapshot, stopped: StopReason) -> str:

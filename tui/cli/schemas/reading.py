@@ -23,6 +23,8 @@ from ktui.adapters.schemas.subjects import (
     format_ranges,
     subject_topic,
 )
+from ktui.tui.cli._fitting.layout import GAP
+from ktui.tui.cli._fitting.width import output_width
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
@@ -114,14 +116,20 @@ async def _print_rows(
 ) -> None:
     """Print the table of subjects, one row as each arrives. A closed pipe ends the output early."""
     titles = ("SUBJECT", "TYPE", "VERSIONS", "COMPATIBILITY", "TOPIC")
-    widths = [max(map(text_width, ("SUBJECT", *map(safe, names)))), 8, 8, 19, 0]
+    longest = max(map(text_width, ("SUBJECT", *map(safe, names))))
+    widths = [longest, 8, 8, 19, longest]
+    if (width := output_width()) is not None and sum(widths) + len(GAP) * (len(widths) - 1) > width:
+        widths.pop()  # The subject repeats the topic's name.
     output = AsyncStdout()
-    await output.write((colourise(row_line(titles, widths), Tone.TITLE, is_coloured=supports_colour()),))
+    await output.write(
+        (colourise(row_line(titles[: len(widths)], widths), Tone.TITLE, is_coloured=supports_colour()),)
+    )
     async for name, subject in subjects:
         details = ("?",) * 3
         if subject is not None:
             details = (subject.newest.kind, format_ranges(subject.versions), subject.rule or "?")
-        await output.write((row_line((safe(name), *map(safe, details), subject_topic(name) or ""), widths),))
+        cells = (safe(name), *map(safe, details), subject_topic(name) or "")
+        await output.write((row_line(cells[: len(widths)], widths),))
 
 
 async def show(registry: SubjectRegistry, subject: str, number: int | None, *, as_json: bool) -> int:

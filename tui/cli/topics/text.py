@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from ktui.adapters.client.requests.topic_settings import settings_from_configs
 from ktui.adapters.cluster._partition_states import described_partitions
@@ -14,6 +14,7 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.rates.keys import BytesRate, MeasuredRate
 from ktui.tui.cells.byte_rates import bytes_cell
+from ktui.tui.cli.cluster._partition_table import format_broker_ids, format_leader, partition_table
 from ktui.tui.cli.cluster.status_json import ClassifiedPartition
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text._partition_states import partition_state_text, topic_state_text
@@ -24,7 +25,6 @@ from ktui.widgets.text.cells import TextRun, Tone, plain
 
 _LIST_TITLES = ("TOPIC", "PARTITIONS", "RF", "MIN ISR", "SIZE", "HEALTH")
 _RATE_TITLES = ("MSG/S", "BYTES/S")
-_PROBLEM_TITLES = ("TOPIC", "PARTITION", "LEADER", "REPLICAS", "ISR", "MIN ISR", "STATE")
 _PARTITION_TITLES = (
     "PARTITION", "LEADER", "EPOCH", "REPLICAS", "ISR", "OFFLINE", "ELIGIBLE", "EARLIEST", "LATEST", "STATE",
 )  # fmt: skip
@@ -73,24 +73,7 @@ def problem_lines(
     problems: Sequence[ClassifiedPartition], stalls: Stalls | None = None, *, is_coloured: bool
 ) -> Iterator[str]:
     """Yield a table with one row per unhealthy partition."""
-    states = [partition_state_text(topic, row, stalls) for topic, row, _ in problems]
-    rows = [
-        (
-            safe(topic.name),
-            str(row.index),
-            _format_leader(row),
-            _format_broker_ids(row.replicas),
-            _format_broker_ids(row.isr),
-            number(topic.settings.min_isr),
-            state.text,
-        )
-        for (topic, row, _), state in zip(problems, states, strict=True)
-    ]
-    tones = [state.tone for state in states]
-    right = ("PARTITION", "LEADER", "MIN ISR")
-    yield from table_lines(
-        _PROBLEM_TITLES, rows, right=right, tones=tones, is_coloured=is_coloured, essential=("ISR",)
-    )
+    return partition_table(problems, stalls, is_coloured=is_coloured)
 
 
 def describe_lines(
@@ -129,12 +112,12 @@ def _partition_row(row: Partition, details: TopicDetails, state: str) -> tuple[s
     eligible = None if details.eligible_leaders is None else details.eligible_leaders.get(row.index)
     return (
         str(row.index),
-        _format_leader(row),
+        format_leader(row),
         number(row.leader_epoch if row.leader_epoch >= 0 else None),
-        _format_broker_ids(row.replicas),
-        _format_broker_ids(row.isr),
-        UNKNOWN if row.offline is None else _format_broker_ids(row.offline),
-        UNKNOWN if eligible is None else _format_broker_ids(eligible),
+        format_broker_ids(row.replicas),
+        format_broker_ids(row.isr),
+        UNKNOWN if row.offline is None else format_broker_ids(row.offline),
+        UNKNOWN if eligible is None else format_broker_ids(eligible),
         number(details.earliest.get(row.index)),
         number(details.latest.get(row.index)),
         state,
@@ -158,13 +141,3 @@ def _health_label(topic: Topic, snapshot: ClusterSnapshot, stalls: Stalls | None
         if topic.is_deleting
         else topic_state_text(topic, stalls)
     )
-
-
-def _format_leader(row: Partition) -> str:
-    """Format a partition's leader ID, or show "none" if it is offline and unknown if it is not loaded."""
-    return str(row.leader) if row.leader >= 0 else "none" if row.is_loaded else UNKNOWN
-
-
-def _format_broker_ids(brokers: Iterable[int]) -> str:
-    """Join broker IDs with commas, or return "-" if there are none."""
-    return ",".join(map(str, brokers)) or "-"

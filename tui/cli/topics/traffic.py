@@ -23,7 +23,7 @@ from ktui.adapters.rates.past.model import Doubt, PastTraffic, TrafficSeries, Tr
 from ktui.past_rate import PastEstimate
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_note
-from ktui.tui.cli.printing import print_json, print_lines, print_text
+from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.text.formats import rate
 from ktui.tui.text.past_traffic import traffic_notes
@@ -84,7 +84,7 @@ async def show_traffic(
         _print_csv(documents)
     else:
         for name, series in topics.items():
-            print_lines(_text_lines(name, series, step_ms))
+            print_text(_text_lines(name, series, step_ms))
         print_text(("Counts are offsets by record timestamp, and include transaction markers.",))
     is_unread = all(
         step.messages is None and step.doubts & Doubt.UNREAD for one in topics.values() for step in one.steps

@@ -1,0 +1,106 @@
+from __future__ import annotations
+
+import random
+import shlex
+import sys
+
+import click
+import pytest
+
+from ktui.adapters.records.record import Record, TimestampType
+from ktui.tui.cli._fitting.layout import Column
+from ktui.tui.cli._fitting.prose import printed_width, wrap
+from ktui.tui.cli._fitting.table import fitted_lines
+from ktui.tui.cli.examples import EXAMPLES
+from ktui.tui.cli.records.tail_text import record_line
+from tests.support.production.catalogue import ORDERS, TOPICS
+from tests.support.programs.terminal import Terminal
+
+NAMES = [topic.name for topic in TOPICS]
+VALUES = {
+    "NAME": [*NAMES, "注文 サービス", "a  b"],
+    "TOPIC": NAMES[:2],
+    "COUNT": ["0", "1,204", "9,223,372,036,854", "?"],
+    "STATE": ["ok", click.style("under-replicated", fg="red"), "-"],
+    "REASON": ["", *(f"the leader of {name} has not responded for some time" for name in NAMES)],
+}
+
+
+def table(width, **cells):
+    columns = [Column(title, each, title.startswith("COUNT")) for title, each in cells.items()]
+    return [*fitted_lines(columns, width, "", is_coloured=False)]
+
+
+@pytest.mark.parametrize("width", [40, 80, 120])
+def test_any_table_fits_and_loses_no_value(width):
+    generator = random.Random(width)
+    for _ in range(150):
+        kinds, rows = generator.choices([*VALUES], k=generator.randint(1, 9)), generator.randint(0, 8)
+        cells = {
+            f"{kind}{at}": sorted(generator.choices(VALUES[kind], k=rows)) for at, kind in enumerate(kinds)
+        }
+        lines = table(width, **cells)
+        assert all(printed_width(line) <= width or line in NAMES for line in lines)
+        text = " ".join(map(str.strip, lines))
+        assert all(cell in text for column in cells.values() for cell in column if cell not in "-?")
+
+
+def test_empty_column_is_omitted_and_an_unknown_one_is_named():
+    assert table(80, ID="12", OFFLINE="--", SIZE="??", LAG="?0") == [
+        "ID  LAG",
+        "1   ?",
+        "2   0",
+        "Unknown: size",
+    ]
+
+
+def test_repeated_name_appears_once_above_its_own_rows():
+    topics = [ORDERS.name] * 2 + [NAMES[0]] * 2
+    lines = table(40, TOPIC=topics, COUNT="0123")
+    assert [line.strip() for line in lines] == ["COUNT", ORDERS.name, "0", "1", NAMES[0], "2", "3"]
+
+
+def test_one_long_name_moves_only_its_own_row():
+    lines = table(80, TOPIC=[*"abcd", max(NAMES, key=len)], COUNT="12345")
+    assert [len(line.split()) for line in lines] == [2, 2, 2, 2, 2, 1, 1]
+
+
+@pytest.mark.parametrize(
+    "form", ["To see why, run {}. Then try it again.", "Check the result (see `{}`) first"]
+)
+def test_no_documented_command_is_broken_across_lines(form):
+    for command in (line for lines in EXAMPLES.values() for line in lines if line.startswith("ktui ")):
+        lines = [*wrap(form.format(command), 40)]
+        assert any(command in line for line in lines)
+        assert " ".join(map(str.strip, lines)) == form.format(command)
+
+
+def test_tail_cuts_headers_before_the_value():
+    value = '{"order_id":1007,"total":12}'
+    record = Record(
+        "orders",
+        0,
+        1,
+        0,
+        next(iter(TimestampType)),
+        key=b"c1",
+        value=value.encode(),
+        headers=(("traceparent", b"0" * 55),),
+    )
+    line = record_line(record, 80).rstrip()
+    assert (len(line), line.endswith(f"…}}  {value}")) == (80, True)
+    assert "0" * 55 in record_line(record, None)
+
+
+@pytest.mark.parametrize(("pipe", "columns", "is_fitted"), [("", 60, True), ("| cat", 60, False)])
+def test_only_text_for_a_terminal_is_fitted(pipe, columns, is_fitted):
+    script = (
+        "from ktui.tui.cli.printing import *; from ktui.tui.cli.text_table import *;"
+        "print_json({'a': [1] * 40}); print_text(['word ' * 20, *table_lines(['ID', 'EMPTY'], [['1', '-']])])"
+    )
+    command = ["/bin/sh", "-c", f"{shlex.join([sys.executable, '-c', script])} {pipe}"]
+    with Terminal(command, columns=columns, keeps_bytes=True) as terminal:
+        assert terminal.wait_exit() == 0
+    document, text, *_, titles, _ = terminal.raw.decode().splitlines()
+    assert document.endswith("]}")
+    assert (len(text) <= columns, titles == "ID") == (is_fitted, is_fitted)
