@@ -10,7 +10,7 @@ from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, GroupListing
-from ktui.tui.cells.group_cells import group_type_label
+from ktui.tui.cells.group_cells import group_type_label, state_cell
 from ktui.tui.cli._fitting.width import output_width
 from ktui.tui.cli.groups._terminal_text import terminal_tables
 from ktui.tui.cli.groups.list_text import resolve_placeholder
@@ -34,7 +34,7 @@ def describe_lines(
 ) -> Iterator[str]:
     """Yield a group's summary, partition table and member table. `settings` holds the configs of its topics."""
     retention = TopicRetention(lambda topic: settings.get(topic, UNKNOWN_SETTINGS))
-    facts = rows.summary_lines(group, detail, retention)
+    facts = rows.summary_lines(group, detail, retention, format_state=state_cell)
     first, *others = ("".join(resolve_placeholder(run.text) for run in line) for line in facts)
     yield f"{safe(quote_if_padded(group.name))}  {group_type_label(group)}  {first}"
     if detail is not None and output_width() is not None:

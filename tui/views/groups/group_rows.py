@@ -74,6 +74,7 @@ def summary_lines(
     *,
     is_stale: bool = False,
     offline: Offline = NONE_OFFLINE,
+    format_state: Callable[[str | None], TextRun] = console_state_cell,
 ) -> tuple[Line, ...]:
     """Return two lines with a group's state and lag, followed by its topology, warnings and any missing data."""
     description = None if detail is None else detail.seen
@@ -82,7 +83,7 @@ def summary_lines(
         if description is not None and description.assignor
         else ""
     )
-    state = console_state_cell(group_state(group, detail))
+    state = format_state(group_state(group, detail))
     count = UNKNOWN if description is None else counted(len(description.members), "member")
     members = "" if state.text == NO_MEMBERS else f"   {count}"
     lines: list[Line] = [
