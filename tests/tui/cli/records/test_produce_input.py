@@ -29,13 +29,13 @@ PLAIN, KEYED, VALUE = TextLineParser(), TextLineParser(separator=b":", null=b"nu
 @pytest.mark.parametrize("size", [1, 2, 5, 7, 4096])
 def test_editor_edits_typed_text_and_keeps_pasted_text_wherever_reads_end(size: int) -> None:
     text = random_text(Random(size), 500).encode()
-    data = b"gone\x15one two \x17\xc3\xa9\x7f\x16\x03\xff\r\x1b[200~%b\r\x1b[201~\x1b[A\x04\x04\x03" % text
+    data = b"gone\x15one two \x17\xc3\xa9\x7f\x16\x03\xff\r\x1b[200~%b\r\x1b[201~\x1b[Ax\x04\x04\x03" % text
     results: list[object] = []
     echoed: list[str] = []
     editor = LineEditor(KEYS, echo=echoed.append, deliver=results.append, interrupt=results.append)
     for start in range(0, len(data), size):
         editor.feed(data[start : start + size])
-    assert results == [b"one \x03\xff\n", text + b"\n", b"\x1b[A", b"", termios.VINTR]
+    assert results == [b"one \x03\xff\n", text + b"\n", b"x", b"", termios.VINTR]
     assert {each for each in "".join(echoed) if not each.isprintable()} == {"\b", "\n"}
 
 
