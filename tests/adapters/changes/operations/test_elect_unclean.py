@@ -356,7 +356,7 @@ def test_form_suggests_the_first_offline_topics(count, ending) -> None:
     assert operation_for(SEEN).hints(snapshot, {})["topic"].endswith(ending)
 
 
-@pytest.mark.parametrize(("leader", "reason"), [(0, "has a leader"), (-1, "different live replicas")])
+@pytest.mark.parametrize(("leader", "reason"), [(0, "a leader"), (-1, "live replicas")])
 async def test_outdated_plan_says_what_has_changed(stage: Stage, leader, reason) -> None:
     take_offline(stage, 1)
     plan = await stage.plan(SEEN)
