@@ -447,7 +447,7 @@ def test_console_can_back_up_a_topic_and_restore_it_after_deletion(real: Real, l
         ("Rate limit", f"\x15{real.state}/console.gz\x13"),
         ("6,000 records and 1 group", "\r"),
         (lambda lines: "1 group in" not in "".join(lines), f":delete {large}\r"),
-        ("to back up", "\x13"),
+        ("back up first", "\x13"),
         ("Directory", f"\x15{real.state}\x13"),
         ("would be lost", f"{large}\r"),
         (f"Deleted {large}", f":recreate {large}\r"),

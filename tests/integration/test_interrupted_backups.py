@@ -99,7 +99,7 @@ def test_topic_is_kept_if_the_backup_that_precedes_its_deletion_is_interrupted(
 ) -> None:
     steps = (
         (topic, f":delete {topic}\r"),
-        ("to back up", "\x13"),
+        ("back up first", "\x13"),
         ("Directory", f"\x15{real.state}\x13"),
         ("would be lost", f"{topic}\r"),
     )

@@ -6,6 +6,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from ktui.adapters.changes.groups.offsets_operation import OffsetsOperation
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.plan import ChangeStage
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
@@ -49,3 +50,8 @@ def test_only_a_plan_that_reads_the_snapshot_waits_for_all_metadata() -> None:
         OPERATIONS_BY_NAME[name].read_scope(EXAMPLES[name].change)
         for name in ("delete-group", "unregister-broker")
     ] == [CHANGE, LIVE]
+
+
+def test_operation_on_group_offsets_must_implement_every_step() -> None:
+    steps = {"topics", "keys", "send", "has_taken_effect", "success_message", "refusal_reason"}
+    assert steps <= OffsetsOperation.__abstractmethods__

@@ -158,3 +158,8 @@ def test_rebalance_duration_is_estimated_from_the_broker_that_transfers_the_most
 ) -> None:
     moves = [Move(("orders", index), before, after, 1_000) for index, (before, after) in enumerate(pairs)]
     assert estimate_seconds(moves, 100) == seconds
+
+
+async def test_empty_plan_calls_a_cluster_that_meets_the_goal_balanced(operator_of) -> None:
+    plan = await operator_of().plan(BalanceDisks(placement=PlacementPlan((), ())))
+    assert "are balanced" in plan.facts[0]
