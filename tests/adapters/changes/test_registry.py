@@ -86,3 +86,8 @@ def test_only_operations_that_implement_validation_offer_it() -> None:
         for each in OPERATIONS
         if each.supports_validation and type(each).validate is Operation.validate
     ]
+
+
+@pytest.mark.parametrize("name", ["create-topic", "add-partitions", "alter-configs", "delete-quota"])
+def test_dry_run_asks_the_controller_where_it_can_validate(name: str) -> None:
+    assert OPERATIONS_BY_NAME[name].supports_validation
