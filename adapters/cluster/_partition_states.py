@@ -11,10 +11,10 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import NamedTuple
 
-from ktui.adapters.cluster._misreported_brokers import absent_brokers
+from ktui.adapters.cluster._misreported_brokers import absent_brokers, brokers_without_listener
 from ktui.adapters.cluster.health import PartitionClass, PartitionHealth, _is_isr_short
 from ktui.adapters.cluster.model import REASSIGNMENTS, ClusterSnapshot
-from ktui.adapters.cluster.partitions import Column, Partition, column, partitions
+from ktui.adapters.cluster.partitions import NO_LEADER, Column, Partition, column, partitions
 from ktui.adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, _table_to_classify
@@ -72,11 +72,16 @@ def are_all_ok(snapshot: ClusterSnapshot) -> bool:
 def described_partitions(topic: Topic, snapshot: ClusterSnapshot) -> Iterator[Partition]:
     """Yield a topic's partitions, with the replicas on missing brokers offline even if no controller says so."""
     missing = absent_brokers(snapshot.brokers, snapshot.faults)
+    unlisted = brokers_without_listener(snapshot.faults)
+    misreported = unlisted | missing
     for row in partitions(topic.table):
-        if row.offline is None or missing.isdisjoint(row.replicas):
+        if row.offline is None or misreported.isdisjoint(row.replicas):
             yield row
         else:
             offline = missing.union(row.offline)
+            # KRaft reports a missing listener like a failed disk, whose replica stays in an ISR only as the last one.
+            if len(row.isr) > 1 or row.leader != NO_LEADER:
+                offline -= unlisted.intersection(row.isr)
             yield replace(row, offline=tuple(broker for broker in row.replicas if broker in offline))
 
 

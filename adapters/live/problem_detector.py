@@ -31,7 +31,7 @@ from ktui.adapters.cluster.problems.brokers import (
     check_silent_brokers,
     mark_if_starting,
 )
-from ktui.adapters.cluster.problems.controllers import check_controllers
+from ktui.adapters.cluster.problems.controllers import check_controllers, suspect_combined_nodes
 from ktui.adapters.cluster.problems.internal_topics import check_internal_topics
 from ktui.adapters.cluster.problems.node_states import _is_zookeeper_suspected
 from ktui.adapters.cluster.problems.notes import (
@@ -206,6 +206,7 @@ def _unresponsive_broker_labels(snapshot: ClusterSnapshot) -> Iterator[str]:
     are many.
     """
     unresponsive = {fault.broker for fault in snapshot.faults if fault.what == VERSIONS}
+    unresponsive.update(suspect_combined_nodes(snapshot))
     up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
     found = [f"broker {broker}" for broker in up if broker in unresponsive]
     yield from found if len(found) <= MAX_NAMED_BROKERS else (f"{len(found)} brokers",)

@@ -116,9 +116,8 @@ class MissingListenerPoller(Poller):
         if not is_zookeeper_broker(await self.state.any_broker().versions()):
             return await self._unlisted_isr_members(names, is_kraft=True)
         if active := await self._unlisted_isr_members(names, is_kraft=False):
-            await asyncio.sleep(
-                CONFIRM_S
-            )  # The controller updates the brokers and the partitions separately.
+            # The controller updates the brokers and the partitions separately.
+            await asyncio.sleep(CONFIRM_S)
             active &= await self._unlisted_isr_members(names, is_kraft=False)
         return active
 

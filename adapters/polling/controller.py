@@ -70,7 +70,7 @@ NO_LEADER: Final = "no quorum leader"
 NO_NODE_RESPONDING: Final = "no broker or controller is responding"
 _NO_CONTROLLER_RESPONDING: Final = "the KRaft controllers are down or unreachable"
 _CANNOT_AUTHENTICATE: Final = "ktui cannot authenticate"
-_HIDDEN_BY_MIGRATION: Final = "brokers do not report it during a migration; pass -z or --bootstrap-controller"
+_HIDDEN_BY_MIGRATION: Final = "brokers do not report it during a migration"
 QuorumTarget = int | Address
 """A node to send DescribeQuorum to: a broker ID or a controller's address."""
 
@@ -177,9 +177,11 @@ class ControllerPoller(Poller):
         if state._cluster_mode is Mode.MIGRATING:
             # With -z, the ZooKeeper source reports the same controller, along with its epoch.
             if claim is None or state.target.zookeeper is not None:
-                event = ControllerChanged(
-                    state.stamp(), None, _HIDDEN_BY_MIGRATION, kind=FailureKind.UNSUPPORTED
+                options = (
+                    "--bootstrap-controller" if state.target.zookeeper else "-z or --bootstrap-controller"
                 )
+                reason = f"{_HIDDEN_BY_MIGRATION}; pass {options}"
+                event = ControllerChanged(state.stamp(), None, reason, kind=FailureKind.UNSUPPORTED)
             else:
                 event = ControllerChanged(state.stamp(), Controller(claim.broker_id, None, "zookeeper"))
             self._emit_without_refresh(event)

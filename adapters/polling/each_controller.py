@@ -108,9 +108,8 @@ class EachControllerPoller(Poller):
         """Wait until the quorum is unhealthy, then query all controllers and report the results if they changed."""
         await self._is_needed.wait()
         if self.state.mode is Mode.ZOOKEEPER and not self.state.target.bootstrap_controllers:
-            self.is_troubled = (
-                False  # The last KRaft broker has been rolled back, so no leader will report again.
-            )
+            # The last KRaft broker has been rolled back, so no leader will report again.
+            self.is_troubled = False
         if not self.is_troubled:
             self._is_needed.clear()
         if None in self._voters.values() or not self._voters:

@@ -45,7 +45,7 @@ def test_broker_without_the_listener_is_named_and_stays_in_sync(
 
         status = json.loads(cluster.real.ktui_at(external, "status", "--json").stdout)
 
-        assert [(each["health"], each["in_sync"]) for each in status["brokers"]] == [
+        assert [(each["displayed_state"], each["in_sync"]) for each in status["brokers"]] == [
             ("up", 2),
             ("no-listener", 2),
         ]
@@ -53,6 +53,12 @@ def test_broker_without_the_listener_is_named_and_stays_in_sync(
         assert (problem["key"], problem["next"]) == ("broker-missing:2", "check advertised.listeners")
         assert (problem["severity"], status["brokers"][1]["leaders"]) == ("red", None)
         assert "EXTERNAL" in json.dumps(status["faults"])
+        described = json.loads(cluster.real.ktui_at(external, "topic", "describe", "orders", "--json").stdout)
+        assert not any(row["offline_replicas"] for row in described["topics"][0]["partitions"])
+        if ensemble := cluster.sandbox.zookeeper:
+            both = json.loads(cluster.real.ktui_at(external, "status", "--json", "-z", str(ensemble)).stdout)
+            wrong = [(each["severity"], each["next"]) for each in both["wrong"] if each["severity"] != "note"]
+            assert wrong == [("red", "check advertised.listeners")], both
         with Live(target(external)) as live:
 
             def wait_for_advice(*steps: SuggestedAction) -> None:

@@ -220,7 +220,9 @@ def check_missing_listeners(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         if fault.what == MISSING_LISTENER and fault.is_urgent and (broker := fault.broker) is not None:
             affected = _deficits_by_broker(count_deficits(snapshot.topics), frozenset({broker}))[broker]
             effect = summarize_deficits(affected)
-            blocks_clients = effect.offline or effect.refuse_writes or may_lead_unseen(snapshot, broker)
+            # ZooKeeper and the metadata log name the leaders that the brokers withhold.
+            leads = snapshot.shares.get(broker, EMPTY_SHARE).leaders or may_lead_unseen(snapshot, broker)
+            blocks_clients = effect.offline or effect.refuse_writes or leads
             yield Problem(
                 ProblemKind.BROKER_MISSING,
                 ProblemSubject(broker=broker),

@@ -20,10 +20,7 @@ from ktui.adapters.cluster.model import (
     Quorum,
     QuorumReplica,
 )
-from ktui.adapters.cluster.problems._quorum_replicas import (
-    controllers_to_add,
-    replacement_of,
-)
+from ktui.adapters.cluster.problems._quorum_replicas import controllers_to_add, replacement_of
 from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down_broker_keys
 from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
@@ -261,6 +258,18 @@ def _awaits_broker_check(snapshot: ClusterSnapshot, voter: QuorumReplica) -> boo
     if voter.log_end_offset is None and leader is not None and leader.since is not None:
         silent_s = snapshot.taken_at - leader.since
     return silent_s is not None and silent_s <= _BROKER_CHECK_S
+
+
+def suspect_combined_nodes(snapshot: ClusterSnapshot) -> Iterator[int]:
+    """Yield the brokers that still count as up, although their node has just dropped out of the quorum."""
+    quorum = snapshot.quorum
+    if quorum is None:
+        return
+    for voter in quorum.voters:
+        if voter.id != quorum.leader_id and _awaits_broker_check(snapshot, voter):
+            is_current = has_current_log(snapshot, voter)
+            if is_current is False or (is_current is None and _failed_probe(snapshot, voter)):
+                yield voter.id
 
 
 def _count_caught_up(snapshot: ClusterSnapshot, quorum: Quorum) -> int:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from types import SimpleNamespace
 from unittest.mock import AsyncMock, Mock
 
@@ -61,3 +62,22 @@ def test_migration_ends_even_if_zookeeper_was_lost_before_the_last_broker_moved(
     ])  # fmt: skip
 
     assert (snapshot.mode, snapshot.is_metadata_frozen) == (Mode.KRAFT, False)
+
+
+async def test_lost_zookeeper_hides_the_controller_without_advice_to_pass_it_again(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    (polled, _), reducer = state(Mode.ZOOKEEPER), SnapshotReducer()
+    polled.sink, polled._is_migration_enabled = reducer.apply, True
+    polled.target = replace(polled.target, zookeeper="127.0.0.1:1")
+    monkeypatch.setattr(controller.ControllerPoller, "_poll_metadata", AsyncMock())
+    reducer.apply([
+        ClusterIdentified(zookeeper_stamp(), "id", Mode.MIGRATING),
+        ControllerChanged(zookeeper_stamp(), Controller(3000, 7, "zookeeper")),
+        SourceState(zookeeper_stamp(), *NO_ZOOKEEPER, "shut down", blocks=True),
+    ])  # fmt: skip
+
+    await controller.ControllerPoller(polled).poll()
+
+    assert reducer.snapshot.controller is None
+    assert "pass --bootstrap-controller" in reducer.snapshot.controller_reason

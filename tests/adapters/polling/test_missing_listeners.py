@@ -10,6 +10,7 @@ import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster._misreported_brokers import count_possible_brokers
+from ktui.adapters.cluster._partition_states import described_partitions
 from ktui.adapters.cluster.events import BrokersChanged, QuorumObserved, TopicsReplaced, TopicState
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
@@ -17,6 +18,7 @@ from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from ktui.adapters.polling import _missing_listeners as module
+from ktui.tui.cli.cluster.status_json import status_document
 from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.views.problems.details import offers_unclean_election
@@ -104,3 +106,34 @@ async def test_withheld_leader_proves_a_missing_listener_even_for_the_only_isr_m
 
 def test_unlisted_observers_may_be_brokers_but_dedicated_controllers_are_not():
     assert count_possible_brokers(cluster(brokers=(broker(1),))) == 3
+
+
+async def test_replica_without_the_listener_is_not_offline_while_it_is_in_sync(monkeypatch):
+    snapshot = await checked(monkeypatch, Mode.KRAFT, (3, 1), (3,), leader=1)
+    states = [((3, 1), 1), ((3,), NOT_LOADED), ((1,), 1), ((3,), NO_LEADER)]
+    rows = [
+        replace(partition(index, (3, 1), isr, leader=leader), offline=(3,))
+        for index, (isr, leader) in enumerate(states)
+    ]
+
+    described = described_partitions(topic("orders", rows), snapshot)
+
+    assert [row.offline for row in described] == [(), (), (3,), (3,)]
+
+
+@pytest.mark.parametrize(("leader", "severity"), [(3, "red"), (1, "amber")])
+async def test_missing_listener_is_as_severe_if_another_source_names_the_leader(
+    monkeypatch, leader, severity
+):
+    faults = (await checked(monkeypatch, Mode.KRAFT, (3, 1), (3,))).faults
+    snapshot = cluster(topic("orders", [partition(0, (3, 1), (3, 1), leader=leader)]), faults=faults)
+
+    assert ProblemDetector().check(snapshot, now=NOW).by_key["broker-missing:3"].severity == severity
+
+
+async def test_json_health_of_an_unlisted_broker_is_still_its_state(monkeypatch):
+    snapshot = await checked(monkeypatch, Mode.KRAFT, (3, 1), (3,))
+
+    found = status_document(snapshot, limit=0)["brokers"][2]
+
+    assert (found["health"], found.get("displayed_state")) == ("missing", "no-listener")

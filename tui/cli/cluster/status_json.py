@@ -12,9 +12,9 @@ from ktui.adapters.cluster._misreported_brokers import may_lead_unseen
 from ktui.adapters.cluster._partition_states import partition_state, partition_totals
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
-from ktui.adapters.cluster.model import Broker, ClusterSnapshot, QuorumReplica, ReadFailure
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, QuorumReplica, ReadFailure
 from ktui.adapters.cluster.partitions import Partition, partition_at
-from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.problems.model import Problem
@@ -196,13 +196,21 @@ def _quorum_replica_document(replica: QuorumReplica) -> Json:
 def _broker_document(broker: Broker, snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Json:
     """Return the JSON representation of a broker, with its leader and replica counts."""
     share = snapshot.shares.get(broker.id, BrokerShare()) if snapshot.knows_topics else None
+    condition = broker_health(snapshot, broker, problems).condition
+    # Scripts match `missing` and `cut-off` in `health`, so a finer diagnosis must not replace them.
+    coarser = {
+        NodeCondition.STALE: NodeCondition.CUT_OFF,
+        NodeCondition.NO_LISTENER: NodeCondition.UNREACHABLE,
+    }
+    health = coarser.get(condition, condition) if broker.state is BrokerState.UP else broker.state
     return {
         "id": broker.id,
         "host": broker.host,
         "port": broker.port,
         "rack": broker.rack,
         "state": str(broker.state),
-        "health": str(broker_health(snapshot, broker, problems).condition),
+        "health": str(health),
+        "displayed_state": str(condition),
         "cordoned": is_broker_cordoned(snapshot, broker.id),
         "version": broker.release,
         "leaders": share.leaders if share and not may_lead_unseen(snapshot, broker.id) else None,

@@ -191,7 +191,8 @@ def _broker_state_text(broker: Broker, snapshot: ClusterSnapshot, problems: Sequ
     condition = broker_health(snapshot, broker, problems).condition
     if condition is NodeCondition.UP and is_broker_cordoned(snapshot, broker.id):
         return CORDONED_LABEL
-    return condition.replace("-", " ")
+    # Scripts split these lines into fields, so the other states keep their hyphens.
+    return "not responding" if condition is NodeCondition.NOT_RESPONDING else str(condition)
 
 
 def _partition_count_lines(snapshot: ClusterSnapshot) -> Iterator[str]:

@@ -123,9 +123,8 @@ async def _read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
     """Read the topics with the same evidence as `ktui status`. If all brokers respond, no further check is needed."""
     snapshot = require_topics(await cluster.snapshot())
     is_suspect = snapshot.is_metadata_frozen or any(fault.what == VERSIONS for fault in snapshot.faults)
-    is_suspect |= (
-        snapshot.reported_topics is not None
-    )  # An unlisted ISR member may only lack ktui's listener.
+    # An unlisted ISR member may only lack ktui's listener.
+    is_suspect |= snapshot.reported_topics is not None
     return await cluster.with_reachability(snapshot) if is_suspect else snapshot
 
 

@@ -7,10 +7,18 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.broker_registry import BrokerRegistry
-from ktui.adapters.cluster.model import _CUT_OFF, HUNG, BrokerState, ControllerProbe, ReadFailure
+from ktui.adapters.cluster.model import (
+    _CUT_OFF,
+    HUNG,
+    BrokerState,
+    Controller,
+    ControllerProbe,
+    QuorumReplica,
+    ReadFailure,
+)
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.live.problem_detector import ProblemDetector
-from ktui.adapters.problems.model import SuggestedAction
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.cli.cluster.status_json import status_document
@@ -161,3 +169,38 @@ def test_isolated_broker_has_the_same_state_in_every_output() -> None:
     assert "2 of 3 up" in "".join(status_lines(snapshot, limit=0, problems=problems))
     assert "2/3 brokers" in repr(header_segments(snapshot, HeaderContext("dev", problems=problems)))
     assert "1 isolated" in title(snapshot, problems)[-1].text
+
+
+@pytest.mark.parametrize(
+    ("elected_s", "responds", "is_unknown"), [(1, False, True), (7, True, True), (1, True, False)]
+)
+def test_election_after_a_combined_leader_hangs_is_no_all_clear(elected_s, responds, is_unknown) -> None:
+    snapshot = cluster(
+        with_isr("orders"),
+        voters=[QuorumReplica(3, None, None, None)],
+        controllers=(ControllerProbe(101, "a:1", True), ControllerProbe(3, "c:1", responds)),
+    )
+    snapshot = replace(
+        snapshot,
+        controller=replace(snapshot.controller, since=snapshot.taken_at - elected_s),
+        quorum=replace(snapshot.quorum, observers=()),
+    )
+
+    problems = ProblemDetector().check(snapshot, now=NOW)
+
+    assert (counted(problems), "broker 3" in problems.not_known) == ([], is_unknown)
+
+
+def test_json_health_stays_cut_off_if_the_controller_is_to_blame() -> None:
+    snapshot = cluster(faults=CUT_OFF, controller=Controller(1, 1, "metadata"))
+    isolated = Problem(ProblemKind.BROKER_ISOLATED, ProblemSubject(broker=1, peers=(2, 3)), Severity.RED)
+
+    found = status_document(snapshot, limit=0, problems=[isolated])["brokers"][2]
+
+    assert (found["health"], found.get("displayed_state")) == ("cut-off", "stale")
+
+
+def test_piped_status_keeps_hyphenated_states_in_one_field() -> None:
+    snapshot = cluster(states={2: BrokerState.SHUTTING_DOWN}, faults=CUT_OFF)
+
+    assert {"shutting-down", "cut-off"} <= set(" ".join(status_lines(snapshot, limit=0)).split())
