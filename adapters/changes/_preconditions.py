@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
+from dataclasses import replace
 from typing import Any, Generic, TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
@@ -32,6 +33,10 @@ class Precondition(Generic[T]):
     check: Callable[[T], Findings | None] = lambda value: None
     is_advisory: bool = False
     """Whether the fact only informs the user's decision, and so is read again only after a prompt."""
+
+    async def observed(self, admin: AdminClient) -> Precondition[T]:
+        """Return the precondition with its value, reading it only if the plan has not."""
+        return replace(self, seen=await self.read(admin)) if self.seen is UNKNOWN else self
 
     async def verify(self, admin: AdminClient) -> None:
         """Read the fact again. Raises AdapterError if it now forbids the change."""

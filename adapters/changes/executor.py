@@ -10,7 +10,7 @@ from dataclasses import field, replace
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.changes._preconditions import Precondition, verify_all
+from ktui.adapters.changes._preconditions import verify_all
 from ktui.adapters.changes._user_sources import shared_user_sources
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_folder
@@ -28,7 +28,7 @@ from ktui.adapters.changes.guard import (
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.changes.operation import ApplyContext, PlanContext, ReportProgress
-from ktui.adapters.changes.optional_reads import UNKNOWN, optional_reads_timeout
+from ktui.adapters.changes.optional_reads import optional_reads_timeout
 from ktui.adapters.changes.permissions import missing_permissions
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, PlanDraft
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
@@ -47,7 +47,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common._last_attempt import LastAttempt
 from ktui.adapters.common._running_work import RunningWork, track
-from ktui.adapters.common.concurrency import _in_background, gather_all, gather_pair
+from ktui.adapters.common.concurrency import _in_background, gather_pair
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -181,22 +181,10 @@ class ChangeExecutor:
                 optional_reads_timeout(self._target.timeout_s),
                 shared_user_sources(context, operation.read_scope(change)),
             ):
-                return await self._with_preconditions(await operation.plan(context, change))
+                draft = await operation.plan(context, change)
+                return await operation_for(draft.change)._checked(context, draft)
         except AuthorizationError as error:
             raise _with_required_permissions(error, operation._documented_change(change)) from None
-
-    async def _with_preconditions(self, draft: PlanDraft) -> PlanDraft:
-        """Check all preconditions, reading only what the operation has not read, and add their findings."""
-
-        async def observe(fact: Precondition[object]) -> Precondition[object]:
-            return replace(fact, seen=await fact.read(self.admin)) if fact.seen is UNKNOWN else fact
-
-        required = operation_for(draft.change)._preconditions(draft.change)
-        facts = await gather_all(map(observe, (*required, *draft._preconditions)))
-        found = [findings for fact in facts if (findings := fact.check(fact.seen))]
-        warnings = (*dict.fromkeys(text for texts, _ in found for text in texts), *draft.warnings)
-        refusals = (*(one for _, some in found for one in some), *draft.refusals)
-        return replace(draft, warnings=warnings, refusals=refusals, _preconditions=tuple(facts))
 
     async def _missing_permissions(self, change: Change) -> tuple[GuardRefusal, ...]:
         operation = operation_for(change)

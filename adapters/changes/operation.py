@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Collection, Mapping
-from dataclasses import field
+from dataclasses import field, replace
 from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
 
@@ -29,6 +29,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import (
     ConnectionLostError,
     NotSupportedError,
@@ -300,6 +301,17 @@ class Operation(ABC, Generic[C]):
     def _preconditions(self, change: C) -> Preconditions:
         """Return the preconditions without which a planned change must not be sent."""
         return ()
+
+    async def _checked(self, context: PlanContext, draft: PlanDraft) -> PlanDraft:
+        """Add the findings of all preconditions once. A `plan` that can have any calls this for direct callers."""
+        if draft._is_checked:
+            return draft
+        declared = (*self._preconditions(cast("C", draft.change)), *draft._preconditions)
+        facts = tuple(await gather_all(fact.observed(context.admin) for fact in declared))
+        found = [findings for fact in facts if (findings := fact.check(fact.seen))]
+        warnings = (*(text for texts, _ in found for text in texts), *draft.warnings)
+        refusals = (*(one for _, some in found for one in some), *draft.refusals)
+        return replace(draft, warnings=warnings, refusals=refusals, _preconditions=facts, _is_checked=True)
 
     async def recheck(self, admin: AdminClient, change: C) -> None:
         """Verify the preconditions just before sending. Raises AdapterError if the change is no longer possible."""

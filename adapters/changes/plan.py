@@ -66,7 +66,8 @@ class PlanDraft:
     concentration: Concentration | None = None
     """The most concentrated topic before and after such a change."""
     _preconditions: Preconditions = field(default=(), compare=False, repr=False)
-    """The advisory preconditions. The executor adds those of `Operation._preconditions`."""
+    """The advisory preconditions. Checking the draft adds those of `Operation._preconditions`."""
+    _is_checked: bool = field(default=False, compare=False, repr=False)
 
 
 @frozen

@@ -196,6 +196,10 @@ class Fetcher:
         return await self._client.on_leaders(ApiKey.FETCH, offsets, send, self.leaders, retry=self._retry)
 
     async def _probe(self, link: Link, probes: Mapping[TopicPartition, Probe], wait_ms: int = 0) -> Response:
+        if self._max_throttle_s <= BRIEF_THROTTLE_S:
+            wait_ms = (
+                0  # A held fetch blocks its connection, so an optional read waits between fetches instead.
+            )
         options = FetchOptions(wait_ms, PROBE_RESPONSE_BYTES, self._read_committed)
         return await self._fetch_within_quota(link, options, probes)
 

@@ -87,7 +87,7 @@ class AddVoterOperation(VoterOperation[AddVoter]):
         )
         change = replace(change, listeners=tuple(self._choose_listeners(state, change, known).items()))
         before, after = state.voter_set, state.voter_set.with_voter(node)
-        return PlanDraft(
+        draft = PlanDraft(
             replace(change, before=before, after=after, state=state),
             request=f"AddRaftVoter: {node}",
             undo=format_ktui_command(("quorum", "remove", str(node)), context.target),
@@ -99,6 +99,7 @@ class AddVoterOperation(VoterOperation[AddVoter]):
             ),
             warnings=tuple(_warnings(change, known, after)),
         )
+        return await self._checked(context, draft)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: AddVoter) -> ChangeEvidence:
         assert change.directory_id is not None

@@ -100,7 +100,7 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
             add = format_ktui_command(("quorum", "add", str(node), "--execute"), context.target)
             undo, next_step = "The old disk cannot vote again.", f"To make its new disk a voter, run: {add}"
         remaining = {address for other in after.live for address in state.listeners.get(other, {}).values()}
-        return PlanDraft(
+        draft = PlanDraft(
             replace(change, next_step=next_step, state=state),
             request=f"RemoveRaftVoter: {node}",
             undo=undo,
@@ -115,6 +115,7 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
                 *await _broker_warnings(context, remaining),
             ),
         )
+        return await self._checked(context, draft)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: RemoveVoter) -> ChangeEvidence:
         assert change.directory_id is not None

@@ -251,7 +251,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
         impact=impact,
         _preconditions=_configs_as_planned(change, known),
     )
-    return draft, _inverse_change(change, current)
+    return await AlterConfigOperation()._checked(context, draft), _inverse_change(change, current)
 
 
 def _override(change: AlterConfig, value: ConfigValue | None) -> _NormalizedValue:

@@ -14,8 +14,6 @@ from ktui.adapters.changes.change import (
     ChangeSubject,
     Confirmation,
     DocumentedChange,
-    PermissionTemplate,
-    SubjectKind,
 )
 from ktui.adapters.changes.elections._config_effects import IGNORE_ELR
 from ktui.adapters.changes.evidence import ChangeEvidence, with_message
@@ -39,7 +37,6 @@ from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS, merged_warnings
 from ktui.adapters.changes.topics.configs import SETTING_FIELDS, ConfigOwner, config_owners_from_field
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.alter_configs import alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigResourceType
@@ -81,8 +78,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         DocumentedChange(
             "change configs of several topics",
             "config set, config delete",
-            PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
-            PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.TOPIC),
+            *_SINGLE_OPERATION.documented_changes[0].rights,
         ),
     )
     done = "changed"
@@ -134,6 +130,8 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
                 f"{name}   {fact}" for name, draft in zip(names, drafts, strict=True) for fact in draft.facts
             ),
             warnings=tuple(merged_warnings(names, [draft.warnings for draft in drafts])),
+            refusals=tuple(refusal for draft in drafts for refusal in draft.refusals),
+            _is_checked=True,
             _preconditions=tuple(fact for draft in drafts for fact in draft._preconditions),
             impact=TopicImpact(
                 sum(draft.impact.partitions or 0 for draft in drafts if draft.impact is not None),

@@ -105,7 +105,7 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
         journal = MoveJournal.create(context.state_folder, cluster_id, placement.moves, change.settings)
         pace, existing = await check_existing_rates(context, journal, change.settings)
         change = replace(change, placement=placement, journal=journal, expected_throttle=pace.throttle)
-        return PlanDraft(
+        draft = PlanDraft(
             change,
             request=f"AlterPartitionReassignments: {describe_work(placement.moves)}",
             undo=UNDO,
@@ -120,6 +120,7 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
             disk_limit=change.settings.limit,
             concentration=placement.concentration,
         )
+        return await self._checked(context, draft)
 
     def parameters(self, plan: ChangePlan, change: BalanceDisks) -> Mapping[str, object]:
         assert change.journal is not None

@@ -136,7 +136,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             if idle_count
             else ()
         )
-        return PlanDraft(
+        draft = PlanDraft(
             replace(
                 change,
                 partitions={topic: indexes for topic, indexes in chosen.items() if indexes},
@@ -152,6 +152,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
                 *_throttle_warnings(involved, throttled),
             ),
         )
+        return await self._checked(context, draft)
 
     def _preconditions(self, change: CancelReassignment) -> Preconditions:
         check = partial(check_cancellation, is_overridden=change.allows_unclean)

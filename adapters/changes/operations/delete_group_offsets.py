@@ -26,9 +26,10 @@ from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
@@ -106,7 +107,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         change = replace(
             change, offsets=chosen, is_share_group=_share_groups.is_share_group(state), _group=state
         )
-        return PlanDraft(
+        draft = PlanDraft(
             change,
             request=f"{self._api_for(change).title}: {change.group}, {counted(len(chosen), 'partition')}",
             undo="Restore the previous offsets with `ktui group reset`. The plan and the audit log list those "
@@ -118,6 +119,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
             receiver=state.coordinator_text,
             _preconditions=(self._offsets_as_planned(change, state),),
         )
+        return await self._checked(context, draft)
 
     def _api_for(self, change: DeleteGroupOffsets) -> ApiKey:
         return ApiKey.DELETE_SHARE_GROUP_OFFSETS if change.is_share_group else self.api
@@ -162,6 +164,4 @@ def _check_topics_not_consumed(state: CurrentGroup, change: DeleteGroupOffsets, 
     consumed = next((topic for topic in change.topics if state.seen.reads(topic)), None)
     if consumed is not None:
         code = ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC
-        raise RequestError(
-            code, error_code_name(code), f"{prefix}: its members are consuming {consumed}. Stop them first."
-        )
+        raise kafka_error(code, f"{prefix}: its members are consuming {consumed}. Stop them first.")

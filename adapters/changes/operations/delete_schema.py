@@ -160,7 +160,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         if referrer is UNKNOWN:
             warnings.append("The registry did not report whether other schemas reference this schema.")
         path = change.subject if change.version is None else f"{change.subject}/versions/{change.version}"
-        return PlanDraft(
+        draft = PlanDraft(
             replace(change, numbers=versions),
             request=f"DELETE /subjects/{path}{'?permanent=true' if change.for_good else ''}",
             receiver=change.registry.url,
@@ -171,6 +171,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             warnings=tuple(warnings),
             _preconditions=(_unreferenced(change, versions, unknown_to_none(referrer)),),
         )
+        return await self._checked(context, draft)
 
     def _preconditions(self, change: DeleteSchema) -> Preconditions:
         not_done = f"{change.text} was not deleted"

@@ -112,10 +112,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             read_topic_use(context, topic),
         )
         overrides, (consumers, is_unread) = unknown_to_none(overrides), use
-        definition, defaults = (
-            topic_definition(topic, overrides),
-            unknown_to_none(defaults) or TopicDefaults(),
-        )
+        definition = topic_definition(topic, overrides)
         offsets = None if ranges is UNKNOWN else total_offset_span(topic, ranges)
         known_id = topic_id_text(topic.id)
         method = f"by ID {known_id}" if known_id else "by name (the cluster has no topic IDs)"
@@ -132,7 +129,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
                 *delete_warnings(
                     topic,
                     context.identity,
-                    defaults,
+                    unknown_to_none(defaults) or TopicDefaults(),
                     has_overrides=overrides is not None,
                     is_tiered=settings.is_tiered,
                 ),
@@ -249,7 +246,8 @@ def backup_args(change: DeleteTopic) -> tuple[str, ...]:
 def backup_parameters(changes: Sequence[DeleteTopic]) -> Mapping[str, object]:
     """Return the planned backup files for the audit log, if there are any."""
     paths = [str(change.backup.path) for change in changes if change.backup is not None]
-    return {"backups": paths} if paths else {}
+    override = {"assume_compacted": True} if any(change.assumes_compaction for change in changes) else {}
+    return {"backups": paths, **override} if paths else {}
 
 
 async def take_planned_backups(context: ApplyContext, changes: Sequence[DeleteTopic]) -> tuple[str, ...]:

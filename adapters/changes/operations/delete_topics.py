@@ -19,8 +19,6 @@ from ktui.adapters.changes.change import (
     ChangeSubject,
     Confirmation,
     DocumentedChange,
-    PermissionTemplate,
-    SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
@@ -35,7 +33,6 @@ from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, Topi
 from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS, merged_warnings
-from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.formats import counted, format_size
@@ -62,10 +59,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
     change = DeleteTopics
     documented_changes = (
         DocumentedChange(
-            "delete several topics",
-            "topic delete",
-            PermissionTemplate(AclOperation.DELETE, SubjectKind.TOPIC, or_on_cluster=True),
-            PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.TOPIC),
+            "delete several topics", "topic delete", *_SINGLE_OPERATION.documented_changes[0].rights
         ),
     )
     done = "deleted"

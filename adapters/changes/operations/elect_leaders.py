@@ -20,7 +20,6 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.elect_leaders import elect_preferred
 from ktui.adapters.cluster.partitions import Partition, can_elect_preferred
 from ktui.adapters.common._request_errors import kafka_error
@@ -137,7 +136,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         if len(rejected) == len(requested):
             key, result = next(iter(rejected.items()))
             raise RequestError(
-                result.code, result.code_name, f"No leader was changed: {_format_failure(key, result)}."
+                result.code, result.code_name, f"No leader was changed: {result._text_for(key)}."
             )
         if lost is None:
             context.report_waiting("Election accepted. Waiting for the brokers to report the new leaders.")
@@ -159,7 +158,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
             unknown=f"It is unknown whether the leaders will change: {reason}.",
             unconfirmed=f"The election was accepted, but {reason}.",
             is_complete=done == len(requested),
-            notes=tuple(f"{_format_failure(key, result)}." for key, result in list(rejected.items())[:10]),
+            notes=tuple(f"{result._text_for(key)}." for key, result in list(rejected.items())[:10]),
         )
 
 
@@ -229,11 +228,6 @@ def _plan_warnings(
     skipped = len(candidates) - len(electable)
     if skipped:
         yield f"Skipping {counted(skipped, 'partition')} whose preferred leader is not in sync."
-
-
-def _format_failure(key: tuple[str, int], result: ChangeResult) -> str:
-    """Format a partition's error as `topic-0: reason`."""
-    return f"{key[0]}-{key[1]}: {result.reason}"
 
 
 def partition_args(partitions: PartitionsToElect) -> tuple[str, ...]:

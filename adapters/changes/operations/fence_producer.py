@@ -121,7 +121,7 @@ class FenceProducerOperation(Operation[FenceProducer]):
         coordinator, transaction = await _find_transaction(context.admin, change, context.identity.brokers)
         leaders = LeaderMap((await context.admin.describe_topics(sorted(_topics(transaction)))).values())
         offline = sorted(key for key in transaction.partitions if leaders.leader(key) < 0)
-        return PlanDraft(
+        draft = PlanDraft(
             replace(change, transaction=transaction, coordinator=coordinator),
             request=f"InitProducerId: {change.transactional_id}",
             undo="not possible. Restart the application to give it a new producer epoch.",
@@ -129,6 +129,7 @@ class FenceProducerOperation(Operation[FenceProducer]):
             facts=tuple(_plan_lines(transaction)),
             warnings=tuple(_plan_warnings(transaction, offline)),
         )
+        return await self._checked(context, draft)
 
     def parameters(self, plan: ChangePlan, change: FenceProducer) -> Mapping[str, object]:
         planned = _planned(change)

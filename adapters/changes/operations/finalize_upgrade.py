@@ -133,7 +133,7 @@ class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
         if not blockers:
             self._raise_if_refused(change, await _send(admin, change, target.timeout_s, validate_only=True))
         undo = _undo_text(change, partial(format_kafka_command, target=target))
-        return PlanDraft(
+        draft = PlanDraft(
             replace(change, _blockers=tuple(blockers)),
             request=f"UpdateFeatures: {', '.join(f'{name}={level}' for name, _, level in updates)}",
             undo=undo,
@@ -142,6 +142,7 @@ class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
             ),
             warnings=(*warnings, undo),
         )
+        return await self._checked(context, draft)
 
     def parameters(self, plan: ChangePlan, change: FinalizeUpgrade) -> Mapping[str, object]:
         features = {name: {"from": before, "to": after} for name, before, after in change.updates}

@@ -67,7 +67,6 @@ from ktui.adapters.changes.shell import with_connection_args
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.health import PartitionClass
@@ -234,7 +233,7 @@ class ReassignOperation(Operation[Reassign]):
             )
             return warnings, () if change.ignores_min_isr else refusals
 
-        return PlanDraft(
+        draft = PlanDraft(
             change,
             request="AlterPartitionReassignments: "
             f"{counted(len(change.moves), 'partition')}{_throttle_suffix(change)}",
@@ -260,6 +259,7 @@ class ReassignOperation(Operation[Reassign]):
             disks=() if change.placement is None else change.placement.brokers,
             concentration=None if change.placement is None else change.placement.concentration,
         )
+        return await self._checked(context, draft)
 
     def parameters(self, plan: ChangePlan, change: Reassign) -> Mapping[str, object]:
         listed = list(change.moves.items())[:MAX_REASSIGNED_PARTITIONS]
@@ -331,14 +331,14 @@ class ReassignOperation(Operation[Reassign]):
             if len(rejected) == len(change.moves):
                 key, result = next(iter(rejected.items()))
                 raise RequestError(
-                    result.code, result.code_name, f"Nothing was reassigned: {_format_failure(key, result)}."
+                    result.code, result.code_name, f"Nothing was reassigned: {result._text_for(key)}."
                 )
         except AdapterError as error:
             notes = (await throttle.remove()).notes
             if notes:
                 raise with_message(error, " ".join((f"{str(error).rstrip('.')}.", *notes))) from error
             raise
-        notes = tuple(f"Could not reassign {_format_failure(*item)}." for item in rejected.items())
+        notes = tuple(f"Could not reassign {result._text_for(key)}." for key, result in rejected.items())
         accepted = {key: new for key, new in change.moves.items() if key not in rejected}
         if change.waits:
             evidence = await _wait_for_completion(context, change, accepted, throttle, lost)
@@ -627,11 +627,6 @@ def _throttle_suffix(change: Reassign) -> str:
     return (
         "" if change.throttle is None else f", throttled to {change.throttle:,} bytes per second per broker"
     )
-
-
-def _format_failure(key: TopicPartition, result: ChangeResult) -> str:
-    """Format a partition's error as `topic-0: reason`."""
-    return f"{key[0]}-{key[1]}: {result.reason}"
 
 
 async def _check_throttles(

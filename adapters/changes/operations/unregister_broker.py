@@ -20,7 +20,7 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.optional_reads import best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.refusals import refusal_error
@@ -75,6 +75,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         return ("kafka-cluster.sh", "unregister", "--id", str(change.broker))
 
     async def plan(self, context: PlanContext, change: UnregisterBroker) -> PlanDraft:
+        await self.recheck(context.admin, change)
         return PlanDraft(
             change,
             request=f"UnregisterBroker: {change.broker}",
@@ -91,7 +92,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         return {}
 
     def _preconditions(self, change: UnregisterBroker) -> Preconditions:
-        yield Precondition("stopped broker", UNKNOWN, partial(self._require_stopped, change=change))
+        yield Precondition("stopped broker", None, partial(self._require_stopped, change=change))
 
     async def _require_stopped(self, admin: AdminClient, change: UnregisterBroker) -> None:
         """Raise RequestError if the cluster uses ZooKeeper, or the broker is up or known not to be registered."""
@@ -104,10 +105,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
             text = f"{prefix}: it is still up. Reassign its partitions and stop it first."
             raise kafka_error(ErrorCode.INVALID_REQUEST, text)
         if await best_effort(_is_registered(admin, change.broker)) is False:
-            raise kafka_error(
-                ErrorCode.BROKER_ID_NOT_REGISTERED,
-                f"{prefix}: it is not registered.",
-            )
+            raise kafka_error(ErrorCode.BROKER_ID_NOT_REGISTERED, f"{prefix}: it is not registered.")
 
     async def apply(
         self, context: ApplyContext, plan: ChangePlan, change: UnregisterBroker

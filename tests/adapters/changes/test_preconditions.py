@@ -14,6 +14,7 @@ import pytest
 from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes.change import ConfirmKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.reassignments.batched.journal_format import encode_journal, encode_moves
@@ -21,7 +22,7 @@ from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.errors import GuardError, NotSupportedError, RequestError
 from ktui.adapters.connectors.offsets import parse_offsets
 from ktui.adapters.schemas.subjects import SubjectVersion
@@ -257,3 +258,35 @@ async def test_subclass_can_extend_the_recheck(tmp_path, monkeypatch) -> None:
 async def test_in_memory_cluster_lacks_the_requests_that_its_release_lacks(tmp_path, monkeypatch) -> None:
     with pytest.raises(NotSupportedError):
         await Review("fence-producer", "2.8", tmp_path / "state", monkeypatch).show()
+
+
+@pytest.mark.parametrize(
+    ("name", "release", "fact"),
+    [
+        ("alter-config", "4.4", "eligible leaders"),
+        ("balance-disks", "4.4", "unfinished balance"),
+        ("cancel-reassignment", "2.8", "in-sync replicas"),
+        ("delete-group-offsets", "4.4", "group"),
+        ("delete-schema", "4.4", "references"),
+        ("reassign", "2.8", "min ISR"),
+        ("remove-voter", "4.4", "quorum"),
+        ("unregister-broker", "4.4", "stopped broker"),
+    ],
+)
+async def test_operation_refuses_without_the_executor(name, release, fact, tmp_path, monkeypatch) -> None:
+    async def refusals(planning) -> list[str]:
+        try:
+            return [refusal.guard for refusal in (await planning).refusals]
+        except RequestError as error:
+            return [error.name]
+
+    review = Review(name, release, tmp_path / "state", monkeypatch)
+    await review.show()
+    VIOLATIONS[fact](review)
+    identity = await review.admin.identity()
+    context = PlanContext(
+        review.admin, ConnectionConfig(), identity, ClusterSnapshot(), None, tmp_path / "state"
+    )
+    direct = await refusals(OPERATIONS_BY_NAME[name].plan(context, review.change))
+    assert len(direct) == 1
+    assert direct == await refusals(review.executor.plan(review.change))

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from ktui.adapters.changes.operations.delete_topic import backup_parameters
 from ktui.adapters.changes.plan import ChangeStage, OutcomeState
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.topic_spec import DeleteTopic
@@ -70,3 +71,9 @@ async def test_only_the_index_of_tiered_storage_needs_the_override(stage: Stage,
         == name.startswith("__")
     )
     assert not (await stage.plan(DeleteTopic(name, ignores_tiered_storage=True))).refusals
+
+
+@pytest.mark.parametrize("is_assumed", [False, True])
+def test_audit_log_records_that_compaction_was_assumed(is_assumed) -> None:
+    change = DeleteTopic("orders", backup=Mock(), assumes_compaction=is_assumed)
+    assert backup_parameters([change]).get("assume_compacted", False) is is_assumed

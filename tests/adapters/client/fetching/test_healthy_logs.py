@@ -10,6 +10,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.reader import BRIEF_THROTTLE_S, MAX_THROTTLE_S, PartitionReader
 from ktui.adapters.common._offset_account import OffsetAccount
 from ktui.adapters.records.tail_start import Offset
 from tests.adapters.client.fetching.whole_log_readers import READERS, TOPIC, append, stream, tailed
@@ -268,3 +269,25 @@ def test_a_hole_between_segments_costs_one_round_trip_and_few_bytes(
     overhead = cluster.sent_bytes / sum(len(segment.data) for segment in cluster.segments(log))
     assert cluster.round_trips <= 2 * segments + 2, overhead
     assert overhead < 1.4
+
+
+@pytest.mark.parametrize(("patience_s", "is_held"), [(BRIEF_THROTTLE_S, False), (MAX_THROTTLE_S, True)])
+def test_optional_read_of_a_compacted_end_does_not_block_its_connection(
+    patience_s, is_held, monkeypatch
+) -> None:
+    waits = []
+
+    class Recording(LogCluster):
+        def _read(self, broker, name, wanted, request):
+            waits.append(request.max_wait)
+            return super()._read(broker, name, wanted, request)
+
+    cluster = Recording()
+    (log,) = cluster.create(TOPIC)
+    append(log, 10)
+    log.append_gap(5)
+    reader = PartitionReader(
+        cluster.client, cluster.topic(TOPIC), read_committed=True, max_throttle_s=patience_s
+    )
+    assert run_virtual(reader.fetch(0, 10, 1_000), monkeypatch).next_offset == 15
+    assert any(waits) is is_held
