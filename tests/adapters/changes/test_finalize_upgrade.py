@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations import finalize_upgrade
 from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgrade
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.common.errors import ConfigError, GuardError, RequestError
+from ktui.adapters.upgrades.levels import ELR_VERSION, FeatureUpdate, parse_release
+from ktui.adapters.upgrades.route import Step
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_features import InMemoryFeatures
 
@@ -99,3 +103,19 @@ async def test_finalizing_an_upgrade_is_refused_if_the_target_release_is_too_new
 ) -> None:
     with pytest.raises(ConfigError, match="newer than this version of ktui"):
         await executor.plan(FinalizeUpgrade("4.5"))
+
+
+@pytest.mark.parametrize("feature", ["a.version", ELR_VERSION, "group.version"])
+def test_only_enabling_eligible_leaders_limits_the_undo(feature) -> None:
+    change = FinalizeUpgrade("4.1", updates=(FeatureUpdate(feature, 0, 1),))
+    undo = finalize_upgrade._undo_text(change, " ".join)
+    assert undo.endswith(f"downgrade --feature {feature}=0")
+    assert ("min.insync.replicas" in undo) is (feature == ELR_VERSION)
+
+
+def test_refusal_names_only_the_nodes_with_an_older_release() -> None:
+    nodes = [Mock(release=parse_release(text), release_text=text) for text in ("4.0", "4.1", "4.2")]
+    sentences = finalize_upgrade._earlier_step_sentences(
+        Mock(nodes=nodes), Step.UPGRADE_NODES, FinalizeUpgrade("4.1")
+    )
+    assert next(sentences) == f"{nodes[0].name} runs Kafka 4.0."

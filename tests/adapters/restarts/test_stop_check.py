@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse
+from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.model import BrokerState, Quorum
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError
 from ktui.adapters.polling._shared_addresses import SharedAddress
@@ -20,7 +22,7 @@ from tests.adapters.client.requests.metadata.responses import P, T
 from tests.adapters.restarts.fake_brokers import FakeBrokers
 from tests.adapters.restarts.stop_check_helpers import HEALTHY_TOPICS, check, snapshot
 from tests.support.broker_faults import replica
-from tests.tui.builders import broker
+from tests.tui.builders import broker, partition, topic
 
 SHORT = (T("orders", (P(0), P(1, isr=(1, 2)))),)
 
@@ -237,3 +239,43 @@ async def test_replica_in_a_directory_that_could_not_be_described_still_blocks(
     brokers = FakeBrokers(dict.fromkeys((1, 2, 3), topics), failed_disks={3}, disk_errors=codes)
 
     assert blocks(await check(brokers, 3).check(), 3) == [(ReasonKind.MAY_BE_THE_CURE, (3,))]
+
+
+@pytest.mark.parametrize(("age_s", "polls"), [(-0.5, 2), (0, 1), (60, 1), (60.5, 2)])
+async def test_earlier_check_counts_for_one_minute(age_s, polls, monkeypatch) -> None:
+    monkeypatch.setattr(stop_check, "time", clock := Mock(time=lambda: 10))
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS))
+    checker = check(brokers)
+    await checker.check()
+    clock.time = lambda: 10 + age_s
+    assert await count_polls(checker, brokers) == polls
+
+
+@pytest.mark.parametrize(
+    ("known_id", "is_replaced"), [(b"a", True), (b"z", True), (b"new", False), (None, False)]
+)
+def test_last_report_identifies_a_recreated_topic(known_id, is_replaced) -> None:
+    known, consensus = topic("a", id=known_id), stop_check.IsrConsensus()
+    consensus.add(
+        [TopicState("a", None, False, known.table)] * 2 + [TopicState("a", b"new", True, known.table)]
+    )
+    agreed = consensus.apply_to(TopicMap.of([known])).get("a")
+    assert (agreed.id, agreed.is_internal) == (b"new" if is_replaced else known_id, is_replaced)
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_consensus_keeps_partitions_that_only_one_broker_knows(order) -> None:
+    short, added = partition(0, [1, 2], [1]), partition(1, [1, 2])
+    consensus = stop_check.IsrConsensus()
+    for rows in ([short], [partition(0, [1, 2]), added])[::order]:
+        consensus.add([TopicState("a", None, False, topic("a", rows).table)])
+    assert consensus.apply_to(TopicMap.of([])).get("a").table == topic("a", [short, added]).table
+
+
+@pytest.mark.parametrize(
+    ("node", "missing"), [(1, MissingEvidence.CONFIRMATION), (101, MissingEvidence.CONTROLLERS)]
+)
+async def test_node_that_was_checked_only_once_may_not_stop(node, missing) -> None:
+    now = await check(FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS))).check()
+    verdict = stop_check.confirm_verdicts(replace(now, verdicts=()), now).verdict_for(node)
+    assert [block.unseen for block in verdict.blocks] == [missing]

@@ -20,10 +20,11 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import GuardError, NothingToDoError, RequestError
-from ktui.adapters.placement.model import Move, PlacementPlan
+from ktui.adapters.placement.model import BrokerUsage, Move, PlacementPlan
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.uneven_cluster import UnevenCluster
 from tests.support.patience import patient
+from tests.tui.builders import kraft
 
 MANY = PlacementPlan(tuple(Move((f"topic-{number}", 0), (1,), (2,), 10) for number in range(2_000)), ())
 
@@ -163,3 +164,20 @@ def test_rebalance_duration_is_estimated_from_the_broker_that_transfers_the_most
 async def test_empty_plan_calls_a_cluster_that_meets_the_goal_balanced(operator_of) -> None:
     plan = await operator_of().plan(BalanceDisks(placement=PlacementPlan((), ())))
     assert "are balanced" in plan.facts[0]
+
+
+@pytest.mark.parametrize(
+    ("capacity", "reachable", "reason"),
+    [(9, False, "no worthwhile move"), (9, True, "shown is more than 80%"), (None, True, "of known size")],
+)
+def test_empty_plan_says_why_nothing_moves(capacity, reachable, reason) -> None:
+    placement = PlacementPlan((), (BrokerUsage(1, None, 1, 1, 1, capacity, 0),), reachable)
+    (fact,) = balance._facts(BalanceDisks(below=0.8), placement)
+    assert reason in fact
+
+
+@pytest.mark.parametrize("broker", [2, 9])
+def test_form_rejects_an_unknown_target_broker(broker) -> None:
+    assert bool(BalanceDisksOperation().field_errors(kraft([]), BalanceDisks(to_brokers=(1, broker)))) is (
+        broker == 9
+    )

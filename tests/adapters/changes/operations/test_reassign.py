@@ -7,16 +7,19 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from typing import Any
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations import reassign
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
 from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
 from ktui.adapters.changes.reassignments import completion
+from ktui.adapters.changes.reassignments.broker_rates import ExistingRates
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import NoResponseError, NothingToDoError, RequestError, UnknownOutcomeError
@@ -363,3 +366,52 @@ async def test_previous_throttle_rate_is_reported_if_ktui_does_not_wait_for_the_
         ReassignOperation().interruption_message(plan.change, ChangeStage.WAITING),
     ):
         assert "broker 2 was 777 B/s as leader" in text
+
+
+@pytest.mark.parametrize(
+    "misplaced", [{}, {OTHERS: (1, 2)}, {OTHERS: (2, 1)}, {OTHERS: (1, 3)}, {OTHERS: None}]
+)
+async def test_only_misplaced_partitions_are_tidied_up(misplaced, tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr(reassign, "save_rollback_file", save := Mock(side_effect=OSError))
+    monkeypatch.setattr(reassign, "restore_order", AsyncMock(side_effect=NoResponseError("timed out")))
+    original = dict.fromkeys((ORDERS, OTHERS), (1, 2))
+    change = Reassign(dict.fromkeys(original, (2, 3)), original=original, rollback_path=tmp_path)
+    notes = await reassign._tidy_up(Mock(), change, misplaced)
+    assert [call.args[1] for call in save.call_args_list] == [{ORDERS: (1, 2)}] * len(misplaced)
+    assert bool(notes) is (misplaced == {OTHERS: (2, 1)})
+
+
+@pytest.mark.parametrize(("count", "rest"), [(399, []), (400, []), (913, ["and 513 more"])])
+def test_plan_counts_the_moves_that_it_does_not_list(count, rest) -> None:
+    moves = {("orders", index): (1,) for index in range(count)}
+    lines = list(reassign._plan_lines(Reassign(moves), moves))
+    assert lines == [f"orders-{index}   1 → 1" for index in range(min(count, 400))] + rest
+
+
+@pytest.mark.parametrize(("rate", "hours"), [(1, "277,778"), (99_999, "3"), (100_000, None), (100_001, None)])
+def test_very_low_throttle_is_explained_in_hours(rate, hours) -> None:
+    change = Reassign({}, throttle=rate, waits=False)
+    warnings = reassign._throttle_warnings(change, ExistingRates({}, ()), frozenset())
+    assert [f"takes {hours} hours" in text for text in warnings] == ([True] if hours else [])
+
+
+@pytest.mark.parametrize(
+    ("rate", "outlook"), [(None, "cannot be restored"), ("5000", "restored afterwards.")]
+)
+def test_only_a_known_throttle_can_be_restored(rate, outlook) -> None:
+    existing = ExistingRates({1: {LEADER_RATE: rate}}, ())
+    text = " ".join(reassign._throttle_warnings(Reassign({}, throttle=10**6), existing, frozenset()))
+    assert outlook in text
+    assert ("will be restored" in text) is (rate is not None)
+
+
+@pytest.mark.parametrize("running", [ORDERS, OTHERS])
+def test_batched_plan_warns_only_about_its_own_moving_partitions(running) -> None:
+    change = Reassign({ORDERS: (1, 2)}, moves_per_broker=1)
+    warnings = reassign._plan_warnings(change, change.moves, {running: Mock()}, None)
+    assert any("skips" in text for text in warnings) is (running == ORDERS)
+
+
+@pytest.mark.parametrize("is_down", [False, True])
+def test_hidden_replicas_fail_only_the_drain_of_a_live_broker(is_down) -> None:
+    assert isinstance(reassign._nothing_to_reassign_error(Mock(is_down=is_down)), NothingToDoError) is is_down

@@ -10,9 +10,11 @@ import pytest
 
 from ktui.adapters.backups.upload import Upload
 from ktui.adapters.backups.verification import verify_backup
+from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operations import restore_steps
 from ktui.adapters.changes.restores.request import RestoreTarget, RestoreTopic
-from ktui.adapters.changes.restores.target import TopicState, find_conflicts
+from ktui.adapters.changes.restores.target import TopicState, find_conflicts, unusable_reason
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.producer import Producer, ProducerBatch
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.errors import NoResponseError
@@ -85,3 +87,47 @@ async def test_restore_succeeds_and_commits_offsets_only_if_the_target_has_lost_
     assert (evidence.is_complete, send.call_count) == (committed is not None, sent)
     expected = [] if committed is None else [("billing", {("orders", 0): committed})]
     assert [call.args for call in commit.call_args_list] == expected
+
+
+@pytest.mark.parametrize(
+    ("end", "partitions", "is_usable"), [(5, 2, True), (6, 2, False), (5, 1, False), (5, 3, False)]
+)
+def test_existing_target_must_be_empty_with_the_same_partition_count(end, partitions, is_usable) -> None:
+    state = TopicState(TARGET, {}, [OffsetRange(0, 0), OffsetRange(5, end)])
+    assert (unusable_reason(state, partitions) is None) is is_usable
+
+
+async def new_run(directory: Path, target: RestoreTarget) -> restore_steps.RestoreRun:
+    path = write_backup(directory / "file", [stored(0)])
+    change = RestoreTopic(path).with_backup(await verify_backup(path))
+    return restore_steps.RestoreRun(
+        Mock(patience=WaitPolicy(0, 0.001)), Mock(), replace(change, target=target)
+    )
+
+
+@pytest.mark.parametrize("fault", [{"is_confirmed": False}, {"is_complete": False}, {"topic": None}, {}])
+async def test_restore_stops_if_the_new_topic_is_not_ready_or_cannot_be_read(
+    fault, tmp_path, monkeypatch
+) -> None:
+    created = replace(ChangeEvidence(None, True, topic=TARGET), **fault)
+    monkeypatch.setattr(restore_steps.CreateTopicOperation, "apply", AsyncMock(return_value=created))
+    monkeypatch.setattr(
+        restore_steps, "read_topic_state", AsyncMock(side_effect=NoResponseError("timed out"))
+    )
+    evidence = await (await new_run(tmp_path, RestoreTarget(Mock()))).run()
+    assert not evidence.is_complete
+    assert evidence.notes == (("No records were restored.",) if fault else ())
+
+
+@pytest.mark.parametrize(
+    ("result", "has_failed"),
+    [
+        (ChangeEvidence(None, True), False),
+        (ChangeEvidence(None, False), True),
+        (NoResponseError("timed out"), True),
+    ],
+)
+async def test_failed_switch_to_append_time_is_reported(result, has_failed, tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr(restore_steps.AlterConfigOperation, "apply", AsyncMock(side_effect=[result]))
+    run = await new_run(tmp_path, RestoreTarget(None))
+    assert bool(await run._restore_append_time()) is has_failed
