@@ -114,11 +114,9 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         overrides, (consumers, is_unread) = unknown_to_none(overrides), use
         definition = topic_definition(topic, overrides)
         offsets = None if ranges is UNKNOWN else total_offset_span(topic, ranges)
-        known_id = topic_id_text(topic.id)
-        method = f"by ID {known_id}" if known_id else "by name (the cluster has no topic IDs)"
         draft = PlanDraft(
             replace(change, topic_id=topic.id, backup=None),
-            request=f"DeleteTopics: {topic.name}, {method}",
+            request=_request_text(topic),
             undo="Deleted records cannot be recovered. To recreate the topic without them, run: "
             f"{format_create_command(definition.as_spec(), context.target)}",
             warnings=(
@@ -168,6 +166,12 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         context.report_sent(plan)
         evidence = await send_deletion(context, change, plan.definitions[0])
         return replace(evidence, notes=(*evidence.notes, *notes))
+
+
+def _request_text(topic: TopicDescription) -> str:
+    known_id = topic_id_text(topic.id)
+    method = f"by ID {known_id}" if known_id else "by name (the cluster has no topic IDs)"
+    return f"DeleteTopics: {topic.name}, {method}"
 
 
 async def _expecting_no_writes(
