@@ -222,7 +222,9 @@ class LagSeries:
     def _track_progress(self, sample: Sample, at: float) -> None:
         """Report a sample to the partition's history. Call this before adding the sample."""
         numbers, committed, end = self._numbers, sample.committed, sample.end
-        if numbers and committed != self.committed:
+        if not numbers:
+            self._progress.bridge_gap(at, committed)
+        elif committed != self.committed:
             self._has_backlog = committed < numbers[_END - _WIDTH]
         had_work = committed > end or (committed < end and (not numbers or self.has_unread))
         self._progress.observe(at, committed, had_work=had_work)

@@ -396,7 +396,8 @@ class GroupStore:
         record = self._ledger.of(name)
         record.behind_since = habits.behind_since or record.behind_since
         for at in () if record.interruptions.returns else habits.returns:
-            record.interruptions.note_return(at - clock_offset_s)
+            # The broker's clock may be ahead.
+            record.interruptions.note_return(min(at - clock_offset_s, time.monotonic()))
         detail = self.view.details.get(name)
         if detail is not None and stopped_before_monitoring(detail) and habits.last_active is not None:
             record.stopped = habits.last_active
@@ -499,6 +500,7 @@ class GroupStore:
         before, self._clock_offset_s = self._clock_offset_s, _clock_offset_s()
         if abs(self._clock_offset_s - before) > _SUSPEND_THRESHOLD_S:
             self._series.clear()
+            self._ledger.clear_progress()
             self._ranges.forget_times()
 
     def _prune_ranges(self) -> Steps[None]:

@@ -56,6 +56,8 @@ _TREND_MEMORY_S: Final = 90.0
 LATE: Final = "lagging"
 NO_MEMBERS: Final = STATUS_WORDS[LagStatus.STOPPED].lower()
 """Kafka's `Empty`. It has the same name whether or not records are waiting."""
+_EMPTY_STATUS: Final = TextRun(NO_MEMBERS, Tone.MUTED, value="no members")
+"""Exports and piped text have no color to distinguish it from a stopped group."""
 
 
 def lag_cell(detail: GroupDetail | None) -> TextRun:
@@ -200,7 +202,7 @@ def status_cell(seen: GroupDetail | GroupPartition | None, *, is_empty: bool = F
     if seen is None or (status is None and seen.lag is None):
         return TextRun("", Tone.MUTED)
     if status in _UNDECIDED and isinstance(seen, GroupDetail) and _has_left(seen) and not seen.lost:
-        return TextRun(NO_MEMBERS, Tone.MUTED)
+        return _EMPTY_STATUS
     if status is None:
         return TextRun(LATE, Tone.WARN) if is_late(seen) else TextRun(READING, Tone.MUTED)
     if status is LagStatus.OK and isinstance(seen, GroupDetail) and seen.standby_of and not seen.lost:
@@ -211,7 +213,7 @@ def status_cell(seen: GroupDetail | GroupPartition | None, *, is_empty: bool = F
         if seen.lost:
             return TextRun("RECORDS LOST", Tone.BAD)
         if is_empty or (isinstance(seen, GroupDetail) and not has_members(seen)):
-            return TextRun(NO_MEMBERS, Tone.MUTED)
+            return _EMPTY_STATUS
         if isinstance(seen, GroupDetail) and _owns_uncommitted(seen):
             return TextRun("lag unknown", Tone.MUTED)
         if seen.lag and seen.behind_s is None:

@@ -142,6 +142,11 @@ class ActivityLedger:
         record.interruptions.is_empty = has_members is False
         self.revision += has_members != before.has_members
 
+    def clear_progress(self) -> None:
+        """Discard the timing of all commits, because the clock that measured it has stood still."""
+        for record in self.records.values():
+            record.progress = {}
+
     def last_active(self) -> dict[str, LastActive]:
         """Return when each group was last seen with members."""
         return {

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from math import inf
 from typing import Final
 
-from ktui.adapters.groups.health import MIN_STALL_TIMEOUT_S, usual_pause_s
+from ktui.adapters.groups.health import FAR_BEHIND_S, MIN_STALL_TIMEOUT_S, usual_pause_s
 from ktui.adapters.groups.model import Stall
 
 CRASH_LOOP_RETURNS: Final = 3
@@ -69,6 +69,12 @@ class Progress:
         elif not had_work:
             self.waiting_since, self.is_whole = at, True
         self.offset, self.sampled_at = offset, at
+
+    def bridge_gap(self, at: float, offset: int) -> None:
+        """Prepare for the first sample after an eviction or a restart. Only a stall continues across a long gap."""
+        is_same_stall = offset == self.offset and self.waiting_since < self.sampled_at
+        if at - self.sampled_at >= FAR_BEHIND_S and not is_same_stall:
+            self.offset = None
 
     def restart(self, at: float) -> None:
         """Start a new pause, because the consumer has committed or could not have done so earlier."""

@@ -92,7 +92,8 @@ class CommitPatternReader:
 
 
 def _return_times(past: GroupLog) -> tuple[float, ...]:
-    changes = pairwise(past.generations)
+    # Kafka 4 logs a new group as an empty generation 0 before its first member joins.
+    changes = pairwise(each for each in past.generations if each.number)
     return tuple(after.at_ms / 1000 for before, after in changes if before.members == () and after.members)
 
 

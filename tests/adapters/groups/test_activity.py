@@ -9,9 +9,13 @@ import pytest
 
 from ktui.adapters.alerts.causes import problem_sightings
 from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups._activity.progress import Interruptions, Progress
 from ktui.adapters.groups._activity.stored import decode_ledger, encode_ledger
+from ktui.adapters.groups.history import commit_patterns
 from ktui.adapters.groups.history.commit_patterns import CommitPattern, GroupCommitPatterns
+from ktui.adapters.groups.history.model import Generation, GroupLog
 from ktui.adapters.groups.lag import LagSeries, Sample
+from ktui.adapters.groups.model import Member
 from ktui.adapters.groups.ranges import OffsetRangeCache
 from ktui.adapters.groups.store import GroupStore
 from ktui.adapters.groups.unread import FirstRecord
@@ -119,3 +123,41 @@ def test_job_that_has_just_left_has_no_catch_up_time_and_ranks_above_abandoned_g
             )
             assert has_just_stopped(group.detail)
             assert attention_rank(group.detail, None) < abandoned
+
+
+@pytest.mark.parametrize("gap", ["suspend", "reconnect"])
+def test_consumer_that_died_while_nobody_watched_is_reported_at_once(monkeypatch, gap: str) -> None:
+    group = WatchedGroup(monkeypatch, *INCIDENTS["dead"])
+    group.status(0)
+    if gap == "suspend":
+        group._book._clock_offset_s -= 3_600
+        for progress in group._book._ledger.of("g").progress.values():
+            progress.sampled_at += 3_600  # The monotonic clock has stood still.
+    else:
+        group._book._use_ledger(group._book._ledger)
+
+    assert [problem.key for problem in group.status(3_635)[0]] == ["group-behind:g"]
+
+
+def test_time_without_a_connection_is_no_stall_for_a_partition_that_had_no_lag() -> None:
+    progress = Progress(Interruptions())
+    LagSeries(progress).add(Sample(0, 5, 5, 0))
+    LagSeries(progress).add(Sample(3_600, 5, 9, 4))
+
+    assert progress.stall(None) is None
+
+
+def test_first_member_of_a_new_group_has_not_returned() -> None:
+    member = Member("m", None, "c", "h", {})
+    generations = tuple(Generation(1_000 * number, number, (member,) * (number % 2)) for number in range(4))
+
+    assert commit_patterns._return_times(GroupLog("g", generations=generations)) == (3,)
+
+
+def test_broker_clock_that_is_ahead_does_not_hide_a_stall_after_a_return(monkeypatch) -> None:
+    group = WatchedGroup(monkeypatch, lambda at: end_at(-400))
+    group.status(0, watched_s=0)
+    log = GroupCommitPatterns({}, returns=(group.clock.now + 420,))
+    run_steps_sync(group._book.commit_patterns_in_steps("g", log))
+
+    assert [problem.key for problem in group.status(5, watched_s=120)[0]] == ["group-stuck:g"]

@@ -5,9 +5,11 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells.lag_cells import NONE, catch_up_cell, is_keeping_up, status_cell, time_lag_cell
 from ktui.tui.views.groups.rows import group_sort_value
-from tests.tui.group_builders import detail, part
+from ktui.tui.views.groups.view import _group_states
+from tests.tui.group_builders import detail, listed, part
 
 
 @pytest.mark.parametrize(("behind_s", "words"), [(3.0, ("keeping up", NONE)), (90.0, ("lagging", "never"))])
@@ -51,3 +53,14 @@ def test_time_lag_is_a_lower_bound_if_the_end_offset_of_a_committed_partition_is
     assert [time_lag_cell(one).text for one in (group, unreachable, part(2, None, 5))] == [text, "?", ""]
     assert group.behind_s is None
     assert group_sort_value(group, "behind") == (None if text == "?" else (known_s, 0))
+
+
+def test_filters_and_exports_distinguish_an_empty_group_without_lag_from_a_stopped_one() -> None:
+    idle = detail("billing", part(0, 9, 9, status=LagStatus.OK), members=())
+    stopped = detail("billing", part(0, 1, 9, status=LagStatus.STOPPED), members=())
+    states = [
+        _group_states(listed("billing", "Empty"), GroupsSnapshot(details={"billing": each}))
+        for each in (idle, stopped)
+    ]
+    assert ["no consumers" in map(str.lower, each) for each in states] == [False, True]
+    assert status_cell(idle).value == "no members"

@@ -11,6 +11,7 @@ from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.tui.cells.group_cells import group_type_label, state_cell
+from ktui.tui.cells.lag_cells import NO_MEMBERS
 from ktui.tui.cli._fitting.width import output_width
 from ktui.tui.cli.groups._terminal_text import terminal_tables
 from ktui.tui.cli.groups.list_text import resolve_placeholder
@@ -19,7 +20,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.views.groups import group_rows as rows
 from ktui.tui.views.groups.notes import TopicRetention
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import ColumnSpec, plain
+from ktui.widgets.text.cells import ColumnSpec, TextRun, as_line
 
 _UNMEASURED: Final = re.compile(r"   (?:trend|catch-up|status) \?")
 """The figures that need --rates."""
@@ -35,7 +36,7 @@ def describe_lines(
     """Yield a group's summary, partition table and member table. `settings` holds the configs of its topics."""
     retention = TopicRetention(lambda topic: settings.get(topic, UNKNOWN_SETTINGS))
     facts = rows.summary_lines(group, detail, retention, format_state=state_cell)
-    first, *others = ("".join(resolve_placeholder(run.text) for run in line) for line in facts)
+    first, *others = ("".join(map(_printed_text, line)) for line in facts)
     yield f"{safe(quote_if_padded(group.name))}  {group_type_label(group)}  {first}"
     if detail is not None and output_width() is not None:
         yield from (f"  {_UNMEASURED.sub('', line)}" for line in others)
@@ -59,8 +60,15 @@ def _indented_table(
     """Format the columns and rows of a console screen as an indented text table."""
     titles = [column.title for column in columns]
     right = [column.title for column in columns if column.align == "right"]
-    table = [tuple(resolve_placeholder(plain(cell)) for cell in row.cells) for row in table_rows]
+    table = [tuple("".join(map(_printed_text, as_line(cell))) for cell in row.cells) for row in table_rows]
     return table_lines(titles, table, right=right, is_coloured=is_coloured, indent="  ")
+
+
+def _printed_text(run: TextRun) -> str:
+    """Return a run's text. Piped text has the exported status of an empty group, which scripts match."""
+    if run.text == NO_MEMBERS and isinstance(run.value, str) and output_width() is None:
+        return run.value
+    return resolve_placeholder(run.text)
 
 
 def _match_all(_: str) -> bool:

@@ -20,7 +20,7 @@ from ktui.tui.cells._offline_lag import (
 )
 from ktui.tui.cells._row_filter import displayed_states
 from ktui.tui.cells.group_cells import group_state
-from ktui.tui.cells.lag_cells import LATE, is_behind, lag_cell
+from ktui.tui.cells.lag_cells import LATE, NO_MEMBERS, is_behind, lag_cell
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists._query import STATE
 from ktui.tui.lists._relations import PROBLEM
@@ -293,7 +293,8 @@ def _group_states(group: GroupListing, groups: GroupsSnapshot) -> tuple[str, ...
     detail = groups.details.get(group.name)
     lagging = (LATE,) if detail is not None and is_behind(detail) else ()
     return (
-        *displayed_states(rows.group_status_cell(group, detail)),
+        # `is:no-consumers` finds the stopped groups, whose status is in capitals. `is:empty` finds all.
+        *(state for state in displayed_states(rows.group_status_cell(group, detail)) if state != NO_MEMBERS),
         group_state(group, detail) or "",
         *lagging,
     )
