@@ -15,7 +15,8 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
 
-_PERIOD_S: Final = 60.0
+_PERIOD_S: Final = 900.0
+"""Topics rarely start or stop using transactions, and the response lists every producer of the last day."""
 _NOTE: Final = TextRun(
     "msg/s includes transaction markers: one per transaction in each partition", Tone.MUTED
 )
