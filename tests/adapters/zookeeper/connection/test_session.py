@@ -13,7 +13,7 @@ from ktui.adapters.common.errors import AuthorizationError, ConnectError, Connec
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
 from ktui.adapters.zookeeper.connection import session as session_module
-from ktui.adapters.zookeeper.connection.ensemble import Ensemble
+from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
 from ktui.adapters.zookeeper.connection.protocol import SessionState
 from ktui.adapters.zookeeper.connection.reads import ZNodeReader
 from ktui.adapters.zookeeper.connection.session import KazooSession
@@ -230,6 +230,20 @@ async def test_zookeeper_session_reports_a_missing_chroot_until_the_chroot_is_cr
     assert session.state is SessionState.CONNECTING
     server.tree.put("/kafka")
     await connected(session)
+    assert session.failure is None
+
+
+async def test_chroot_after_every_address_is_one_path_and_gets_advice_only_if_it_is_missing(
+    server: FakeServer, opened: Opened
+) -> None:
+    address = server.ensemble.addresses[0]
+    server.tree.put("/kafka/controller_epoch", "1")
+    session = opened(parse_ensemble(f"{address}/kafka,{address}/kafka", "-z"))
+    await until(lambda: session.failure)
+    assert "chroot once" in str(session.failure)
+    server.tree.put(f"/kafka,{address}/kafka/controller_epoch", "5")
+    await connected(session)
+    assert decode_nodes(await session.read_many(["/controller_epoch"]))[0].data == b"5"
     assert session.failure is None
 
 
