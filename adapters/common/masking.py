@@ -92,13 +92,7 @@ class Masks:
             return _mask_whole(reading)
         variants = [variant for path in paths if path for variant in _without_branch_names(path, reading)]
         masked = _mask_fields(reading, variants)
-        if reading._underlying is None or not any(
-            isinstance(path[-1], RecursiveStep) for path in paths if path
-        ):
-            return masked
-        # A path such as `..value` can name a part of a logical type, which is displayed as one number.
-        underlying = _mask_fields(replace(reading, text=reading._underlying()), variants)
-        return max(masked, underlying, key=lambda each: each.text.count(MASK))
+        return _mask_underlying(masked, reading, variants)
 
 
 NO_MASKS: Final = Masks()
@@ -138,6 +132,43 @@ def _mask_fields(reading: DecodedText, paths: Sequence[Sequence[PathStep]]) -> D
         return _mask_whole(reading)
     shows_bytes = not is_changed and not reading.compression and reading.form not in _LOSSY_FORMS
     return replace(reading, text=text, is_masked=is_changed, shows_bytes=shows_bytes, _underlying=None)
+
+
+def _mask_underlying(
+    masked: DecodedText, reading: DecodedText, paths: Sequence[Sequence[PathStep]]
+) -> DecodedText:
+    """Also mask the JSON without logical types, so that neither form shows what the other hides."""
+    if (read := reading._underlying) is None or masked.text == MASK:
+        return masked
+
+    def underlying() -> DecodedText:
+        return _mask_fields(replace(reading, text=read()), paths)
+
+    # A path such as `..value` can name a part of a logical type, which is displayed as one number.
+    if not all(isinstance(step, str) for path in paths for step in path):
+        masked = _mask_like(masked, underlying())
+    return replace(masked, _underlying=lambda: _mask_like(underlying(), masked).text)
+
+
+def _mask_like(reading: DecodedText, other: DecodedText) -> DecodedText:
+    """Hide what is hidden in another form of the same data."""
+    if not other.is_masked:
+        return reading
+    try:
+        text = dump_exact_json(
+            _copy_masks(parse_json_last_wins(reading.text), parse_json_last_wins(other.text))
+        )
+    except (ValueError, RecursionError):
+        return _mask_whole(reading)
+    return replace(reading, text=text, is_masked=True, shows_bytes=False)
+
+
+def _copy_masks(content: object, other: object) -> object:
+    if isinstance(content, dict) and isinstance(other, dict):
+        return {name: _copy_masks(value, other.get(name)) for name, value in content.items()}
+    if isinstance(content, list) and isinstance(other, list):
+        return list(map(_copy_masks, content, other))
+    return MASK if content != other and MASK in str(other) else content
 
 
 def _mask_whole(reading: DecodedText) -> DecodedText:

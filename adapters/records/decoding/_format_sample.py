@@ -111,6 +111,13 @@ class FormatSampler:
     def is_starting(self) -> bool:
         return self._seen < _FIRST_RECORDS
 
+    def reset(self) -> None:
+        """Discard this topic's samples, and keep those of the other topics."""
+        self._seen = 0
+        self._runs.clear()
+        for part in RecordPart:
+            self.samples.pop((self._topic, part), None)
+
     def observe(self, records: Sequence[_Contents]) -> None:
         """Sample the records of a batch. After the first few, only a batch of an unfamiliar kind is examined."""
         if not records:

@@ -34,18 +34,22 @@ _ESCAPE: Final = re.compile(r"\\(?:x[0-9a-f]{2}|u[0-9a-f]{4}|U00(?:0[0-9a-f]|10)
 def spellings(reading: DecodedText) -> list[str]:
     """Return the texts that find a key: as displayed, without its window, and as the value of its only field."""
     texts = [reading.text]
+    if reading.form in (TextForm.INT32, TextForm.INT64, TextForm.UUID, TextForm.HEX):
+        return texts
     if reading.form is TextForm.WINDOWED:
         inner = reading._inner or DecodedText(reading.text.rpartition("@")[0], TextForm.JSON)
         return [*texts, *spellings(inner)]
     content = key_value(reading)
     if isinstance(content, dict):
-        texts.append(dump_exact_json(dict(sorted(content.items()))))
+        texts.append(_sorted_json(content))
         if len(content) == 1 or reading.form is TextForm.KAFKA:
             texts.append(" ".join(map(bare, content.values())))
     else:
         texts.append(bare(content))
     if reading.is_by_schema:
         texts.append(f'"{content if isinstance(content, str) else reading.text}"')
+        if isinstance(content, str) and content.startswith(("{", "[", '"')):
+            texts += spellings(unwrap_envelope(DecodedText(content, TextForm.JSON)))
     if reading._underlying is not None:
         texts += spellings(_underlying(reading))
     return list(dict.fromkeys(texts))
@@ -63,6 +67,8 @@ class TypedKey:
         source = text if (parsed := parse_key(original)) is original else original
         if isinstance(parsed, str) and parsed is not original and parsed.startswith('"'):
             source = parsed  # `--fields` quotes text that starts with a quote.
+        if isinstance(parsed, dict | list):
+            self.texts.add(_sorted_json(parsed))
         printed = _PRINTED.fullmatch(source)
         assert printed is not None
         self._type_name, self._body, self._window = printed.groups("")
@@ -148,6 +154,10 @@ class TypedKey:
         # The last field of a composite key tends to be the most selective.
         word = max(map(text_needle, reversed(self._scalars)), key=len, default=b"")
         return [*numbers, word] if has_json else numbers
+
+
+def _sorted_json(content: object) -> str:
+    return dump_exact_json(dict(sorted(content.items())) if isinstance(content, dict) else content)
 
 
 def _underlying(reading: DecodedText) -> DecodedText:

@@ -18,8 +18,12 @@ from ktui.adapters.records.matching.key_spellings import SEARCHABLE_FORMS, Typed
 from ktui.adapters.records.matching.part_reader import PartReader
 
 _TEXT_FORMS: Final = frozenset((TextForm.TEXT, TextForm.JSON))
+_INTEGER_FORMS: Final = frozenset((TextForm.INT32, TextForm.INT64))
+_DISPLAYED_INTEGER: Final = re.compile(rb"[-+.0-9e]*")
+"""Part of an integer, or of a double among integers."""
 _DISPLAYED_BINARY: Final = re.compile(rb"(?:.*@)?[-+.:/0-9a-finxTZ]*")
 """Part of a number, a UUID, hexadecimal bytes or a window."""
+_MAX_SCHEMAS: Final = 1_000
 _ID_HEADER: Final = ID_HEADERS[RecordPart.KEY]
 
 
@@ -42,6 +46,9 @@ class KeyTest:
         self._fits = not isinstance(condition, c.KeyIs | c.KeyField)
         is_stored_text = keys._is_default and not keys._has_file
         self._words = list(map(_word_pattern, self.typed._scalars)) if self.typed and is_stored_text else []
+        if is_stored_text and self._fits:
+            word = text_needle(b"".join(condition.needles).decode("utf-8", "replace"))
+            self._words = [re.compile(re.escape(word) + rb"|\\")]  # An escape can stand for any character.
         self._needles: dict[bytes, list[set[bytes]]] = {}
         """For each schema ID prefix, sets of byte strings. A matching key contains one of each set."""
 
@@ -71,21 +78,31 @@ class KeyTest:
             return self.condition.holds(record)
         if typed is not None and key in (typed.typed, typed._printed_bytes):
             return True
+        if typed is None and self._field is None:
+            return self.holds_when_decoded(record) or self.condition.holds(record)
         if self._fits and typed and self._cannot_match(key) and not _has_id_header(record):
             return False
         reading = self._keys.read(record)
         if self._field is not None:
             return self._test_field(self._field, key, reading)
-        if typed is None:
-            return self.condition.holds(record) or (
-                reading is not None and c.holds_for_key(self.condition, key, reading)
-            )
+        assert typed is not None
         self._fits = self._fits or typed._could_match(key, reading)
         if reading is None:
             return False
         if key[:PREFIX] not in self._needles and has_schema_prefix(key) and not _has_id_header(record):
             self._learn_needles(typed, key[:PREFIX], reading._inner or reading)
         return typed.matches(key, reading)
+
+    def holds_when_decoded(self, record: c.RecordContents) -> bool:
+        """Return whether a search for text matches the decoded key. Raises `EvaluationPendingError`."""
+        key = record.key or b""
+        if self._words and self._keys.forms and not _has_id_header(record):
+            if self._keys._is_another_integer(key):
+                return self.condition.holds(c.PartialRecord(b"%d" % int.from_bytes(key)))
+            if self._cannot_match(key):
+                return False
+        reading = self._keys.read(record)
+        return reading is not None and c.holds_for_key(self.condition, key, reading)
 
     def _test_field(self, field: FieldTest, key: bytes, reading: DecodedText | None) -> bool:
         content = parse_key(key.decode("utf-8", "replace")) if reading is None else key_value(reading)
@@ -97,7 +114,7 @@ class KeyTest:
         return is_match
 
     def _learn_needles(self, typed: TypedKey, prefix: bytes, reading: DecodedText) -> None:
-        if reading._reader is not None and not typed._has_escapes:
+        if reading._reader is not None and not typed._has_escapes and len(self._needles) < _MAX_SCHEMAS:
             others = set(filter(None, (typed.encodings.get(TextForm.INT64), typed._printed_bytes)))
             self._needles[prefix] = [reading._reader._needles(value) | others for value in typed._scalars]
 
@@ -133,7 +150,8 @@ class KeyTest:
         text = b"".join(self.condition.needles)
         word = text_needle(text.decode("utf-8", "replace"))
         is_textual = bool(forms) and _TEXT_FORMS.issuperset(forms)
-        if not is_textual and (_DISPLAYED_BINARY.fullmatch(text) or _DISPLAYED_BINARY.fullmatch(word)):
+        displayed = _DISPLAYED_INTEGER if forms and _INTEGER_FORMS.issuperset(forms) else _DISPLAYED_BINARY
+        if not is_textual and (displayed.fullmatch(text) or displayed.fullmatch(word)):
             return [b""]
         return [] if word and word == text else [word]  # The scan searches for the text itself.
 

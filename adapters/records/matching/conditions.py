@@ -8,8 +8,10 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import DecodedText, TextForm
 from ktui.adapters.parsing.json_fields import ABSENT, try_parse_json
 from ktui.adapters.records.decoding._stray_bytes import has_stray_bytes, repair_json
+from ktui.adapters.records.decoding.connect_json import unwrap_envelope
 from ktui.adapters.records.decoding.formats import as_json, is_text, read_scalar
 from ktui.adapters.records.decoding.plain import read_plain
 from ktui.adapters.records.filters import conditions as c
@@ -59,10 +61,12 @@ class ConditionRewriter:
                 return c.DisplayedCondition(condition, partial(self._test_value, raw), condition.needles)
             case c.AnyContains(text):
                 self.tests_keys = self.tests_values = True
-                self._key_tests.append(KeyTest(raw, self._keys))
+                self._key_tests.append(keys := KeyTest(raw, self._keys))
                 self.seeks_binary_header |= self._detects_headers and bool(_SCALAR_TEXT.fullmatch(text))
                 self.seeks_number |= bool(_NUMBER.fullmatch(text))
-                return c.DisplayedCondition(condition, partial(self._test_anywhere, raw), condition.needles)
+                return c.DisplayedCondition(
+                    condition, partial(self._test_anywhere, raw, keys), condition.needles
+                )
             case c.JsonCondition(expression):
                 self.tests_values = True
                 self.fields.append(FieldTest(expression))
@@ -86,10 +90,6 @@ class ConditionRewriter:
         )
         return c.DisplayedKeyCondition(condition, test.holds, () if is_opaque else condition.needles)
 
-    def _test_key_text(self, raw: c.Condition, record: c.RecordContents) -> bool:
-        reading = self._keys.read(record)
-        return reading is not None and c.holds_for_key(raw, record.key or b"", reading)
-
     def _test_value(self, raw: c.Condition, record: c.RecordContents) -> bool:
         reading = self._values.read(record)
         if reading is None:
@@ -111,8 +111,8 @@ class ConditionRewriter:
             return True
         return c.holds_for_value(raw, reading)
 
-    def _test_anywhere(self, raw: c.AnyContains, record: c.RecordContents) -> bool:
-        if self._test_value(raw, record) or self._test_key_text(raw, record):
+    def _test_anywhere(self, raw: c.AnyContains, keys: KeyTest, record: c.RecordContents) -> bool:
+        if self._test_value(raw, record) or keys.holds_when_decoded(record):
             return True
         if not (self._detects_headers and record.headers):
             return False
@@ -143,6 +143,9 @@ class ConditionRewriter:
         reading = values.read(record) if values.is_interpreting or values._has_schemas else None
         if reading is not None:
             document = try_parse_json(as_json(reading))
+            is_wrapped = reading.is_by_schema and isinstance(document, str) and document.startswith("{")
+            if is_wrapped and values.is_interpreting:
+                return _parse_embedded(str(document))
         elif (values._is_default or values.form is DataFormat.JSON) and not (
             values._has_schemas and values._uses_schema(record)
         ):
@@ -155,3 +158,9 @@ class ConditionRewriter:
         if reading is None or values.envelope is None:
             return [document]
         return [document, {"payload": document}, try_parse_json(values.envelope)]
+
+
+def _parse_embedded(text: str) -> list[object]:
+    """Return the JSON inside a schema's string: first the payload if it is an envelope, and then all of it."""
+    texts = dict.fromkeys((unwrap_envelope(DecodedText(text, TextForm.JSON)).text, text))
+    return [document for document in map(try_parse_json, texts) if document is not ABSENT]

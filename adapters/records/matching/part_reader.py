@@ -31,6 +31,7 @@ _MAX_DIAGNOSED: Final = 100
 """The number of undecodable records that are examined for the reason."""
 _HEAD: Final = slice(24)
 """The part of a value within which every detected format differs from plain text."""
+_INTEGER_FORMS: Final = {4: {TextForm.INT32}, 8: {TextForm.INT64}}
 _KEY, _VALUE = attrgetter("key"), attrgetter("value")
 _PLAIN_BYTES: Final = b"\t\n\r" + bytes(range(0x20, 0x7F))
 
@@ -138,6 +139,13 @@ class PartReader:
         elif reading and not reading.is_json and reading.text.encode() == data:
             return None
         return reading
+
+    def _is_another_integer(self, data: bytes) -> bool:
+        """Return True if only integers were read so far, and `read` would learn nothing from this one."""
+        if self.form is not DataFormat.AUTO or self.forms != _INTEGER_FORMS.get(len(data)) or data[0]:
+            return False
+        is_noted = bool(self.reasons) and not self._has_schemas
+        return is_noted or not has_schema_prefix(data) or self._sample.is_surely_long(data)
 
     def _may_be_number(self, data: bytes) -> bool:
         """Return whether the topic's sample could show printable data to be a number."""

@@ -181,7 +181,9 @@ def _select(path: FieldPath, document: object, reading: DecodedText | None) -> S
     if reading.type_name and path.steps == (TYPE_FIELD,):
         return encode_basestring(reading.type_name)
     if reading._underlying is not None:
-        return select(path, parse_document(reading._underlying()))
+        found = select(path, parse_document(reading._underlying()))
+        if found is not Absence.MISSING:
+            return found
     if reading.form is TextForm.CONNECT and path.steps[:1] == ("payload",):
         return _select(FieldPath(path.steps[1:]), document, reading)
     parents = (FieldPath(path.steps[:length]) for length in range(len(path.steps)))

@@ -252,8 +252,7 @@ class TailContext:
         """Discard the topic ID, cursors and samples, because the topic may have been recreated."""
         self.topic_id = self.learner = self.why_distrusted = self.outage = None
         self.cursors.clear()
-        self._sampler.samples.clear()
-        self._sampler = FormatSampler(self.spec.topic, self._sampler.samples)
+        self._sampler.reset()
         self.update_evidence()
 
     def reader(self, pool: BrokerPool, *, read_committed: bool) -> PartitionReader:

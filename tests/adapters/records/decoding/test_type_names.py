@@ -65,6 +65,7 @@ RECORD: Final = record(0, value=framed(1, PAYLOAD))
 def url() -> Iterator[str]:
     with StubRegistry() as stub:
         stub.add(1, ROW)
+        stub.add(2, {"type": "string"})
         yield stub.url
 
 
@@ -116,7 +117,7 @@ async def test_mask_applies_with_or_without_branch_names(path: str, hidden: str,
     decoder = Decoder(SchemaRegistry(url), Masks([MaskRule("orders", path)]))
     await decoder.prepare([RECORD])
     shown = field_formatter(parse_fields("value,.total.value"), decoder, as_json=False, as_csv=False)(RECORD)
-    assert (hidden in shown, "09" in shown, '"***"' in shown) == (False, False, True)
+    assert (hidden in shown, "09" in shown, '"***"' in shown) == (False, hidden != "123", True)
 
 
 @pytest.mark.parametrize(
@@ -164,3 +165,26 @@ async def test_protobuf_any_is_decoded_with_any_file_of_the_descriptor_set(tmp_p
     target = ConnectionConfig(schema_files=(SchemaFile("orders", str(tmp_path / "all.pb"), message="Event"),))
     one = record(0, value=b"\n\x0f\n\x07x/Login\x12\x04\n\x02t7")
     assert offsets(await search(".payload.device=t7", [one], TEXT_FORMATS, target)) == [0]
+
+
+@pytest.mark.parametrize("paths", [(".*.value",), ("..value", ".event.*"), ("..value", ".born.day")])
+async def test_mask_on_part_of_a_decimal_hides_the_number(paths: tuple[str, ...], url: str) -> None:
+    decoder = Decoder(SchemaRegistry(url), Masks([MaskRule("orders", path) for path in paths]))
+    await decoder.prepare([RECORD])
+    shown = json.loads(decoder.read_part(RECORD, RecordPart.VALUE).text)
+    assert (shown["total"], shown["at"]) == ("***", "1970-01-01T00:00:00.000001Z")
+
+
+async def test_mask_on_another_field_leaves_the_parts_of_a_decimal_selectable(url: str) -> None:
+    decoder = Decoder(SchemaRegistry(url), Masks([MaskRule("orders", ".address")]))
+    await decoder.prepare([RECORD])
+    fields = parse_fields(".total.scale,.address.street")
+    assert field_formatter(fields, decoder, as_json=False, as_csv=False)(RECORD).split() == ["2", "***"]
+
+
+@pytest.mark.parametrize("text", [".id=7", "key=7", "key~^7$", 'key={"id":7}'])
+@pytest.mark.parametrize("template", ['{"id": %d}', '{"schema":null,"payload":{"id":%d}}'])
+async def test_json_inside_an_avro_string_is_searched_as_json(template: str, text: str, url: str) -> None:
+    stored = [framed(2, avro("string", template % n)) for n in range(9)]
+    records = [record(n, data, data) for n, data in enumerate(stored)]
+    assert offsets(await search(text, records, AUTO_FORMATS, ConnectionConfig(schema_registry=url))) == [7]

@@ -5,12 +5,14 @@ from __future__ import annotations
 import gzip
 import zlib
 from collections.abc import Callable
+from unittest.mock import patch
 from uuid import NAMESPACE_OID, uuid5
 
 import msgpack
 import pytest
 
 from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS
+from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.filters.conditions import RecordContents
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
@@ -28,6 +30,7 @@ KEYS = [
     (lambda n: b'{"id":%d}' % n, 'key={"id":1007}', True),
     (lambda n: b'{"id":%d}' % n, 'key={"id": 1007}', False),
     (lambda n: b'{"id":%d}' % n, "key=1007", False),
+    (lambda n: b'{"order":{"id":%d}}' % n, 'key={"id": 1007}', False),
     (lambda n: b'"c%d"' % n, "key=c1007", False),
     (lambda n: b"c%d" % n + WINDOW, "key=c1007", False),
     (lambda n: b'{"schema":null,"payload":{"id":%d}}' % n, "key=1007", False),
@@ -218,3 +221,14 @@ async def test_miss_shows_a_stored_key_and_is_certain_only_if_the_type_fits(
 async def test_miss_is_certain_if_only_the_latest_keys_have_the_type() -> None:
     records = [record(n, n.to_bytes(8) if n < 1_200 else b"c%d" % n) for n in range(1_220)]
     assert not (await search("key=c7", records)).view().has_undecoded
+
+
+@pytest.mark.parametrize("text", ["1007", "key^=1007", "key~^1007$"])
+@pytest.mark.parametrize("write", [lambda n: b'{"id":%d}' % n, lambda n: n.to_bytes(8)])
+async def test_text_search_decodes_only_the_keys_that_could_match(
+    text: str, write: Callable[[int], bytes]
+) -> None:
+    records = [record(n, write(1000 + n), b"v") for n in range(40)]
+    with patch.object(Decoder, "_decode", autospec=True, side_effect=Decoder._decode) as decode:
+        assert offsets(await search(text, records)) == [7]
+    assert decode.call_count <= 2

@@ -121,3 +121,11 @@ def test_remaining_search_time_is_estimated_from_the_bandwidth_limit_until_a_rat
     assert TailProgress.at_pace(0, 1_000, 50_000_000, 0, 10_000_000).seconds_left == 5
     assert TailProgress.at_pace(500, 1_000, 50_000_000, 10, 10_000_000).seconds_left == 50
     assert TailProgress.at_pace(0, 1_000, None, 0, 10_000_000).seconds_left is None
+
+
+async def test_recreated_topic_discards_only_its_own_format_samples() -> None:
+    run = search()
+    for topic in run.topics.values():
+        topic._sampler.observe([record(key=(7).to_bytes(8))])
+    run.topics["a"].clear_topic_state()
+    assert {name for name, _ in run.view()._samples} == {"b", "c"}
