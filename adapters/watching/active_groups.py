@@ -48,8 +48,10 @@ class ActiveGroups:
     async def run(self, picture: Callable[[], ClusterState]) -> None:
         """Save the ledger whenever that is due, until cancelled."""
         while True:
-            if self._is_due(now := time.time()):
-                newest = picture()
+            newest, now = picture(), time.time()
+            if type(self).update is not ActiveGroups.update:  # A subclass may rely on being called.
+                self.update(newest.groups, newest.snapshot, now)
+            elif self._is_due(now):
                 self._follow(newest.groups, newest.snapshot, now)
                 await asyncio.to_thread(self._save, await run_steps(self._encode(now)))
             await asyncio.sleep(UPDATE_INTERVAL_S)
