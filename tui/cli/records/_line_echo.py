@@ -23,9 +23,8 @@ class LineEcho:
             return
         (row, column), (new_row, new_column) = self._position(line[:start]), self._position(line[:end])
         if row and not column and start == len(line):
-            self._write(
-                " \r"
-            )  # After filling a row, the cursor stays in it until another character is written.
+            # After filling a row, the cursor stays in it until another character is written.
+            self._write(" \r")
         if new_row != row:
             self._write(f"\x1b[{abs(new_row - row)}{'A' if new_row < row else 'B'}")
         self._write(f"\x1b[{new_column - column}C" if new_column > column else "\b" * (column - new_column))
@@ -43,9 +42,8 @@ class LineEcho:
             return divmod(len(text), columns)
         cells = 0
         for width in map(_cell_width, text):
-            cells += width + (
-                cells % columns + width > columns
-            )  # A wide character is never split between rows.
+            # A wide character is never split between rows.
+            cells += width + (cells % columns + width > columns)
         return divmod(cells, columns)
 
 

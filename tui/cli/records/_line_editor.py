@@ -59,6 +59,11 @@ class LineEditor:
 
     def insert(self, text: str) -> None:
         """Add text literally at the cursor, and deliver the lines that it completes."""
+        if 0 < self._cursor < len(self.line) and (end := text.find("\n")) >= 0:
+            # A copied word often ends in a line break. Like enter, it must not send half of a record.
+            self.insert(text[:end])
+            self._move_to(len(self.line))
+            text = text[end:]
         after = self._cut(self._cursor)
         self._echo.show(text)
         complete, newline, rest = text.rpartition("\n")

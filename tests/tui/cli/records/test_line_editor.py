@@ -40,6 +40,14 @@ def test_cursor_keys_edit_and_everything_else_is_stored(typed, stored, size):
     assert lines == [f"{stored}\n".encode()]
 
 
+@pytest.mark.parametrize(("key", "stored"), [(LEFT, b"[1]\n"), (HOME, b"1\n")])
+def test_pasted_line_break_does_not_split_the_typed_record(key, stored):
+    lines = []
+    editor = LineEditor(KEYS, echo=len, deliver=lines.append, interrupt=pytest.fail)
+    editor.feed(f"[]{key}\x1b[200~1\r\x1b[201~".encode())
+    assert lines == [stored]
+
+
 @pytest.mark.parametrize("seed", range(5))
 def test_screen_and_record_match_the_edits_on_a_line_that_spans_rows(seed):
     screen, lines, before, after = pyte.Screen(10, 12), [], "", ""
