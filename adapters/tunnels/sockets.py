@@ -6,9 +6,8 @@ import socket
 from typing import Final
 
 _KEEP_ALIVE: Final = {"TCP_KEEPIDLE": 15, "TCP_KEEPALIVE": 15, "TCP_KEEPINTVL": 5, "TCP_KEEPCNT": 3}
-"""TCP_KEEPALIVE is macOS's name for TCP_KEEPIDLE."""
 """The keepalive idle time and interval in seconds, and the probe count. A machine that loses power closes no
-connections, and some requests have long timeouts.
+connections, and some requests have long timeouts. TCP_KEEPALIVE is macOS's name for TCP_KEEPIDLE.
 """
 
 

@@ -54,9 +54,8 @@ def parse_ensemble(text: str, what: str) -> Ensemble:
 
 def _with_default_port(address: str) -> str:
     """Return the address with ZooKeeper's default port appended if it has no port."""
-    if (
-        address.count(":") > 2 and "[" not in address
-    ):  # ZooKeeper splits a bare IPv6 address at its last colon.
+    if address.count(":") > 2 and "[" not in address:
+        # ZooKeeper splits a bare IPv6 address at its last colon.
         host, _, port = address.rpartition(":")
         address = address if host.endswith(":") else f"[{host}]:{port}"
     address = address.removesuffix(":")

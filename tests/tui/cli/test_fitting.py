@@ -11,8 +11,10 @@ from ktui.adapters.records.record import Record, TimestampType
 from ktui.tui.cli._fitting.layout import Column
 from ktui.tui.cli._fitting.prose import printed_width, wrap
 from ktui.tui.cli._fitting.table import fitted_lines
+from ktui.tui.cli._fitting.width import fit_text
 from ktui.tui.cli.examples import EXAMPLES
 from ktui.tui.cli.records.tail_text import record_line
+from tests.support.loaded_modules import REPORT, loaded_by
 from tests.support.production.catalogue import ORDERS, TOPICS
 from tests.support.programs.terminal import Terminal
 
@@ -73,6 +75,51 @@ def test_no_documented_command_is_broken_across_lines(form):
         lines = [*wrap(form.format(command), 40)]
         assert any(command in line for line in lines)
         assert " ".join(map(str.strip, lines)) == form.format(command)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "ktui acl add --topic billing. --prefixed --profile staging",
+        "ktui topic backup --output . orders --profile staging",
+        click.style("ktui topic delete orders-from-last-year --profile staging", bold=True),
+        "/Users/ann/Library/Application Support/ktui/config.toml",
+    ],
+)
+def test_command_or_path_stays_on_one_line(text):
+    assert [line.strip() for line in wrap(f"Use {text}. Then retry.", 40)] == [
+        "Use",
+        f"{text}.",
+        "Then retry.",
+    ]
+
+
+@pytest.mark.parametrize("width", [40, 80])
+@pytest.mark.parametrize("other", ["User:bob", None])
+def test_principal_with_spaces_stays_on_one_line(width, other):
+    name = "User:CN=Order Service, OU=Online Shop, O=Example Ltd, L=New York, C=US"
+    names, reasons = [name, other or name], VALUES["REASON"][1:3]
+    for lines in (
+        table(width, PRINCIPAL=names, REASON=reasons),
+        table(width, REASON=reasons, PRINCIPAL=names),
+    ):
+        assert any(name in line for line in lines)
+
+
+def test_empty_essential_value_is_shown_below_its_row():
+    columns = [*(Column(title * 19, "1") for title in "AB"), Column("ISR", "-", is_essential=True)]
+    assert [*fitted_lines(columns, 40, "", is_coloured=False)][-1].split() == ["ISR:", "-"]
+
+
+def test_message_survives_the_removal_of_the_installation(monkeypatch):
+    monkeypatch.setattr("ktui.tui.cli._fitting.width.output_width", lambda _: 40)
+    monkeypatch.setitem(sys.modules, "ktui.tui.cli._fitting.prose", None)
+    assert fit_text("word " * 20) == "word " * 20
+
+
+def test_errors_and_a_piped_tail_do_not_load_rich():
+    _, loaded = loaded_by(f"import ktui.tui.cli._fitting.prose, ktui.tui.cli.records.tail_runner; {REPORT}")
+    assert "rich" not in loaded
 
 
 def test_tail_cuts_headers_before_the_value():

@@ -13,6 +13,9 @@ from ktui.tui.text.formats import UNKNOWN
 GAP: Final = "  "
 BLANKS: Final = frozenset({"", "-"})
 _SHORT_TITLES: Final = {"PARTITION": "PART", "PARTITIONS": "PARTS", "COORDINATOR": "COORD"}
+_VERBATIM_TITLES: Final = frozenset(
+    {"CLIENT", "CONNECTOR", "ENTITY", "GROUP", "KEY", "NAME", "PRINCIPAL", "USER", "VALUE"}
+)
 _LONG_TEXT: Final = 20
 """The width from which a column holds names or sentences, and not states or numbers."""
 _MIN_SUBJECT_WIDTH: Final = 28
@@ -34,6 +37,8 @@ class Column:
     def __post_init__(self) -> None:
         self.name = self.title
         """The title before it was abbreviated."""
+        self.is_verbatim = self.title in _VERBATIM_TITLES
+        """Whether the cells are data that the user may copy, and must not wrap at their spaces."""
         self._widths = sorted(map(printed_width, self.cells)) or [0]
         self.width = self.full_width
 
@@ -100,6 +105,8 @@ class Layout:
 
     def _is_worth_a_caption(self, column: Column) -> bool:
         """Return whether a constant column may leave the grid. The last one usually holds the state, and stays."""
+        if column.is_verbatim and " " in column.cells[0]:  # The caption wraps like prose.
+            return False
         is_minor = len(column.cells) >= _MANY_ROWS and column is not self.grid[-1] and not column.is_essential
         return is_minor or printed_width(column.cells[0]) >= _LONG_TEXT
 

@@ -11,18 +11,22 @@ from typing import Final
 
 import click
 
-from ktui.widgets.text.fitting import text_width
-
 _SUBCOMMANDS: Final = (
     "acl|broker|completion|config|connector|demo|dlq|doctor|events|group|mirror|partition|produce|quorum|quota|record"
     "|replay|sandbox|schema|serve|status|tail|topic|transaction|upgrade|user|watch"
 )
 _QUOTED: Final = r"""`[^`]*+`|"[^"]*+"|(?<!\w)'[^']*+'"""
 _PROGRAM: Final = (
-    rf"ktui (?:-|(?:{_SUBCOMMANDS})\b)|(?:kafka-[\w.-]++|ssh|keytool|ulimit) -|(?:openssl|chmod|pipx|uv) "
+    rf"ktui (?:-|(?:{_SUBCOMMANDS})\b)"
+    r"|(?:kafka-[\w.-]{1,40}+|ssh|keytool|ulimit) -|(?:openssl|chmod|pipx|uv) "
 )
-_COMMAND: Final = rf"(?:\$ )?\b(?:{_PROGRAM})(?:{_QUOTED}|(?![.,;)] ).)*+"
-_WORD: Final = re.compile(rf"( *+)((?:{_COMMAND}|{_QUOTED}|(?<![\w-])--[a-z-]++ (?! )|[^ ])++)")
+_CLAUSE_END: Final = r"(?<![ /])(?<! \.)[.,;)] (?!-)"
+"""Punctuation that is neither a directory nor followed by another option."""
+_COMMAND: Final = rf"(?:\$ )?(?:\x1b\[[\d;]*+m|\b)(?:{_PROGRAM})(?:{_QUOTED}|(?!{_CLAUSE_END}).)*+"
+_SPACED_PATH: Final = r"(?<![^ ])~?/[^ ]++(?<![.,:;])(?: [^ /]++/[^ ]*+)++"
+_WORD: Final = re.compile(
+    rf"( *+)((?:{_COMMAND}|{_QUOTED}|{_SPACED_PATH}|(?<![\w-])--[a-z-]++ (?! )|[^ ])++)"
+)
 _LABEL: Final = re.compile(r"ktui: |.{1,12}? {2,}(?<!.{17})(?=\S)(?!(?:.*?\S  ){3})")
 """The start of a line below which its continuation lines stay blank. The first of many fields is no label."""
 _FIELD_GAP: Final = "  "
@@ -30,7 +34,12 @@ _FIELD_GAP: Final = "  "
 
 def printed_width(text: str) -> int:
     """Return the number of cells that the text occupies, without its colours."""
-    return text_width(click.unstyle(text) if "\x1b" in text else text)
+    text = click.unstyle(text) if "\x1b" in text else text
+    if text.isascii():
+        return len(text)
+    from ktui.widgets.text.fitting import text_width  # Importing Rich would delay every error message.
+
+    return text_width(text)
 
 
 def wrap(text: str, width: int | None, indent: int | None = None) -> Iterator[str]:
@@ -61,7 +70,7 @@ def _fill(text: str, width: int, indent: int) -> Iterator[str]:
 def _pieces(text: str, room: int) -> Iterator[tuple[str, str]]:
     """Yield the unbreakable pieces, each after its gap. A field, which wider gaps delimit, stays whole if it fits."""
     fields: list[list[tuple[str, str]]] = []
-    for gap, word in _WORD.findall(text):
+    for gap, word in _WORD.findall(text.rstrip(" ")):
         if not fields or gap.startswith(_FIELD_GAP):
             fields.append([])
         fields[-1].append((gap, word))

@@ -18,7 +18,7 @@ _MIN_SENTENCE_WIDTH: Final = 24
 
 
 def fitted_lines(columns: Sequence[Column], width: int, indent: str, *, is_coloured: bool) -> Iterator[str]:
-    """Yield the lines of a table. Only a single word or command that is wider than `width` exceeds it."""
+    """Yield the lines of a table. Only a single word, value or command that is wider than `width` exceeds it."""
     layout = Layout(columns, width - len(indent))
     if layout.shared:
         caption = GAP.join(f"{_label(column)} {column.cells[0]}" for column in layout.shared)
@@ -29,12 +29,11 @@ def fitted_lines(columns: Sequence[Column], width: int, indent: str, *, is_colou
     for index in range(len(columns[0].cells)):
         if layout.heading is not None and layout.heading.cells[index] != heading:
             heading = layout.heading.cells[index]
-            yield from _overflow_lines(heading, len(indent), width)
+            yield from _overflow_lines(layout.heading, heading, len(indent), width)
         yield from _row_lines(layout.grid, [column.cells[index] for column in layout.grid], width, indent)
         for column in layout.below:
-            if (cell := column.cells[index]) not in BLANKS:
-                label = f"{indent}{_DETAIL_INDENT}{_label(column)}: "
-                yield from wrap(label + cell, width, len(label))
+            if (cell := column.cells[index]) not in BLANKS or column.is_essential:
+                yield from _detail_lines(column, cell, width, indent)
     if layout.unknown:
         yield from wrap(f"{indent}Unknown: {', '.join(map(_label, layout.unknown))}", width)
 
@@ -52,13 +51,23 @@ def _label(column: Column) -> str:
     )
 
 
+def _detail_lines(column: Column, cell: str, width: int, indent: str) -> Iterator[str]:
+    """Yield a labelled cell, which goes below its row."""
+    label = f"{indent}{_DETAIL_INDENT}{_label(column)}: "
+    if column.is_verbatim and printed_width(label + cell) > width:
+        yield label.rstrip()
+        yield from _overflow_lines(column, cell, len(label), width)
+    else:
+        yield from wrap(label + cell, width, len(label))
+
+
 def _row_lines(grid: Sequence[Column], cells: Sequence[str], width: int, indent: str) -> list[str]:
     lines, used, start = [""], 0, len(indent)
     for column, cell in zip(grid, cells, strict=True):
         size = printed_width(cell)
         at = start + column.width - size if column.is_right else start
         start += column.width + len(GAP)
-        for piece in _overflow_lines(cell, at, width) if cell else ():
+        for piece in _overflow_lines(column, cell, at, width) if cell else ():
             text = piece.lstrip(" ")
             offset = len(piece) - len(text)
             if used and offset < used + len(GAP):
@@ -69,10 +78,10 @@ def _row_lines(grid: Sequence[Column], cells: Sequence[str], width: int, indent:
     return lines
 
 
-def _overflow_lines(cell: str, start: int, width: int) -> Iterator[str]:
+def _overflow_lines(column: Column, cell: str, start: int, width: int) -> Iterator[str]:
     """Yield a cell indented by `start`. To stay within `width`, a sentence wraps and a name moves to the left."""
     size = printed_width(cell)
-    if start + size <= width or cell.count(" ") <= _MAX_NAME_SPACES:
+    if start + size <= width or column.is_verbatim or cell.count(" ") <= _MAX_NAME_SPACES:
         yield " " * min(start, width - size) + cell
         return
     for line in wrap(cell, max(_MIN_SENTENCE_WIDTH, width - start), 0):

@@ -27,6 +27,10 @@ def fit_text(text: str, stream: TextIO | None = None) -> str:
     """Return the text wrapped for the stream, which defaults to standard output."""
     if (width := output_width(stream)) is None:
         return text
-    from ktui.tui.cli._fitting.prose import wrap
+    try:
+        from ktui.tui.cli._fitting.prose import wrap
 
-    return "\n".join(wrap(text, width))
+        return "\n".join(wrap(text, width))
+    except (ImportError, OSError):
+        # An outcome must be reported even after an upgrade, or with no file descriptor left for an import.
+        return text

@@ -23,7 +23,6 @@ from ktui.aliases import method_aliases
 from ktui.tui.lists.search_messages import SINCE_WIDTH, describe_search_scope, format_time_delta
 from ktui.tui.text.labels import ABSENT, EMPTY
 from ktui.tui.text.sanitise import safe
-from ktui.widgets.text.fitting import cut, text_width
 
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.decoder import Decoder
@@ -68,13 +67,22 @@ def record_line(
     parts = [_format_timestamp(record.timestamp), f"p{record.partition}", str(record.offset), key]
     if between is not None:
         parts[1:1] = between.cells_for(record)
+    text = ""
     if headers := record.headers if decoder is None else decoder.masked_headers(record):
         text = "{" + ", ".join(_format_header(name, value, limit, decoder) for name, value in headers) + "}"
-        if width is not None and (excess := text_width("  ".join([*parts, text, value])) - width) > 0:
-            text = cut(text[:-1], max(len("{…"), text_width(text) - excess - 1)) + "}"
-        parts.append(text)
-    line = "  ".join([*parts, value])
-    return f"{line if width is None else cut(line, width)}\n"
+    return _join_record("  ".join(parts), text, value, width) + "\n"
+
+
+def _join_record(start: str, headers: str, value: str, width: int | None) -> str:
+    line = f"{start}  {headers}  {value}" if headers else f"{start}  {value}"
+    if width is None:
+        return line
+    from ktui.widgets.text.fitting import cut, text_width  # A pipe does not need Rich.
+
+    if headers and (excess := text_width(line) - width) > 0:
+        headers = cut(headers[:-1], max(len("{…"), text_width(headers) - excess - 1)) + "}"
+        line = f"{start}  {headers}  {value}"
+    return cut(line, width)
 
 
 def tail_summary(view: TailSnapshot, stopped: StopReason) -> str:

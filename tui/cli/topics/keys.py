@@ -16,10 +16,10 @@ from ktui.adapters.live.broker_lookup import create_broker_lookup
 from ktui.adapters.records.decoding._format_sample import sample_records
 from ktui.adapters.records.key_stats.model import KeyShare, KeyStats, Percentiles, SampleLimits
 from ktui.adapters.records.key_stats.sampler import TIMEOUTS_PER_SAMPLE, sample_keys
-from ktui.tui.cli._fitting.width import output_width
+from ktui.tui.cli._fitting.width import fit_text, output_width
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_note
-from ktui.tui.cli.printing import print_lines, print_read_failures, print_text
+from ktui.tui.cli.printing import print_lines, print_read_failures
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.records.decoding import create_decoder
 from ktui.tui.cli.text_table import table_lines
@@ -74,7 +74,7 @@ async def show_keys(
         print_csv(_CSV_COLUMNS, map(_key_document, keys))
         print_note(f"sampled {describe_sample(stats)}" if keys else no_keys_message(stats))
     else:
-        print_text(_text_lines(stats, keys))
+        print_lines(_text_lines(stats, keys))
     print_read_failures(unread_failures(stats, 0.0))
     return ExitCode.DONE
 
@@ -104,10 +104,10 @@ def _text_lines(stats: KeyStats, keys: Sequence[ListedKey]) -> Iterator[str]:
         (format_share(key.share), number(key.count), format_key_partitions(key), format_key(decoded))
         for key, decoded in keys
     ]
-    yield from table_lines(_TITLES, rows, right=_TITLES[:-1]) if rows else (no_keys_message(stats),)
+    yield from table_lines(_TITLES, rows, right=_TITLES[:-1]) if rows else (fit_text(no_keys_message(stats)),)
     if summary := summary_lines(stats, output_width()):
         yield ""
-        yield from map(plain, summary)
+        yield from (fit_text(plain(line)) for line in summary)
 
 
 def keys_document(stats: KeyStats, keys: Sequence[ListedKey]) -> Json:
