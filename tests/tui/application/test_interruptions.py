@@ -83,7 +83,8 @@ def test_quitting_reports_all_interrupted_operations_and_removes_partial_files(
         assert len(list((tmp_path / "exports").iterdir())) == len(EXPORTS)
         leave(terminal, way)
         assert terminal.wait_exit() == WAYS[way]
-    reports = re.findall(r"ktui: (Interrupted.*?)\r\n", terminal.raw.decode(errors="replace"))
+    unwrapped = re.sub(r"\r\n(?!ktui: ) *", " ", terminal.raw.decode(errors="replace"))
+    reports = re.findall(r"ktui: (Interrupted.*)", unwrapped)
     for expected in (*check_what_remains(tmp_path), *EXPORTS, "others"):
         assert any(expected in report for report in reports), expected
     assert len(reports) == len(OPERATIONS) + len(EXPORTS) + 2  # The batch, and its first change.
