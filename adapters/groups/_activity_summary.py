@@ -18,6 +18,8 @@ class ActivitySummary(NamedTuple):
     """The partitions that a consumer without membership reads too slowly."""
     resumed_at: float | None = None
     """When a lagging group last resumed after an absence, a stall or a rewind, in seconds since the epoch."""
+    has_only_stalled: bool = False
+    """Whether the group has left or waited for minutes without a commit since it was found far behind."""
 
 
 NO_ACTIVITY: Final = ActivitySummary()

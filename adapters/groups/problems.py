@@ -261,7 +261,9 @@ def _carry_over_problems(detail: GroupDetail, before: _Assessment | None) -> _As
         return _Assessment(detail)
     offsets = {(part.topic, part.index): part.committed for part in detail.parts or ()}
     is_same = all(offsets.get((part.topic, part.index)) == part.committed for part in before.parts)
-    return _Assessment(detail, before.problems, before.parts) if is_same else _Assessment(detail)
+    outdated = ProblemKind.GROUP_BEHIND if detail._activity.has_only_stalled else None
+    kept = tuple(each for each in before.problems if each.kind is not outdated)
+    return _Assessment(detail, kept, before.parts) if is_same else _Assessment(detail)
 
 
 def _with_earliest_start(problem: Problem, known: float | None) -> Problem:
@@ -329,6 +331,8 @@ def _lag_problems(
 
 def _is_known_to_be_slow(detail: GroupDetail, before: _Assessment | None) -> bool:
     """Return whether a group fails to catch up. One that has just resumed keeps its verdict until it has a trend."""
+    if detail._activity.has_only_stalled:
+        return False
     resumed_at = detail._activity.resumed_at
     if resumed_at is None or (detail.read_at or 0.0) - resumed_at >= _TREND_WAIT_S:
         return not is_catching_up(detail)

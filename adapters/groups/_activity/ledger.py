@@ -29,6 +29,8 @@ DELETED_AFTER_S: Final = 300.0
 """The time for which the history of a group outlives its place in the group list."""
 _MAX_LASTING_PARTITIONS: Final = 10
 """The number of a group's partitions whose history outlives the cache. One is enough to continue a problem."""
+_FIRST_COMMIT_WAIT_S: Final = 180.0
+"""How long a group can pass as slow without a commit. Old timestamps make a group that has just stopped look slow."""
 _NEVER_SEEN: Final = Presence()
 
 
@@ -48,6 +50,8 @@ class GroupRecord:
     """When the group fell behind, according to its commit log."""
     stopped: LastActive | None = None
     """The last activity in the commit log, if the group was never seen with members."""
+    found_behind_at: float | None = None
+    """The monotonic time of the sample that began the current period of being far behind."""
 
     def progress_of(self, key: TopicPartition) -> Progress:
         return self.progress.setdefault(key, Progress(self.interruptions))
@@ -58,17 +62,23 @@ class GroupRecord:
             return NO_ACTIVITY
         behind_s = inf if parts.totals.behind_s is None else parts.totals.behind_s
         if behind_s < FAR_BEHIND_S:
-            self.interruptions.resumptions = 0
+            self.interruptions.resumptions, self.found_behind_at = 0, None
         if behind_s < NORMAL_TIME_LAG_S:
             self.ground, self.lasting = {}, ()
             return NO_ACTIVITY
         returns: dict[TopicPartition, int] = {}
         ground: dict[TopicPartition, Ground] = {}
         worst: list[tuple[bool, float, TopicPartition]] = []
+        sampled_at = moved_at = -inf
         for chunk in step_chunks(parts):
             for part in chunk:
                 if (progress := self.progress.get(key := (part.topic, part.index))) is None:
                     continue
+                if (part.behind_s or 0.0) >= FAR_BEHIND_S:
+                    sampled_at, moved_at = (
+                        max(sampled_at, progress.sampled_at),
+                        max(moved_at, progress.waiting_since),
+                    )
                 since = progress.stalled_since(part.behind_s)
                 if part.standing and (count := self.interruptions.returns_after(since)):
                     returns[key] = count
@@ -85,7 +95,15 @@ class GroupRecord:
             frozenset(key for key, count in returns.items() if count >= CRASH_LOOP_RETURNS),
             frozenset(key for key, each in ground.items() if each.is_losing),
             None if resumed_at == -inf else resumed_at,
+            sampled_at > -inf and self._has_only_stalled(sampled_at, moved_at),
         )
+
+    def _has_only_stalled(self, sampled_at: float, moved_at: float) -> bool:
+        """Record a sample of the partitions that are far behind, whose offsets last changed at `moved_at`."""
+        if self.found_behind_at is None:
+            self.found_behind_at = sampled_at
+        have_left = self.interruptions.is_empty and self.presence.seen_at is not None
+        return moved_at <= self.found_behind_at <= sampled_at - (0.0 if have_left else _FIRST_COMMIT_WAIT_S)
 
     def _is_in_use(self, topic: str, ground: Ground | None) -> bool:
         if ground is not None and ground.losses:

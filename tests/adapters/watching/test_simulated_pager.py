@@ -10,7 +10,7 @@ import pytest
 from tests.support.pager.schedule import Schedule
 from tests.support.pager.simulation import simulate
 from tests.support.pager.verdict import mistakes
-from tests.support.pager.world import DAY, HOUR, MINUTE
+from tests.support.pager.world import DAY, HOUR, MINUTE, Group, WatcherRun, World
 
 SEED = int(os.environ.get("KTUI_TEST_SEED", "1"))
 
@@ -21,6 +21,19 @@ def test_three_busy_hours_on_stub_brokers_raise_exactly_the_documented_alerts(tm
     assert incidents <= {each.incident for each in schedule.expected}
 
     assert list(mistakes(schedule, simulate(schedule.world, tmp_path, uses_sockets=True))) == []
+
+
+@pytest.mark.parametrize("stopped_at", [570, 610, 650])
+def test_maintenance_on_old_timestamps_raises_no_alert_if_the_watcher_restarts(stopped_at, tmp_path) -> None:
+    group = Group("billing", 1, partitions=1, per_s=10, commit_s=5, timestamp_shift_s=-15 * MINUTE)
+    group.reset(-2 * HOUR, 0)
+    group.run(-HOUR)
+    group.run(stopped_at - 45, 0.0)
+    group.stop(stopped_at)
+    group.run(stopped_at + 7 * MINUTE)
+    runs = [WatcherRun(0, 600, 60, False), WatcherRun(620, 1_500, 60, False)]
+
+    assert simulate(World({group.name: group}, runs=runs), tmp_path, uses_sockets=False) == []
 
 
 @pytest.mark.matrix
