@@ -104,9 +104,10 @@ def _forbidden_reason(shown: ConsoleContext, command: Command) -> str | None:
         return "ktui cannot authenticate, so the current leaders are unknown."
     if not command.changes_cluster or settings.may_change:
         return None
-    if settings.is_read_only:
-        return READ_ONLY
-    return f"Changes are locked. Press {shown.state.key('lock')} to unlock them."
+    locked = f"Changes are locked. Press {shown.state.key('lock')} to unlock them."
+    reason = READ_ONLY if settings.is_read_only else locked
+    # Users who type `:config` often only want to look.
+    return f"{reason} To view configs, type :describe." if command.name == "edit-config" else reason
 
 
 def _inapplicable_reason(shown: ConsoleContext, command: Command, offers: frozenset[str]) -> str | None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import islice
 from typing import Final
 
 from ktui.tui._subject import Kind, Ref
@@ -38,6 +39,8 @@ _STATES: Final = {
     Kind.CONNECTOR: ("failed", "paused", "stopped", "running"),
 }
 _LEADER: Final = re.compile(r"\bleader[:= ]+([0-9]+)", re.IGNORECASE)
+_PARTITION: Final = re.compile(r"(?:topic:)?([\w.-]+)(?: +(?:partition|part|p))?[-:= ]+([0-9]{1,9})")
+_MAX_SUGGESTED_PARTITIONS: Final = 2
 _MAX_STATE_WORDS: Final = 3
 _MIN_STATE_LENGTH: Final = 3
 
@@ -58,6 +61,8 @@ def explain_empty_result(matcher: Matcher, searched: str, kind: Kind | None) -> 
         if term.qualifier != STATE and not _exists(term, matcher):
             return f"No known {term.qualifier} matches {safe(term.value)}."
     better = () if kind is Kind.CLUSTER else _with_state(matcher, states) or [*_with_object(matcher, kind)]
+    if kind is Kind.PARTITION and not better:
+        better = _partition_names(matcher)
     if better:
         return f"Searched {searched}. Try {' or '.join(f'/{safe(text)}' for text in better)}"
     if all(term.qualifier for term in terms):
@@ -97,6 +102,17 @@ def _with_object(matcher: Matcher, kind: Kind) -> Iterator[str]:
         broker = term.value.lower().removeprefix("broker").strip(" -")
         if any(str(each.id) == broker for each in matcher.relations.state.snapshot.brokers):
             yield _replaced(matcher, term.value, f"{Kind.BROKER}:{broker}")
+
+
+def _partition_names(matcher: Matcher) -> list[str]:
+    """Return the full names of the first partitions that a filter such as `order 3` can mean."""
+    if (found := _PARTITION.fullmatch(text := matcher.query.name_filter.text.strip())) is None:
+        return []
+    part, index = found[1].lower(), int(found[2])
+    topics = (topic for topic in matcher.relations.topics if part in topic.name.lower())
+    names = (f"{topic.name}-{index}" for topic in topics if index < topic.partition_count)
+    first = list(islice(names, _MAX_SUGGESTED_PARTITIONS))
+    return [] if text in first else first
 
 
 def _replaced(matcher: Matcher, words: str, term: str) -> str:

@@ -76,3 +76,11 @@ async def test_the_key_bar_and_the_help_offer_to_unlock_only_while_changes_are_l
         await ui.until(lambda: "L unlock" in ui.keys)
         await ui.press("question_mark")
         await ui.until(lambda: any(line.strip("│ ").split()[:2] == ["L", "unlock"] for line in ui.lines))
+
+
+async def test_read_only_console_points_from_editing_configs_to_viewing_them() -> None:
+    async with console(small(), is_read_only=True) as ui:
+        await ui.press("2", "colon", *"config", "enter")
+        await ui.until(lambda: ":describe" in ui.text)
+        await ui.press("colon", *"describe", "enter")
+        await ui.until(lambda: "[configs]" in ui.text)

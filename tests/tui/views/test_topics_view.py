@@ -375,3 +375,12 @@ async def test_filtered_list_gives_no_search_advice_after_its_last_match_is_dele
         await ui.until(lambda: "No matches are left" in ui.text)
         await ui.press("slash", "x", "enter")
         await ui.until(lambda: "Searched" in ui.text)
+
+
+@pytest.mark.parametrize("typed", ["orders 7", "orders partition:7", "orders-7"])
+async def test_partition_filter_with_part_of_a_topic_name_suggests_the_full_name(typed: str) -> None:
+    async with console(kraft([topic("eu.orders.dlq", 1), topic("eu.orders.v1", 8)])) as ui:
+        await ui.press("4", "slash", *typed, "enter")
+        await ui.until(lambda: "Try /eu.orders.v1-7" in ui.text)
+        await ui.press("escape", "slash", *"eu.orders.v1-7", "enter")
+        await ui.until(lambda: "1 of 9" in ui.text)
