@@ -191,7 +191,7 @@ def assess_group(
         return _assessments(_lag_problems(detail, parts, before), detail, parts, before)
     parts = assigned_partitions(detail)
     if not parts:
-        return _assess_unassigned(detail, before)
+        return _assess_unassigned(detail, before, watched_s)
     stalled = [part for part in parts if is_stalled_too_long(part, detail, watched_s)]
     found = [
         *_lost_record_problems(detail, parts),
@@ -200,14 +200,17 @@ def assess_group(
     return _assessments(found, detail, stalled or parts, before)
 
 
-def _assess_unassigned(detail: GroupDetail, before: _Assessment | None) -> _Assessment:
+def _assess_unassigned(
+    detail: GroupDetail, before: _Assessment | None, watched_s: float | None
+) -> _Assessment:
     """Assess a group without assignments. It is abandoned, unless its consumers commit without joining."""
     parts = detail.parts or ()
     if keys := detail._activity.losing_ground:
         consumed = [part for part in parts if (part.topic, part.index) in keys]
         return _assessments(_lag_problems(detail, consumed, before), detail, consumed, before)
     abandoned = [part for part in parts if part.status is LagStatus.STOPPED]
-    return _Assessment(detail, tuple(_abandoned_group_problems(detail, abandoned)), tuple(abandoned))
+    notes = _abandoned_group_problems(detail, abandoned, is_one_off=watched_s is not None)
+    return _Assessment(detail, tuple(notes), tuple(abandoned))
 
 
 def _stalled_by_churn(detail: GroupDetail) -> Sequence[GroupPartition]:
@@ -342,15 +345,19 @@ def _is_known_to_be_slow(detail: GroupDetail, before: _Assessment | None) -> boo
     )
 
 
-def _abandoned_group_problems(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Iterator[Problem]:
+def _abandoned_group_problems(
+    detail: GroupDetail, parts: Sequence[GroupPartition], *, is_one_off: bool
+) -> Iterator[Problem]:
     """Yield a note for a group whose partitions are no longer consumed.
 
-    The age of its next record does not show when it stopped.
+    The age of its next record does not show when it stopped. A one-off check cannot have seen the members leave, so
+    this note is its only report of a dead consumer, and comes sooner.
     """
     is_recent = detail.stopped_at is not None and (detail.read_at or 0.0) - detail.stopped_at < FAR_BEHIND_S
     if is_recent and detail.manned_at is None:
         return  # A consumer that assigns its own partitions commits without ever joining.
-    if max(map(unread_s, parts), default=0.0) >= INACTIVE_S:
+    is_dated = is_one_off and detail.stopped_at is not None and detail.manned_at is None
+    if max(map(unread_s, parts), default=0.0) >= (FAR_BEHIND_S if is_dated else INACTIVE_S):
         since = None if has_members(detail) else detail.manned_at or detail.stopped_at
         yield _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since)
 

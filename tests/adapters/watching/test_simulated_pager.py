@@ -52,3 +52,15 @@ def test_fifty_groups_raise_exactly_the_documented_alerts(
 
     print(f"seed {SEED}: {len(pages)} alerts, {len(schedule.expected)} due, from {dict(schedule.counts)}")  # noqa: T201
     assert not (found := list(mistakes(schedule, pages))), "\n".join(found)
+
+
+def test_crash_loop_that_commits_a_little_in_each_run_alerts_once(tmp_path: Path) -> None:
+    group = Group("billing", 1, partitions=1, per_s=10, commit_s=5)
+    group.reset(-2 * HOUR, 0)
+    group.run(-HOUR)
+    for at in range(100, 1_800, 50):
+        group.run(at, 0.2)
+        group.stop(at + 20)
+    world = World({group.name: group}, runs=[WatcherRun(0, 1_800, 10, True)])
+
+    assert [page.key for page in simulate(world, tmp_path, uses_sockets=False)] == ["group-behind:billing"]

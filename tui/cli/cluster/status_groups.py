@@ -5,11 +5,12 @@ while.
 from __future__ import annotations
 
 import time
+from collections.abc import Iterable
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.groups.health import stopped_before_monitoring
+from ktui.adapters.groups.health import FAR_BEHIND_S, stopped_before_monitoring
 from ktui.adapters.groups.history.commit_patterns import MAX_STOPPED_GROUPS, CommitPatternReader
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.oneshot import GroupReader
@@ -32,6 +33,18 @@ def _needs_observation(detail: GroupDetail) -> bool:
     return any(part.lag or part.status is LagStatus.BEYOND_END for part in detail.parts or ())
 
 
+def _stopped_groups(details: Iterable[GroupDetail]) -> list[GroupDetail]:
+    """Return the groups whose last activity is needed. Those that can be losing records come first."""
+    older, recent = [], []
+    for detail in details:
+        is_stopped = detail.manned_at is None and detail.status is LagStatus.STOPPED
+        if stopped_before_monitoring(detail):
+            older.append(detail)
+        elif is_stopped and (detail.behind_s or 0.0) >= FAR_BEHIND_S:
+            recent.append(detail)
+    return older + recent
+
+
 async def check_groups(
     cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float = DEFAULT_OBSERVATION_S
 ) -> GroupsSnapshot:
@@ -49,7 +62,7 @@ async def check_groups(
     if lagging:
         details |= await reader.details(lagging, over_s=seconds)
     deadline = time.monotonic() + _LAST_ACTIVE_BUDGET_S
-    for detail in list(filter(stopped_before_monitoring, details.values()))[:MAX_STOPPED_GROUPS]:
+    for detail in _stopped_groups(details.values())[:MAX_STOPPED_GROUPS]:
         is_due = detail.stopped_at is None and time.monotonic() < deadline
         if is_due and (active := (await habits(detail.name)).last_active) is not None:
             details[detail.name] = replace(detail, stopped_at=active.at, assigned_topics=active.topics)

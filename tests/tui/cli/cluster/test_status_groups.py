@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import AsyncMock
 
 import pytest
 
 from ktui.adapters.groups import lag
+from ktui.adapters.groups.history.commit_patterns import CommitPatternReader, GroupCommitPatterns
+from ktui.adapters.groups.model import LagStatus, LastActive
+from ktui.adapters.groups.oneshot import GroupReader
 from ktui.adapters.live.problem_detector import ProblemDetector
-from ktui.adapters.problems.model import ProblemKind
+from ktui.adapters.problems.model import ProblemKind, Severity
 from ktui.tui.cli.cluster.status_groups import check_groups
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import ReceivedRequest, running
@@ -23,6 +28,7 @@ from tests.adapters.groups.coordinators import (
     read,
     snapshot_of,
 )
+from tests.adapters.groups.problem_builders import detail, part
 from tests.adapters.groups.requests.assignments import assignment
 
 NOW = 1_800_000_000.0
@@ -84,3 +90,23 @@ async def test_group_that_makes_no_progress_is_reported_as_stuck_only_if_it_has_
     ]
     assert "groups" not in problems.not_known
     assert coordinator.described["left"] == 1 < coordinator.described["read"]
+
+
+@pytest.mark.parametrize(("stopped_s", "expected"), [(60, []), (600, [Severity.NOTE])])
+async def test_group_that_stopped_minutes_before_the_check_is_listed(
+    monkeypatch, stopped_s, expected
+) -> None:
+    unread = part(member=None, status=LagStatus.STOPPED, behind_s=600)
+    group = replace(detail("dead", unread, members=()), manned_at=None, read_at=NOW)
+    log = GroupCommitPatterns({}, last_active=LastActive(NOW - stopped_s, None))
+    monkeypatch.setattr(GroupReader, "details", AsyncMock(return_value={"dead": group}))
+    monkeypatch.setattr(CommitPatternReader, "__call__", AsyncMock(return_value=log))
+    coordinator = WithMembers(["dead"], frozenset())
+    async with running(coordinator):
+        brokers = {1: coordinator.address}
+        pool, snapshot = pool_of(brokers), snapshot_of(brokers)
+        cluster: Any = SimpleNamespace(pool=pool, target=SimpleNamespace(timeout_s=5.0))
+        seen = await check_groups(cluster, snapshot)
+        await pool.close()
+    problems = ProblemDetector().check(snapshot, seen, now=NOW).problems
+    assert [one.severity for one in problems if one.about.group] == expected
