@@ -14,6 +14,17 @@ from ktui.tui.cli.printing import print_lines
 VARIABLE: Final = "_KTUI_COMPLETE"
 SHELLS: Final = ("bash", "zsh", "fish")
 _ZSH_SETUP: Final = "(( $+functions[compdef] )) || { autoload -Uz compinit && compinit -i }"
+_FUNCTION_START: Final = "_ktui_completion() {\n"
+_ZSH_SKIP_OPTION: Final = "    compset -P '--[^=]#='\n"
+_BASH_JOIN_WORDS: Final = """\
+    # Bash splits HOST:PORT and --option=value into several words.
+    local word previous words=()
+    for word in "${COMP_WORDS[@]:0:COMP_CWORD+1}"; do
+        if [[ $word =~ ^[:=@]+$ || $previous =~ ^[:=@]+$ ]]; then words[-1]+=$word; else words+=("$word"); fi
+        previous=$word
+    done
+    local COMP_WORDS=("${words[@]}") COMP_CWORD=$((${#words[@]} - 1))
+"""
 
 
 @click.command(cls=CliCommand)
@@ -33,6 +44,11 @@ def completion(shell: str) -> None:
     )
     if shell == "zsh":  # The first line must remain `#compdef`.
         script = script.replace("\n", f"\n{_ZSH_SETUP}\n", 1)
+        # Click's script would replace the whole of `--option=value` with the value.
+        script = script.replace(_FUNCTION_START, _FUNCTION_START + _ZSH_SKIP_OPTION)
+        script = script.replace("compadd -U", 'compadd -U -i "$IPREFIX"')
+    elif shell == "bash":
+        script = script.replace(_FUNCTION_START, _FUNCTION_START + _BASH_JOIN_WORDS)
     print_lines((script.rstrip("\n"),))
 
 

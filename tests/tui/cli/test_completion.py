@@ -88,3 +88,17 @@ def test_tab_completes_a_file_name_in_a_real_shell(shell, option, setup, tmp_pat
         terminal.wait_for("loaded")
         terminal.type("ktui status -c clie\t --json")
         terminal.wait_for(lambda lines: any(re.search("client.properties +--json", line) for line in lines))
+
+
+@pytest.mark.parametrize(("shell", "option"), [("bash", "--norc"), ("zsh", "-f")])
+def test_tab_completes_after_colons_and_equals_signs(shell, option, tmp_path, monkeypatch) -> None:
+    if not (program := shutil.which(shell)):
+        pytest.skip(f"needs {shell}")
+    (tmp_path / "saved.gz").touch()
+    monkeypatch.chdir(tmp_path)
+    env = {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": str(tmp_path)}
+    with Terminal([program, option], env=env) as terminal:
+        terminal.type(f"PS1='> '; eval \"$(ktui completion {shell})\" && echo load''ed\r")
+        terminal.wait_for("loaded")
+        terminal.type("ktui topic restore -b 127.0.0.1:1 sav\t--log-level=deb\t")
+        terminal.wait_for("saved.gz --log-level=debug")
