@@ -151,3 +151,13 @@ def test_only_text_for_a_terminal_is_fitted(pipe, columns, is_fitted):
     document, text, *_, titles, _ = terminal.raw.decode().splitlines()
     assert document.endswith("]}")
     assert (len(text) <= columns, titles == "ID") == (is_fitted, is_fitted)
+
+
+@pytest.mark.parametrize("width", [80, 120])
+def test_long_impact_of_a_short_problem_stays_out_of_the_next_column(width):
+    impact = "85 partitions at min ISR, " * 5
+    _, row, below, *_ = table(
+        width, PROBLEM=["broker 3 is missing"], IMPACT=[impact], NEXT=["check broker 3"]
+    )
+    assert row == "broker 3 is missing  check broker 3"
+    assert below.split()[:2] == ["impact:", "85"]

@@ -113,6 +113,11 @@ class Layout:
     def _is_name(self, column: Column) -> bool:
         return column is self._columns[0] and column.full_width >= _LONG_TEXT
 
+    def _is_text(self, column: Column) -> bool:
+        # Even a short problem is the subject of its row, so that a long impact goes below the row.
+        is_subject = column.name == "PROBLEM" and column in self._columns[:2]
+        return is_subject or (column.width >= _LONG_TEXT and not column.is_right)
+
     def _shorten_titles(self) -> None:
         for column in self.grid:
             column.title = _SHORT_TITLES.get(column.title, column.title)
@@ -120,7 +125,7 @@ class Layout:
 
     def _move_long_text(self) -> None:
         """Let unusually long cells overflow, and then move whole columns, starting from the right."""
-        texts = [column for column in self.grid if column.width >= _LONG_TEXT and not column.is_right]
+        texts = [column for column in self.grid if self._is_text(column)]
         for column in texts:
             column.width = max(_MIN_TEXT_WIDTH, column.usual_width)
         for column in reversed(texts[1:]):
