@@ -428,10 +428,10 @@ def _controllers_for_majority(problem: Problem) -> str:
     )
 
 
-def shell_step(problem: Problem) -> str:
+def shell_step(problem: Problem, format_command: Callable[[Sequence[str]], str] = join_ktui_args) -> str:
     """Return the next step for CLI and JSON output: a ktui command if one applies, or else a description."""
     if arguments := _cli_arguments(problem):
-        return join_ktui_args(arguments)
+        return format_command(arguments)
     return ", then ".join(_manual_steps(problem)) or next_step(problem).words
 
 

@@ -164,7 +164,7 @@ async def _run_status(
                 unchecked = _unchecked_areas(
                     report.snapshot, target, groups=groups_s is not None, connectors=has_connectors
                 )
-                _print_report(report, code, unchecked, as_json=as_json, limit=limit)
+                _print_report(report, target, code, unchecked, as_json=as_json, limit=limit)
             if watch_s is None or not has_reader():
                 return code
             await asyncio.sleep(watch_s)
@@ -183,7 +183,13 @@ def _unchecked_areas(snapshot: ClusterSnapshot, target: ConnectionConfig, **chec
 
 
 def _print_report(
-    report: StatusReport, code: ExitCode, unchecked: Sequence[str], *, as_json: bool, limit: int | None
+    report: StatusReport,
+    target: ConnectionConfig,
+    code: ExitCode,
+    unchecked: Sequence[str],
+    *,
+    as_json: bool,
+    limit: int | None,
 ) -> None:
     """Print a status report as text or JSON."""
     from ktui.tui.cli.cluster.status_json import status_document
@@ -202,7 +208,12 @@ def _print_report(
         text_limit = MAX_TEXT_PROBLEMS if limit is not None else None
         skipped = (*unchecked, "MirrorMaker", "hanging transactions")  # only a running monitor checks these
         problem_lines = problem_list_lines(
-            problems, time.time(), limit=text_limit, not_looked_at=skipped, passes=code is ExitCode.DONE
+            problems,
+            time.time(),
+            limit=text_limit,
+            not_looked_at=skipped,
+            passes=code is ExitCode.DONE,
+            target=target,
         )
         lines = status_lines(snapshot, limit=text_limit, problems=problems.problems)
         print_text([*problem_lines, *lines, *(() if connectors is None else connectors.lines())])

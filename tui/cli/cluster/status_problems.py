@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cli._fitting.width import output_width
 from ktui.tui.cli.cluster.status_check import unreachable_listeners
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.text_table import table_lines
@@ -47,12 +49,15 @@ def problem_list_lines(
     limit: int | None,
     not_looked_at: Sequence[str] = (),
     passes: bool = True,
+    target: ConnectionConfig | None = None,
 ) -> Iterator[str]:
     """Yield the headline, at most `limit` problems and an empty line. `passes` says whether the exit code is 0."""
     yield _headline(view, not_looked_at, passes=passes)
     shown = view.problems[:limit]
     if shown:
-        yield from table_lines(_TITLES, [_problem_row(problem, now) for problem in shown], indent="  ")
+        yield from table_lines(
+            _TITLES, [_problem_row(problem, now, target) for problem in shown], indent="  "
+        )
     if len(shown) < len(view.problems):
         yield f"  and {len(view.problems) - len(shown)} more (use --all to list them)"
     if len(view.counted_problems) > 1 and (steps := recovery_steps(view.problems)):
@@ -76,7 +81,7 @@ def _headline(view: ProblemsSnapshot, unchecked: Sequence[str], *, passes: bool)
     return f"{counted(len(view.counted_problems), 'problem')}{', worst first' if has_several else ''}{unknown_suffix}"
 
 
-def _problem_row(problem: Problem, now: float) -> tuple[str, ...]:
+def _problem_row(problem: Problem, now: float, target: ConnectionConfig | None) -> tuple[str, ...]:
     """Return the table cells for a problem. A problem that another one explains is indented below it."""
     impact = describe_effect(problem.effect)
     reason = "" if problem.reason is None else safe(problem.reason)
@@ -89,8 +94,19 @@ def _problem_row(problem: Problem, now: float) -> tuple[str, ...]:
         f"{'' if problem.explained_by is None else '  '}{problem_title(problem)}",
         problem_duration(problem, now),
         f"{impact} ({reason})" if impact and reason else impact or reason,
-        safe(shell_step(problem)),
+        safe(_next_step(problem, target)),
     )
+
+
+def _next_step(problem: Problem, target: ConnectionConfig | None) -> str:
+    """Return the next step. On a terminal, a command names the cluster, or pasting it would act on the default one."""
+    if target is None or output_width() is None:
+        return shell_step(problem)
+    from ktui.adapters.changes.shell import (
+        format_ktui_command,
+    )  # A healthy cluster does not need this import.
+
+    return shell_step(problem, lambda words: format_ktui_command(words, target))
 
 
 def problem_duration(problem: Problem, now: float) -> str:
