@@ -15,6 +15,8 @@ _RAW_DATA_HEADERS: Final = frozenset(
     ("deserialization-failure-data", "springDeserializerExceptionKey", "springDeserializerExceptionValue")
 )
 """The headers in which Quarkus and Spring store the bytes that they could not deserialize."""
+_KEY_HEADERS: Final = frozenset(("__debezium.oldkey", "__debezium.newkey"))
+"""The headers in which Debezium stores a row's other key when its primary key changes."""
 
 
 def origin_headers(headers: Headers) -> Headers:
@@ -39,4 +41,7 @@ class DeadLetterMasks(Masks):
         """Return the headers for display, hiding those that contain a copy of a masked key or value."""
         if not any(self.rules_for(topic, part, headers) for part in RecordPart):
             return headers
-        return tuple((name, MASK.encode() if name in _RAW_DATA_HEADERS else value) for name, value in headers)
+        hidden = _RAW_DATA_HEADERS
+        if self.rules_for(topic, RecordPart.KEY, headers):
+            hidden |= _KEY_HEADERS
+        return tuple((name, MASK.encode() if name in hidden else value) for name, value in headers)

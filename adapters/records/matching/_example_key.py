@@ -16,6 +16,7 @@ from ktui.adapters.records.record import Record, TimestampType
 EXAMPLE: Final = "A stored key looks like this: "
 """The start of the hint after a certain miss, which is not a warning."""
 _MAX_LENGTH: Final = 200
+_PLACEHOLDER_FILTERS: Final = {b"<null>": "key=null", b"<empty>": 'key=""'}
 
 
 def describe_example(test: KeyTest, topic: str, decoder: Decoder) -> str:
@@ -30,6 +31,10 @@ def describe_example(test: KeyTest, topic: str, decoder: Decoder) -> str:
         decoder.is_masked(value.decode(errors="replace"), RecordPart.KEY) for _, value in headers if value
     )
     text = MASK if is_hidden else reading.text[:_MAX_LENGTH] + "…" * (len(reading.text) > _MAX_LENGTH)
+    if test.typed is not None and (wanted := _PLACEHOLDER_FILTERS.get(test.typed.typed)):
+        return (
+            f"{test.typed.typed.decode()} is only a placeholder. To find such keys, use the filter {wanted}."
+        )
     if not test.is_impossible:
         return EXAMPLE + text
     advice, stored = "", key_value(reading)
@@ -39,4 +44,6 @@ def describe_example(test: KeyTest, topic: str, decoder: Decoder) -> str:
             advice = (
                 f" To select by one field, use a filter such as key{format_path(FieldPath((name,)))}=VALUE."
             )
+    if test._size is not None and not (is_hidden or reading.is_masked):
+        advice = f" Yours has {test._size} bytes, and the following one has {len(test.example.key or b'')}."
     return f"No stored key has this type.{advice} {EXAMPLE}{text}"

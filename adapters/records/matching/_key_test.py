@@ -109,7 +109,12 @@ class KeyTest:
         if not isinstance(content, dict | list):
             return False
         uncompared = field._uncompared
-        is_match = field.holds([content])
+        views: list[object] = [content]
+        if reading is not None:
+            views = field._with_hidden_views(views, reading)
+            if reading.form is TextForm.CONNECT and "payload" in field._path.steps:
+                views += [{"payload": view} for view in views]
+        is_match = field.holds(views)
         self._fits |= field._is_comparable and field._uncompared == uncompared
         return is_match
 

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
 from operator import attrgetter
 from typing import Final
 
 from ktui.adapters.common.data_formats import DataFormat, RecordFormats
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
 from ktui.adapters.common.schema_ids import ID_HEADERS, has_schema_prefix
 from ktui.adapters.records.decoding._connect_types import LOGICAL_NAME
 from ktui.adapters.records.decoding._format_sample import NO_SAMPLE, FormatSample
@@ -83,6 +86,8 @@ class PartReader:
         if data and (reading := self._decode(record, data)) is not None:
             if self.form is not DataFormat.TEXT and (payload := unwrap_envelope(reading)) is not reading:
                 self.envelope, reading = reading.text, payload
+                if self.part is RecordPart.KEY and LOGICAL_NAME.search(data):
+                    reading = replace(payload, _underlying=partial(_stored_payload, self.envelope))
             self._add_form(data, reading)
         self._last = record, reading
         return reading
@@ -217,3 +222,10 @@ class PartReader:
         if self.form is DataFormat.AUTO and not has_json and not joined.translate(None, _PLAIN_BYTES):
             return True
         return all(map(self.is_plain, filter(None, map(self.data, records))))
+
+
+def _stored_payload(envelope: str) -> str:
+    """Return the payload of a Connect envelope as other consumers print it, with times as numbers."""
+    content = parse_json_last_wins(envelope)
+    assert isinstance(content, dict)
+    return dump_exact_json(content["payload"])

@@ -27,7 +27,13 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.tail.formats import console_hint
-from ktui.tui.views.tail.json_columns import MAX_PARSED_BYTES, JsonColumns, choose_columns, parse_json_object
+from ktui.tui.views.tail.json_columns import (
+    MAX_PARSED_BYTES,
+    JsonColumns,
+    choose_columns,
+    format_json_value,
+    parse_json_object,
+)
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width
@@ -39,6 +45,7 @@ _HEADINGS: Final = ("TIME", "P", "OFFSET", "KEY", "VALUE")
 _SETTLED_SAMPLE_SIZE: Final = 20
 """The number of records after which the choice of columns is final, so that they do not change while being read."""
 _MIN_KEY_WIDTH: Final = 6
+_MAX_PARSED_KEY_LENGTH: Final = 256
 _LINE_BREAKS: Final = re.compile(r"\s*[\r\n]\s*")
 _DECODE_WARNING: Final = TextRun("▲ ", Tone.WARN)
 """The symbol in front of a value that was not fully decoded. The record's page gives the reason."""
@@ -222,9 +229,11 @@ class TailLineFormatter:
         decoded = self.decode_key(record)
         if decoded.form is TextForm.NULL:
             return TextRun(fit(ABSENT, self.key_width), Tone.MUTED)
-        return TextRun(
-            fit(one_line(decoded.text, max(self.key_width, self.max_key_width)), self.key_width), Tone.ACCENT
-        )
+        text, most = decoded.text, max(self.key_width, self.max_key_width)
+        # Field names are the same in every row, so the values get the space.
+        if most < len(text) <= _MAX_PARSED_KEY_LENGTH and (fields := parse_json_object(text)):
+            text = "{" + ",".join(f"…{format_json_value(value)}" for value in fields.values()) + "}"
+        return TextRun(fit(one_line(text, most), self.key_width), Tone.ACCENT)
 
     def _value_cell(self, record: Record) -> Line:
         """Format the record's value as JSON columns or as one line of text, or as a placeholder if it is null

@@ -16,12 +16,14 @@ from ktui.widgets.lines.line_widget import Note
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.tail_lines import GUTTER, TailLines
 from ktui.widgets.text.cells import Line
+from ktui.widgets.text.fitting import cut
 
 _BESIDE_MIN_WIDTH = 130
 """The terminal width from which the record is shown next to the list. Below it, the list needs the full width."""
 _BELOW_MIN_HEIGHT = 24
 """The terminal height from which the record is shown below the list."""
 _MIN_RECORD_HEIGHT = 6
+_MAX_KEY_WIDTH = 40
 _MARGINS = 4
 """The width taken by the border around the record and one space on each side."""
 
@@ -99,7 +101,8 @@ class ListAndRecord(Container):
         title = (
             ""
             if record is None
-            else f" {safe(look.decode_key(record).text)[:40] or 'record'}  {place}".rstrip() + " "
+            else f" {cut(safe(look.decode_key(record).text), _MAX_KEY_WIDTH) or 'record'}  {place}".rstrip()
+            + " "
         )
         if self._record.border_title != title:
             self._record.border_title = Content(title)

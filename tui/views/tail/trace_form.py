@@ -8,6 +8,7 @@ from typing import Final
 
 from textual.widget import Widget
 
+from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.formats import counted
@@ -28,6 +29,7 @@ from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 
 LOOKBACK_MS: Final = 3_600_000
 """How long before the record the search starts by default, so that it also finds the record's origin."""
+_IDENTIFIER_FORMS: Final = (TextForm.INT32, TextForm.INT64, TextForm.UUID)
 _UNQUOTED_OPERAND: Final = re.compile(r"(?!(?i:null|and|or|not)$)\w[\w.:@/-]*")
 
 
@@ -58,6 +60,8 @@ def key_filter(record: Record, decoder: Decoder) -> str | None:
     text = record.key.decode("utf-8", "surrogateescape")
     if decoded.is_by_schema and decoded.form is not TextForm.KAFKA:
         text = key_text(decoded)  # The raw key starts with a schema ID, which differs between topics.
+    elif decoder.formats.key is DataFormat.AUTO and decoded.form in _IDENTIFIER_FORMS:
+        text = decoded.text  # Other topics may store the same ID as text, as JSON or with a window.
     return f"key={_quote_operand(text)}" if text.isprintable() else f"key:hex={record.key.hex()}"
 
 

@@ -335,6 +335,7 @@ class TailView(View):
         self._panes.fit(self.app.size)
         if self.is_shown:
             self.update_view()
+            self._list.update_record_pane()
 
     def tick(self) -> None:
         """Refresh the title and the record pane once per second. The list is redrawn only if outdated, as after

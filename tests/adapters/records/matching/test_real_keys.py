@@ -11,15 +11,18 @@ import pytest
 
 from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
 from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.dead_letters.masks import DeadLetterMasks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.tui.resources.records import tail_filter
+from ktui.tui.views.tail.trace_form import key_filter
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.corpus.topics import SCHEMAS, TOPICS, records_of
-from tests.support.searches import key_option, offsets, search_with
+from tests.support.searches import key_option, offsets, search, search_with
 from tests.tui.scripted_tail import record
 
 UNKNOWABLE: Final = ("apic.public.customers", "plain.public.accounts", "plain.public.days")
@@ -103,3 +106,47 @@ async def test_few_bad_records_do_not_turn_avro_keys_into_longs(registry: Schema
         key_option("orders", "650007"), [record(n, key) for n, key in enumerate(keys)], None, registry
     )
     assert offsets(run) == [7]
+
+
+@pytest.mark.parametrize(
+    ("topic", "text", "matches"),
+    [
+        ("env.public.lines", "key.payload.order_id=1007", 4),
+        ("env.public.lines", "key.payload.order_id!=1007", 1),
+        ("env.public.days", "key=20513", 4),
+        ("env.public.days", "key.payload.day=20513", 4),
+        ("avro.public.days", "key.day=20513", 4),
+        ("avro.public.days", "key.day>2026-03-01", 0),
+    ],
+)
+async def test_key_is_found_as_other_consumers_print_it(
+    topic: str, text: str, matches: int, registry: SchemaRegistry
+) -> None:
+    spec = TailSpec(topic, filter=parse_filter(text, 0), formats=AUTO_FORMATS)
+    view = (await search_with(spec, records_of(topic), None, registry)).view()
+    assert (view.counts.matched, view.has_undecoded) == (matches, False)
+
+
+@pytest.mark.parametrize("topic", ["totals", "minutes", "plain.public.customers"])
+async def test_tracing_a_long_finds_the_same_id_in_other_formats(topic: str) -> None:
+    text = key_filter(record(0, struct.pack(">q", 1007)), Decoder(formats=AUTO_FORMATS))
+    assert text is not None
+    assert len(offsets(await search(text, records_of(topic), topic=topic))) == TOPICS[topic]["matches"]
+
+
+@pytest.mark.parametrize(
+    ("key", "key_format", "advice"),
+    [("<null>", None, "key=null"), ("<empty>", None, 'key=""'), ("1007", "int32", "4 bytes")],
+)
+async def test_miss_explains_what_is_wrong_with_the_typed_key(
+    key: str, key_format: str | None, advice: str
+) -> None:
+    run = await search_with(key_option("totals", key, key_format), records_of("totals"), None, None)
+    assert advice in " ".join(run.view().hints)
+
+
+@pytest.mark.parametrize("part", RecordPart)
+def test_only_key_masks_hide_the_keys_in_debezium_headers(part: RecordPart) -> None:
+    masks, topic = DeadLetterMasks([MaskRule("*", ".id", part)]), "avro.public.customers"
+    shown = {value for each in records_of(topic) for _, value in masks.mask_headers(topic, each.headers)}
+    assert shown == ({b"***"} if part is RecordPart.KEY else {b'{"id":1008}', b'{"id":5008}'})

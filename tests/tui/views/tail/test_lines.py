@@ -18,3 +18,11 @@ def test_json_column_grows_with_its_values_at_any_screen_height(rows: int) -> No
         records = [record(key=b"k", value=b'{"n":%d}' % (first + row)) for row in range(rows)]
         formatter.widen(records)
         assert plain(formatter.line(records[0])).split()[-1] == str(first)
+
+
+@pytest.mark.parametrize(("width", "shown"), [(80, "{…1007,…2}"), (160, '{"order_id":1007,"line_no":2}')])
+def test_json_key_loses_its_field_names_before_its_values(width: int, shown: str) -> None:
+    formatter = TailLineFormatter(Decoder(), TimeFormatter(), width, 0.0)
+    order_line = record(key=b'{"order_id":1007,"line_no":2}', value=b"v")
+    formatter.widen([order_line])
+    assert shown in plain(formatter.line(order_line))

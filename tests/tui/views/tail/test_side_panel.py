@@ -102,3 +102,12 @@ async def test_pausing_selects_the_record_in_the_side_panel_without_searching_th
         await publish_tail(ui, tails.last, numbered(first, 100), first=first)
         await ui.press("f")
         assert (screen_of(ui).lines.is_following, screen_of(ui).lines.cursor) == (False, cursor)
+
+
+async def test_side_panel_marks_a_cut_key_and_is_laid_out_again_after_a_resize(tails: Tails) -> None:
+    async with tail_of(tails, size=(80, 24)) as ui:
+        await publish_tail(ui, tails.last, [record(0, b"k" * 50, PAYMENT % (1, 1, b"ok"))])
+        assert "k" * 39 + "…" in ui.text
+        assert '"c1", "customer"' in ui.text
+        await ui.pilot.resize_terminal(160, 45)
+        await ui.until(lambda: '  "customer": {' in ui.text)
