@@ -16,7 +16,5 @@ def as_reviewed(plan: ChangePlan) -> ChangePlan:
 
 def outdated_plan_error(what_changed: str) -> GuardError:
     """Return the refusal. `what_changed` is a clause without a period."""
-    return GuardError(
-        GuardName.OUTDATED,
-        f"Nothing was changed: since the plan was made, {what_changed}. Start again to review a new plan.",
-    )
+    text = f"This change was refused: since the plan was made, {what_changed}."
+    return GuardError(GuardName.OUTDATED, f"{text} Start again to review a new plan.")

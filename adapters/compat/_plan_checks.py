@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from ktui.adapters.changes.groups.readers import read_topic_use
+from collections.abc import Mapping
+
+from ktui.adapters.changes.groups.readers import read_record_use, read_topic_use
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common._request_errors import PreconditionError
@@ -12,6 +14,13 @@ from ktui.adapters.common.errors import RequestError
 async def read_consumer_warnings(context: PlanContext, topic: TopicDescription) -> tuple[str, ...]:
     """Return the warnings about a topic's users before it is deleted."""
     return (await read_topic_use(context, topic))[0]
+
+
+async def read_unread_warnings(
+    context: PlanContext, topic: TopicDescription, deleted: Mapping[int, range]
+) -> tuple[str, ...]:
+    """Name the users that need some of the `deleted` offsets."""
+    return (await read_record_use(context, topic, deleted))[0]
 
 
 def subject_modified_error(subject: str, undone: str) -> RequestError:

@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
+from functools import partial
 from typing import Final
 
 from ktui.adapters._topic_users.groups import GroupScan
 from ktui.adapters._topic_users.model import Check
 from ktui.adapters._topic_users.search import UserSearch
+from ktui.adapters.changes._outdated_plans import outdated_plan_error
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes._user_warnings import (
     record_deletion_warnings,
     search_users,
@@ -27,7 +30,7 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, 
 from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.formats import counted, first_few
+from ktui.adapters.common.formats import counted, first_few, plural
 from ktui.adapters.groups._uncommitted import may_hold_records
 from ktui.adapters.groups.model import Member
 from ktui.adapters.groups.reading import GroupReport
@@ -41,6 +44,7 @@ _HIDDEN_GROUPS: Final = (
 _MAX_NAMED_GROUPS: Final = 3
 _MAX_COMMIT_LOGS: Final = 20
 """The maximum number of empty groups whose recent commits are read. Those with the least lag come first."""
+_TopicUse = tuple[tuple[str, ...], Preconditions]
 
 
 @frozen
@@ -139,15 +143,36 @@ async def with_recent_commits(
     )
 
 
-async def read_topic_use(context: PlanContext, topic: TopicDescription) -> tuple[tuple[str, ...], bool]:
-    """Return the warnings about a topic's users, and whether it is known to have no active consumer."""
+async def read_topic_use(context: PlanContext, topic: TopicDescription) -> _TopicUse:
+    """Return the warnings about a topic's users. If it has no active consumer, require that it gains none."""
     search, ranges, found, gaps = await _find_users(context, topic, Check)
-    readers = await with_recent_commits(context.admin, topic.name, found)
+    seen = {one.group: one for one in await with_recent_commits(context.admin, topic.name, found)}
     has_all_ranges = ranges is not None and len(ranges) == len(topic.partitions)
-    readers = tuple(_without_synced_commits(reader, topic.name, search) for reader in readers)
+    readers = tuple(_without_synced_commits(reader, topic.name, search) for reader in seen.values())
     users = topic_deletion_warnings(search.result(topic.name), ranges if has_all_ranges else None)
-    may_be_read = search.groups.errors or search.groups.uncovered or any(one.is_active for one in readers)
-    return (*users, *gaps, *consumer_warnings(readers)), not may_be_read
+
+    def has_started(now: ReadingGroup) -> bool:
+        if now.members or (old := seen.get(now.group)) is None:
+            return True
+        # Commits that were already arriving are MirrorMaker's, and would refuse every new plan too.
+        return old.commit_age_s is None and not now.offsets.items() <= old.offsets.items()
+
+    checks = () if any(one.is_active for one in readers) else _no_new("consumers", topic, search, has_started)
+    return (*users, *gaps, *consumer_warnings(readers)), checks
+
+
+def _no_new(
+    what: str, topic: TopicDescription, search: UserSearch, is_new: Callable[[ReadingGroup], bool]
+) -> Preconditions:
+    """Require that no group is new to the user, unless the plan has warned that it may have missed some."""
+
+    def check(readers: Sequence[ReadingGroup]) -> None:
+        if groups := [reader.group for reader in readers if is_new(reader)]:
+            named = f"{plural(len(groups), 'group')} {first_few(groups, _MAX_NAMED_GROUPS)}"
+            raise outdated_plan_error(f"{topic.name} has gained {what} ({named})")
+
+    fact = Precondition("consumers", (), partial(find_consuming_groups, topic=topic), check, is_advisory=True)
+    return () if search.groups.errors or search.groups.uncovered else (fact,)
 
 
 def _without_synced_commits(reader: ReadingGroup, topic: str, search: UserSearch) -> ReadingGroup:
@@ -157,10 +182,10 @@ def _without_synced_commits(reader: ReadingGroup, topic: str, search: UserSearch
     return replace(reader, commit_age_s=None) if checkpoints and checkpoints.explain(committed) else reader
 
 
-async def read_unread_warnings(
+async def read_record_use(
     context: PlanContext, topic: TopicDescription, deleted: Mapping[int, range]
-) -> tuple[str, ...]:
-    """Name the users that need some of the `deleted` offsets. The groups that lose the most come first."""
+) -> _TopicUse:
+    """Name the users that need some of the `deleted` offsets, and require that no other group comes to need them."""
     search, ranges, found, gaps = await _find_users(context, topic, set(Check) - {Check.SCHEMA_REGISTRY})
     unread = Counter({reader.group: _count_unread(reader, deleted) for reader in found})
     groups = [f"{name} (up to {counted(count, 'record')})" for name, count in unread.most_common() if count]
@@ -168,7 +193,13 @@ async def read_unread_warnings(
         (f"Groups that will lose unread records: {first_few(groups, _MAX_NAMED_GROUPS)}.",) if groups else ()
     )
     users = record_deletion_warnings(search.result(topic.name), deleted, ranges)
-    return (*users, *losses, *_uncommitted_warnings(found, deleted), *gaps)
+    warned = {one.group for one in found if unread[one.group] or deleted.keys() - one.offsets.keys()}
+
+    def is_new(now: ReadingGroup) -> bool:
+        return now.group not in warned and _count_unread(now, deleted) > 0
+
+    checks = _no_new("consumers that have not read these records", topic, search, is_new)
+    return (*users, *losses, *_uncommitted_warnings(found, deleted), *gaps), checks
 
 
 def _uncommitted_warnings(readers: Iterable[ReadingGroup], deleted: Mapping[int, range]) -> Iterator[str]:

@@ -235,7 +235,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
     endangers = any(risk.key == REMOTE_STORAGE or (is_index and risk.removes_records) for risk in risks)
     is_group = owner.kind is ConfigResourceType.GROUP
     fallbacks = inherited or await _read_fallbacks(context, change)
-    values = {key: fallbacks[key].value if key in fallbacks else None for key in change.deletes}
+    values = {key: fallbacks[key].value if key in fallbacks else None for key in _removed_keys(change, known)}
     draft = PlanDraft(
         replace(change, endangers_remote_records=endangers),
         request=f"IncrementalAlterConfigs: {owner.text}, {describe_config_change(change)}",
@@ -374,13 +374,9 @@ async def _read_overrides(
     """
     current, overrides = await read_configs(admin, change.owner), dict[str, _NormalizedValue]()
     for key in (*change.sets, *change.deletes):
-        value = current.get(key)
-        if value is None or value.source is not change.owner.own_source:
-            overrides[key] = None
-        elif value.is_sensitive and (is_accepted or key in change.new_secrets):
+        overrides[key] = _override(change, current.get(key))
+        if overrides[key] and current[key].is_sensitive and (is_accepted or key in change.new_secrets):
             overrides[key] = normalize_config_value(change.sets.get(key, ""))
-        else:
-            overrides[key] = normalize_config_value(value.value or "")
     return overrides
 
 
@@ -442,12 +438,14 @@ def _format_old_value(change: AlterConfig, value: ConfigValue | None) -> str:
 
     Without a cluster-wide default, each broker may have a different value, so none is shown.
     """
-    is_set = value is not None and value.source is change.owner.own_source
-    return (
-        "no cluster-wide default"
-        if change.owner.name == ALL_BROKERS and not is_set
-        else format_config_with_source(value)
-    )
+    if change.owner.name == ALL_BROKERS and _override(change, value) is None:
+        return "no cluster-wide default"
+    return format_config_with_source(value)
+
+
+def _removed_keys(change: AlterConfig, current: Mapping[str, ConfigValue]) -> list[str]:
+    """Return the deleted keys that may have an override. Deleting any other changes nothing."""
+    return [key for key in change.deletes if key not in current or _override(change, current[key])]
 
 
 def _find_risks(change: AlterConfig, current: Mapping[str, ConfigValue]) -> list[ConfigWarning]:
@@ -459,11 +457,7 @@ def _find_risks(change: AlterConfig, current: Mapping[str, ConfigValue]) -> list
         for key, value in current.items()
         if change.owner.name != ALL_BROKERS or value.source is own_source
     }
-    deleted = {
-        key: BUILT_IN_DEFAULTS.get(key)
-        for key in change.deletes
-        if key not in current or current[key].source is own_source
-    }
+    deleted = {key: BUILT_IN_DEFAULTS.get(key) for key in _removed_keys(change, current)}
     return config_warnings(values, {**change.sets, **deleted})
 
 
@@ -530,8 +524,7 @@ def _plan_warnings(
     yield from _unknown_key_warnings(change, current)
     yield from format_risks(risks)
     for key in change.deletes:
-        value = (current or {}).get(key)
-        if value is not None and value.source is not change.owner.own_source:
+        if key not in _removed_keys(change, current or {}):
             yield f"{key} has no override to remove, so it will not change."
     tiering = (current or {}).get("remote.log.storage.system.enable")
     if tiering and tiering.value == "true" and any(risk.key == "log.retention.bytes" for risk in risks):

@@ -18,7 +18,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, _with_outcome
-from ktui.adapters.changes.groups.readers import read_unread_warnings
+from ktui.adapters.changes.groups.readers import read_record_use
 from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
@@ -173,7 +173,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
                 f"{change.topic} was not changed: {_why_nothing_is_deleted(change, bounds)}"
             )
         deleted = {index: range(bounds[index][0], cutoff) for index, cutoff in before.items()}
-        unread = await read_unread_warnings(context, topic, deleted)
+        unread, no_new_losses = await read_record_use(context, topic, deleted)
         return PlanDraft(
             replace(change, before=before, topic_id=topic.id),
             request=f"DeleteRecords: {change.topic}, {counted(deleted_count, 'offset')} in "
@@ -190,6 +190,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
             ),
             impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
+            _preconditions=no_new_losses,
         )
 
     def parameters(self, plan: ChangePlan, change: DeleteRecords) -> Mapping[str, object]:

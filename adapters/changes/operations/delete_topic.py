@@ -18,7 +18,7 @@ from ktui.adapters.changes._preconditions import Precondition
 from ktui.adapters.changes.admin import AdminClient, TopicDefaults
 from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.groups.readers import ReadingGroup, find_consuming_groups, read_topic_use
+from ktui.adapters.changes.groups.readers import read_topic_use
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
@@ -50,7 +50,6 @@ from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common._last_attempt import LastAttempt
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.common.formats import first_few, plural
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field
 
@@ -59,7 +58,6 @@ LATE_WRITE_WARNING = (
 )
 _RECENT_WRITE_MS: Final = 60_000
 _REMEMBERED_S: Final = 600
-_MAX_NAMED_GROUPS: Final = 3
 
 
 class DeleteTopicOperation(Operation[DeleteTopic]):
@@ -111,7 +109,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             best_effort(fetch_offset_ranges(context.admin, topic)),
             read_topic_use(context, topic),
         )
-        overrides, (consumers, is_unread) = unknown_to_none(overrides), use
+        overrides, (consumers, no_new_consumers) = unknown_to_none(overrides), use
         definition = topic_definition(topic, overrides)
         offsets = None if ranges is UNKNOWN else total_offset_span(topic, ranges)
         draft = PlanDraft(
@@ -145,7 +143,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             ),
             definitions=(definition,),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
-            _preconditions=(_no_consumers(topic),) if is_unread else (),
+            _preconditions=no_new_consumers,
         )
         if change.backup_directory is not None:  # The backup has its own check for new records.
             return _with_backup(context, draft, topic, change.backup_directory)
@@ -210,15 +208,6 @@ async def _is_written(context: PlanContext, topic: TopicDescription, now_ms: int
     found = unknown_to_none(await best_effort(lookup.find(topic.topic_partitions, now_ms - _RECENT_WRITE_MS)))
     times = (one.timestamp_ms for one in (found or {}).values() if isinstance(one, OffsetAndTimestamp))
     return any(abs(now_ms - at_ms) <= _RECENT_WRITE_MS for at_ms in times)
-
-
-def _no_consumers(topic: TopicDescription) -> Precondition[Sequence[ReadingGroup]]:
-    def check(readers: Sequence[ReadingGroup]) -> None:
-        if groups := [reader.group for reader in readers if reader.members]:
-            named = f"{plural(len(groups), 'group')} {first_few(groups, _MAX_NAMED_GROUPS)}"
-            raise outdated_plan_error(f"{topic.name} has gained consumers ({named})")
-
-    return Precondition("consumers", (), partial(find_consuming_groups, topic=topic), check, is_advisory=True)
 
 
 def _with_backup(

@@ -8,6 +8,7 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes._offsets_at_time import require_offsets_at_time
+from ktui.adapters.changes._outdated_plans import outdated_plan_error
 from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
@@ -17,7 +18,6 @@ from ktui.adapters.changes.groups.coordinators import (
     ACTIVE_GROUP_CODES,
     CurrentGroup,
     fetch_group_or_new,
-    find_group,
     format_group_partition,
     may_have_hidden_offsets,
     reject_active_group,
@@ -44,14 +44,14 @@ from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.topic_checks import require_topic, topic_recreated_error
 from ktui.adapters.client._confirmation.topics import doubt_warnings, undisputed
-from ktui.adapters.client.client import all_values
+from ktui.adapters.client.client import all_values, known_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
 from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import ConfigError, RequestError
@@ -60,7 +60,6 @@ from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.dead_letters.masks import DeadLetterMasks
 from ktui.adapters.groups.requests._share_offsets import alter_share_offsets
 from ktui.adapters.groups.requests.commit_offsets import commit_offsets
-from ktui.adapters.groups.requests.group_offsets import fetch_offsets
 from ktui.adapters.parsing.fields import Values, ZonedTimestamp
 from ktui.adapters.parsing.timestamps import future_time_warning, iso_utc
 from ktui.adapters.records.record import Record
@@ -123,14 +122,8 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             raise ConfigError("Specify the partition in which to skip a record, e.g. orders:0.")
 
     def command_args(self, change: ResetOffsets) -> tuple[str, ...]:
-        return (
-            "group",
-            "reset",
-            Positional(change.group),
-            *_target_args(change),
-            *_topic_args(change),
-            "--execute",
-        )
+        options = (*_target_args(change), *_topic_args(change), "--execute")
+        return ("group", "reset", Positional(change.group), *options)
 
     def kafka_command_args(self, change: ResetOffsets) -> tuple[str, ...]:
         if change.aim in (ResetTarget.TIME, ResetTarget.SKIP):
@@ -183,7 +176,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             warnings=(*leading, *skipped, *about_clients, *warnings, *targets.warnings),
             facts=tuple(_plan_lines(change.moves, targets.ends, len(targets.offsets), unread)),
             receiver=state.coordinator_text,
-            _preconditions=(self._offsets_as_planned(change, state),),
+            _preconditions=(self._offsets_as_planned(change, state), _targets_in_range(change)),
         )
 
     def _api_for(self, change: ResetOffsets) -> ApiKey:
@@ -228,7 +221,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         """Return whether the group's committed offsets match the planned ones."""
         if change.is_share_group:
             return await _has_share_group_moved(admin, change)
-        return _new_offsets(change).items() <= (await _fetch_committed_offsets(admin, change.group)).items()
+        return _new_offsets(change).items() <= (await require_group(admin, change.group)).offsets.items()
 
     def success_message(self, change: ResetOffsets) -> str:
         """Return the success message."""
@@ -294,18 +287,18 @@ async def _has_share_group_moved(admin: AdminClient, change: ResetOffsets) -> bo
     return offsets == planned and any(move.before != move.after for move in change.moves)
 
 
-async def _fetch_committed_offsets(admin: AdminClient, group: str) -> Mapping[TopicPartition, int]:
-    listed = await find_group(admin, group)
+def _targets_in_range(change: ResetOffsets) -> Precondition[Mapping[TopicPartition, int]]:
+    """Require that no target is deleted, because auto.offset.reset could then skip the whole partition."""
+    targets = _new_offsets(change)
 
-    async def fetch(link: Link) -> Mapping[TopicPartition, int]:
-        offsets = (await fetch_offsets(link, [group]))[group]
-        if isinstance(offsets, RequestError):
-            raise offsets
-        return {key: committed.offset for key, committed in offsets.items()}
+    async def read(admin: AdminClient) -> Mapping[TopicPartition, int]:
+        return known_values(await admin.client.list_offsets(list(targets), OffsetSpec.EARLIEST))
 
-    return await admin.client.on_coordinator(
-        ApiKey.OFFSET_FETCH, group, fetch, coordinator=listed.coordinator
-    )
+    def check(starts: Mapping[TopicPartition, int]) -> None:
+        if gone := sorted(key for key, start in starts.items() if start > targets[key]):
+            raise outdated_plan_error(f"the records at the target in {_name_partitions(gone)} were deleted")
+
+    return Precondition("log start offsets", {}, read, check, is_advisory=True)
 
 
 async def _describe_topics(
@@ -414,11 +407,8 @@ def _check_shift(
         )
         text = f"{state.listed.name} was not changed: it {reason}, so there is nothing to shift. {advice}"
         raise kafka_error(ErrorCode.INVALID_REQUEST, text)
-    return (
-        [f"Skipping partitions that have no committed offset to shift: {_name_partitions(missing)}."]
-        if missing
-        else []
-    )
+    names = _name_partitions(missing)
+    return [f"Skipping partitions that have no committed offset to shift: {names}."] if missing else []
 
 
 def _unselected_warnings(
@@ -460,11 +450,8 @@ def _gap_note(committed: int, skipped: int) -> str:
 
     The gap holds transaction markers, or records that were aborted, compacted or deleted.
     """
-    return (
-        f" There are no other readable records between offset {committed:,} and this record."
-        if committed < skipped
-        else ""
-    )
+    note = f" There are no other readable records between offset {committed:,} and this record."
+    return note if committed < skipped else ""
 
 
 def _plan_lines(

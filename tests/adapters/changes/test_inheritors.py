@@ -24,6 +24,7 @@ class Cluster(InMemoryCluster):
             result["configs"].append(
                 {"name": MIN_ISR, "value": "1", "config_source": 3, "synonyms": synonyms}
             )
+            result["configs"].append({"name": "log.retention.ms", "value": None, "config_source": 5})
         denied = resource.resource_name == "denied"
         return {**result, "error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED if denied else 0}
 
@@ -38,7 +39,8 @@ def cluster(admin) -> Cluster:
         "two": (2, 3),
     }.items():
         admin.put(name, (replicas,))
-    return Cluster(admin, {"own": {MIN_ISR: "1", "retention.ms": "-1"}, "two": {"cleanup.policy": "compact"}})
+    topics = {"own": {MIN_ISR: "1", "retention.ms": "-1"}, "two": {"cleanup.policy": "compact"}}
+    return Cluster(admin, topics, brokers={ALL.name: {MIN_ISR: "1"}})
 
 
 @pytest.mark.parametrize(
@@ -51,6 +53,7 @@ def cluster(admin) -> Cluster:
         ("3.6", AlterConfig(ALL, deletes=(MIN_ISR,)), "always fail", ["one"]),
         ("3.6", AlterConfig(ConfigOwner.broker(2), {MIN_ISR: "3"}), "always fail", ["two"]),
         ("4.4", AlterConfig(ALL, {"log.retention.ms": "5"}), "deleted", ["one, three", "log.retention.ms"]),
+        ("4.4", AlterConfig(ALL, deletes=("log.retention.ms",)), "deleted", []),
         ("4.4", AlterConfig(ALL, {"num.io.threads": "9"}), "", []),
     ],
 )

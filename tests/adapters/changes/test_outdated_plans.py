@@ -9,15 +9,16 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui.adapters.changes._outdated_plans import as_reviewed
+from ktui.adapters.changes._outdated_plans import as_reviewed, outdated_plan_error
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.groups import offsets_operation
+from ktui.adapters.changes.groups import offsets_operation, readers
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operations import alter_config, delete_topic
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import build_config_change
 from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.delete_topics import write_warnings
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.topic_spec import DeleteTopic
@@ -86,6 +87,10 @@ async def test_one_outdated_topic_stops_a_bulk_config_change(tmp_path: Path, key
     assert topics["orders"]["retention.ms"] == ("1000" if guard else "5000")
 
 
+def test_refusal_does_not_deny_the_earlier_changes_of_its_command() -> None:
+    assert "Nothing was changed" not in str(outdated_plan_error("the second topic has received records"))
+
+
 async def test_hidden_value_does_not_outdate_a_plan(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     brokers = InMemoryCluster(stage.admin, brokers={"1": {"sasl.password": "old"}}).brokers
@@ -148,12 +153,44 @@ async def test_consumer_outdates_a_deletion_only_if_the_plan_showed_none(
     assert (await refusal(stage, plan), "orders" in stage.admin.topics) == (guard, guard is not None)
 
 
+@pytest.mark.parametrize("group", ["billing", "flink"])
+async def test_commit_without_membership_outdates_a_deletion(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, group: str
+) -> None:
+    stage = Stage(tmp_path)
+    monkeypatch.setattr(readers, "read_commit_age", AsyncMock(return_value=None))
+    plan = await stage.plan(DeleteTopic("orders"))
+    stage.groups.offsets.setdefault(group, {})["orders", 0] = 9
+    assert (await refusal(stage, plan), "orders" in stage.admin.topics) == (GuardName.OUTDATED, True)
+
+
+@pytest.mark.parametrize(("old", "new", "guard"), [(9, 4, GuardName.OUTDATED), (9, 5, None), (3, 4, None)])
+async def test_only_groups_that_the_plan_named_may_lose_records(
+    tmp_path: Path, old: int, new: int, guard: object
+) -> None:
+    stage = Stage(tmp_path)
+    InMemoryCluster(stage.admin)
+    stage.offsets["orders", 0] = old
+    plan = await stage.plan(DeleteRecords("orders", 5, partitions=(0,)))
+    stage.offsets["orders", 0] = new
+    assert await refusal(stage, plan) == guard
+
+
+@pytest.mark.parametrize(("start", "guard"), [(7, GuardName.OUTDATED), (6, None)])
+async def test_target_of_a_reset_must_still_exist(tmp_path: Path, start: int, guard: object) -> None:
+    stage = Stage(tmp_path)
+    cluster = InMemoryCluster(stage.admin)
+    plan = await stage.plan(ResetOffsets("billing", ResetTarget.OFFSET, 6))
+    cluster.first = start
+    assert (await refusal(stage, plan), stage.offsets["orders", 0] == 6) == (guard, guard is None)
+
+
 @pytest.mark.parametrize(
     ("change", "module", "read"),
     [
         (AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5000"}), alter_config, "read_configs"),
         (ResetOffsets("billing", ResetTarget.OFFSET, 1), offsets_operation, "fetch_group_or_new"),
-        (DeleteTopic("orders"), delete_topic, "find_consuming_groups"),
+        (DeleteTopic("orders"), readers, "find_consuming_groups"),
         (DeleteTopic("orders"), delete_topic, "fetch_offset_ranges"),
     ],
 )

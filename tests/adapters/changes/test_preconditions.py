@@ -14,6 +14,7 @@ import pytest
 from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes.change import ConfirmKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.groups.reset_change import ResetTarget
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.reassign import Reassign
@@ -57,8 +58,9 @@ WITHOUT_PRECONDITIONS = {
     *("resume-balance", "cancel-balance"),  # These check each move when its turn comes.
 }
 COUNTS = {
-    **dict.fromkeys(("delete-topics", "alter-config", "reassign", "reset-offsets"), 3),
-    **dict.fromkeys(("delete-topic", "restore-topic", "alter-configs", "delete-records", "balance-disks"), 2),
+    **dict.fromkeys(("delete-topics", "alter-config", "reassign", "delete-records"), 3),
+    "reset-offsets": 4,
+    **dict.fromkeys(("delete-topic", "restore-topic", "alter-configs", "balance-disks"), 2),
     **dict.fromkeys(("delete-group-offsets", "abort-transaction", "delete-schema", "edit-connector"), 2),
     **dict.fromkeys(("set-connector-offsets", "reset-connector-offsets"), 2),
     **dict.fromkeys(WITHOUT_PRECONDITIONS, 0),
@@ -89,7 +91,10 @@ class Review:
                 file = Path(shutil.copy(self.change.file, directory))
                 self.change = replace(self.change, file=file, all_groups=True)
             case "delete-records":
+                InMemoryGroups(self.admin)
                 self.change = DeleteRecords("orders", time_ms=5)
+            case "reset-offsets":  # Retention would put the earliest offset out of range.
+                self.change = replace(self.change, aim=ResetTarget.OFFSET, value=6)
             case "finalize-upgrade":
                 self.change = replace(self.change, release_version=release)
             case "alter-config":
@@ -150,7 +155,7 @@ VIOLATIONS: dict[str, Callable[[Review], object]] = {
     "configs": lambda r: r.cluster.topics["orders"].update({"retention.ms": "-1"}),
     "configuration": lambda _: CONNECT._values.update(topics="b"),
     "connector offsets": lambda _: move_connector("orders:0=900"),
-    "consumers": lambda r: r.groups.members.update(billing=[MEMBER]),
+    "consumers": lambda r: r.groups.offsets.update(flink={("orders", 0): 0}),
     "credentials": lambda r: r.fake(ApiKey.ALTER_USER_SCRAM_CREDENTIALS).users.update(
         {r.change.user: {"SCRAM-SHA-256": (5000, "")}}
     ),
@@ -162,6 +167,7 @@ VIOLATIONS: dict[str, Callable[[Review], object]] = {
     "group offsets": lambda r: r.groups.offsets["billing"].update({("orders", 0): 9}),
     "hanging producer": lambda r: r.patch.setattr(r.fake(ApiKey.DESCRIBE_PRODUCERS), "coordinator_epoch", 5),
     "in-sync replicas": lambda r: r.set_partition(leader=3, isr=(3,)),
+    "log start offsets": lambda r: r.patch.setattr(r.cluster, "first", 11),
     "min ISR": lambda r: r.cluster.topics["orders"].update({MIN_ISR: "2"}),
     "offline replicas": lambda r: r.admin.brokers.pop(2),
     "quorum": lambda r: r.fake(ApiKey.DESCRIBE_QUORUM).silent_ms.update({102: 60_000, 104: 60_000}),
