@@ -243,6 +243,7 @@ class LaneConnection:
         except TimeoutError:
             if self._connection is None and (attempt := self._supply.attempt(self._lane)) is not None:
                 # The caller ahead is still connecting. This one may have spent most of its time in another queue.
+                self._node.record_timeout(timeout_s)
                 raise (attempt._timeout or attempt._timeout_error(timeout_s)).with_traceback(None) from None
             raise NoResponseError(f"{self._address}: still busy with an earlier request") from None
         try:

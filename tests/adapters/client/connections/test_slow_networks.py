@@ -86,6 +86,17 @@ async def test_request_eventually_times_out_if_its_response_arrives_too_slowly(
             await read(pool)
 
 
+async def test_timeout_behind_a_more_patient_connection_attempt_counts_as_silence() -> None:
+    link = SlowLink()
+    async with pool_via_link(link, responding_stub()) as pool:
+        with link.dropped():
+            patient = asyncio.create_task(read(pool, timeout_s=PATIENCE_S))
+            with pytest.raises(ConnectError):
+                await asyncio.create_task(read(pool))
+            assert pool.silence_s(1) > 0
+            patient.cancel()
+
+
 async def test_pool_tracks_how_long_a_broker_has_been_unresponsive() -> None:
     link = SlowLink()
     async with pool_via_link(link, responding_stub()) as pool:
