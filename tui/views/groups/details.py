@@ -27,6 +27,8 @@ from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, fit, fit_line, wrap_line
 
 _MAX_NAME_WIDTH: Final = 30
+_BESIDE_NAME_WIDTH: Final = 110
+"""The cells for the numbers, the consumer and a chart. Names may exceed their usual limit to use the rest."""
 _MIN_NAME_WIDTH: Final = 14
 _NUMBER_WIDTH: Final = 11
 _INDENT_WIDTH: Final = 3
@@ -70,7 +72,9 @@ def group_lines(
     )
     wrapped = [(_INDENT, *line) for message in messages for line in wrap_line(message, width - _INDENT_WIDTH)]
     available_height = max(1, height - 1 - len(wrapped))
-    table = _partition_table(detail.parts, available_height, offline)
+    table = _partition_table(
+        detail.parts, available_height, offline, max(_MAX_NAME_WIDTH, width - _BESIDE_NAME_WIDTH)
+    )
     table_width = max(map(cell_width, table)) + _GAP
     size = LagChartSize(width - table_width, min(available_height - 1, _MAX_CHART_HEIGHT), look.glyphs)
     chart: Sequence[Line] = ()
@@ -80,7 +84,7 @@ def group_lines(
 
 
 def _partition_table(
-    parts: Sequence[GroupPartition], available_height: int, offline: Offline
+    parts: Sequence[GroupPartition], available_height: int, offline: Offline, max_name_width: int
 ) -> Sequence[Line]:
     """Return a table of as many partitions as fit: the offline ones, then by highest displayed time lag and lag."""
     worst = sorted(
@@ -95,7 +99,7 @@ def _partition_table(
     )
     shown = worst if len(worst) < available_height else worst[: max(1, available_height - 2)]
     longest = max(cell_width((TextRun(_partition_name(part)),)) for part in shown)
-    name_width = min(_MAX_NAME_WIDTH, max(_MIN_NAME_WIDTH, longest + 1))
+    name_width = min(max_name_width, max(_MIN_NAME_WIDTH, longest + 1))
     topics = tuple(sorted({part.topic for part in parts}))
     lines = (
         _header_line(name_width),

@@ -6,6 +6,7 @@ Every group's name is known, but its other columns may be loaded only once it is
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Sequence
+from dataclasses import replace
 from math import inf
 from typing import Final
 
@@ -143,15 +144,19 @@ def group_row(
     status = offline_count_cell(offline) if offline else group_status_cell(group, detail)
     if problems is not None and status.tone is not Tone.MUTED and not offline:
         status = toned_status(status, problem_tones(problems).get(group.name))
+    trend = trend_cell(None if detail is None else detail.trend, lag)
+    catch_up = catch_up_cell(detail if detail is not None and is_late(detail) else None)
+    if status.tone is Tone.MUTED:  # Lag also grows between commits, and in every abandoned group.
+        trend, catch_up = replace(trend, tone=Tone.MUTED), replace(catch_up, tone=Tone.MUTED)
     cells = (
         TextRun(safe(quote_if_padded(group.name)), Tone.MUTED if is_stale else Tone.NORMAL, value=group.name),
         TextRun("unknown", Tone.WARN) if is_stale else status,
         time_lag_cell(detail),
         total_lag_cell(detail, offline),
-        trend_cell(None if detail is None else detail.trend, lag),
+        trend,
         lag_history_cell(() if detail is None else detail.past, spark_width),
         *pace_cells(detail),
-        catch_up_cell(detail if detail is not None and is_late(detail) else None),
+        catch_up,
         members_cell(detail),
         TextRun(group_type_label(group), Tone.MUTED),
         TextRun(str(group.coordinator), Tone.WARN if is_stale else Tone.MUTED),
