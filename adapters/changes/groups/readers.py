@@ -171,7 +171,8 @@ def _no_new(
             named = f"{plural(len(groups), 'group')} {first_few(groups, _MAX_NAMED_GROUPS)}"
             raise outdated_plan_error(f"{topic.name} has gained {what} ({named})")
 
-    fact = Precondition("consumers", (), partial(find_consuming_groups, topic=topic), check, is_advisory=True)
+    read = partial(find_consuming_groups, topic=topic)
+    fact: Precondition[Sequence[ReadingGroup]] = Precondition("consumers", (), read, check, is_advisory=True)
     return () if search.groups.errors or search.groups.uncovered else (fact,)
 
 
