@@ -82,6 +82,7 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
         Binding("v", "schema", "Schema", show=False, id="record.schema"),
         Binding("P", "leave_for('produce')", "Resend", show=False, id="produce"),
         Binding("F", "leave_for('find-elsewhere')", "Trace", show=False, id="find-elsewhere"),
+        Binding("colon", "leave_for('command')", "Command", show=False, id="command"),
     ]
 
     def __init__(

@@ -140,3 +140,12 @@ async def test_starting_a_replay_is_refused_while_a_record_export_is_running(
         with pytest.raises(CommandError, match="export is running"):
             await run(ui, "seek 2023-11-14T22:14:05Z")
         assert not ui.app.wants_another_cluster
+
+
+async def test_command_can_be_typed_while_a_record_is_open(tails: Tails) -> None:
+    async with tail_of(tails) as ui:
+        await publish_tail(ui, tails.last, RECORDS)
+        await ui.press("enter")
+        await ui.until(lambda: "prev/next" in ui.text)
+        await ui.command("brokers")
+        await ui.until(lambda: ui.lines[2].startswith("Brokers"))
