@@ -345,7 +345,7 @@ class AlertTracker:
                 and now - (cause.held_from or now) >= _pending_period_s(cause, observation) + FORGET_S
             ):
                 cause = None
-        if cause is None or (cause.is_pending and cause.state not in (None, observation._state)):
+        if cause is None or (cause.is_pending and _is_another_state(cause, observation)):
             since, held_from = observation.since or now, observation.held_from or now
             cause = self._causes[observation.cause] = _Cause(
                 observation.kind, observation.subject, since, held_from
@@ -431,6 +431,14 @@ def parse_receipt(row: Any) -> Receipt:
     """Parse a stored receipt. Raises TypeError or ValueError."""
     entry_id, receiver_id, is_resolved, repeat_until = row
     return Receipt(str(entry_id), str(receiver_id), bool(is_resolved), float(repeat_until))
+
+
+def _is_another_state(cause: _Cause, observation: Sighting) -> bool:
+    """Return whether a group has changed its state, or has left it and entered it again since the last sighting."""
+    if cause.state not in (None, observation._state):
+        return True
+    has_begun_again = (observation.since or 0.0) >= cause.since + observation.hold_s
+    return bool(observation._state) and cause.absent_from is not None and has_begun_again
 
 
 def _pending_period_s(cause: _Cause, observation: Sighting) -> float:

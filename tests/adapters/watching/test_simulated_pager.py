@@ -36,6 +36,19 @@ def test_maintenance_on_old_timestamps_raises_no_alert_if_the_watcher_restarts(s
     assert simulate(World({group.name: group}, runs=runs), tmp_path, uses_sockets=False) == []
 
 
+def test_two_absences_do_not_add_up_to_one_pending_period(tmp_path: Path) -> None:
+    group = Group("billing", 1, partitions=1, per_s=10, commit_s=5)
+    group.reset(-2 * HOUR, 0)
+    group.run(-HOUR)
+    group.stop(5 * MINUTE)
+    group.run(13.5 * MINUTE, 0.0)  # A failed deployment.
+    group.stop(14.5 * MINUTE)
+    group.run(23 * MINUTE, 60)
+    world = World({group.name: group}, runs=[WatcherRun(0, 30 * MINUTE, 30, False)])
+
+    assert simulate(world, tmp_path, uses_sockets=False) == []
+
+
 @pytest.mark.matrix
 @pytest.mark.timeout(3_600)
 @pytest.mark.parametrize(
