@@ -20,8 +20,8 @@ from confluent_kafka import Producer
 from tests.integration.secured_nodes import CA, SecuredNode, combined_node
 from tests.support.network import sshd
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.job_control import suspend_and_expect_return
 from tests.support.programs.terminal import ROOT, Terminal
-from tests.tui.tty.test_job_control import suspend_and_expect_return
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(1500)]
 BUNDLE: Final = "opt/my tools/ktui"

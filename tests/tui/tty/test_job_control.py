@@ -4,24 +4,17 @@ from __future__ import annotations
 
 import shlex
 import shutil
+import sys
 
 import pytest
 
 from ktui.tui.tty import terminal
-from tests.support.clients.independent import wait_until
-from tests.support.patience import PROCESS_PATIENCE_S
-from tests.support.programs.terminal import Terminal
-from tests.tui.test_terminal_behaviour import CONSOLE, PATHS, TITLE
+from tests.support.programs.job_control import suspend_and_expect_return
+from tests.support.programs.terminal import ROOT, Terminal
 
-ALTERNATE_SCREEN = b"\x1b[?1049h"
-
-
-def suspend_and_expect_return(console: Terminal) -> None:
-    entries = console.raw.count(ALTERNATE_SCREEN)
-    console.press("ctrl+z")
-    wait_until(
-        lambda: console.raw.count(ALTERNATE_SCREEN) > entries, PROCESS_PATIENCE_S, "the console is back"
-    )
+CONSOLE = (sys.executable, "-m", "tests.tui.changing_console", "topics")
+PATHS = f"{ROOT / 'src'}:{ROOT}"
+TITLE = "Topics  4"
 
 
 def test_console_carries_on_if_no_shell_could_resume_it() -> None:
