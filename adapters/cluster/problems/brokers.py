@@ -176,10 +176,8 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         effect = replace(
             summarize_deficits(affected), topic=_only_unavailable_topic(snapshot.topics, affected)
         )
-        severity, action = (
-            Severity.AMBER,
-            SuggestedAction.START if broker.state is BrokerState.MISSING else SuggestedAction.LOOK,
-        )
+        severity = Severity.AMBER
+        action = SuggestedAction.START if broker.state is BrokerState.MISSING else SuggestedAction.LOOK
         if effect.offline or effect.refuse_writes:
             severity = Severity.RED
         elif _is_drained(snapshot, broker.id):
