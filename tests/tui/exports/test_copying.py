@@ -263,17 +263,27 @@ async def test_large_integer_keeps_its_precision_when_an_exported_record_is_edit
     assert await copied(stub, order, order, payload, renamed) == payload[:-1] + b"b"
 
 
-async def test_an_ambiguous_union_value_is_refused_when_it_must_be_reencoded(stub: StubRegistry) -> None:
+async def test_reencoded_union_keeps_its_branch_and_is_refused_if_that_is_unknown(stub: StubRegistry) -> None:
     def doubled(line: Any) -> None:
         line["decoded"]["value"]["cents"]["cents"] *= 2
 
     payment = avro(event("Payment", [CHARGE, REFUND]))
     assert await copied(stub, payment, payment, b"\x02\x0e") == b"\x02\x0e"
-    message = "line 2: invalid value: cents: ambiguous union value, could be shop.* or shop.*; write "
-    with pytest.raises(ConfigError, match=message):
-        await copied(stub, payment, payment, b"\x02\x0e", doubled)
-    with pytest.raises(ConfigError, match=message):
-        await copied(stub, payment, avro(event("Payment", [REFUND, CHARGE])), b"\x02\x0e")
+    reordered = avro(event("Payment", [REFUND, CHARGE]))
+    assert await copied(stub, payment, payment, b"\x02\x0e", doubled) == b"\x02\x1c"
+    assert await copied(stub, payment, reordered, b"\x02\x0e") == b"\x00\x0e"
+
+    def untyped(line: Any) -> None:
+        doubled(line)
+        del line["decoded"]["value"]["cents"]["@type"]
+
+    with pytest.raises(ConfigError, match="line 2: invalid value: cents: ambiguous union value"):
+        await copied(stub, payment, payment, b"\x02\x0e", untyped)
+
+    def as_exported_by_0_4(line: Any) -> None:
+        del line["decoded"]["value"]["cents"]["@type"]
+
+    assert await copied(stub, payment, payment, b"\x02\x0e", as_exported_by_0_4) == b"\x02\x0e"
     day = avro(event("Day", ["string", {"type": "int", "logicalType": "date"}]))
     assert await copied(stub, day, day, b"\x02\x0e") == b"\x02\x0e"
 
