@@ -107,7 +107,7 @@ def _forbidden_reason(shown: ConsoleContext, command: Command) -> str | None:
     locked = f"Changes are locked. Press {shown.state.key('lock')} to unlock them."
     reason = READ_ONLY if settings.is_read_only else locked
     # Users who type `:config` often only want to look.
-    return f"{reason} To view configs, type :describe." if command.name == "edit-config" else reason
+    return f"{reason} To view configs, type :describe." if command.accepts_marked_configs else reason
 
 
 def _inapplicable_reason(shown: ConsoleContext, command: Command, offers: frozenset[str]) -> str | None:
