@@ -52,7 +52,7 @@ def open_trace_form(view: Widget, state: ConsoleState, decoder: Decoder, record:
     view.app.push_screen(TraceForm(state, record, tuple(filters)), start_search)
 
 
-def key_filter(record: Record, decoder: Decoder) -> str | None:
+def key_filter(record: Record, decoder: Decoder, *, in_any_format: bool = False) -> str | None:
     """Return the filter expression that matches the record's key, or None if it has no key or the key is masked."""
     if record.key is None or decoder.is_masked(record.topic, RecordPart.KEY, record.headers):
         return None
@@ -60,14 +60,14 @@ def key_filter(record: Record, decoder: Decoder) -> str | None:
     text = record.key.decode("utf-8", "surrogateescape")
     if decoded.is_by_schema and decoded.form is not TextForm.KAFKA:
         text = key_text(decoded)  # The raw key starts with a schema ID, which differs between topics.
-    elif decoder.formats.key is DataFormat.AUTO and decoded.form in _IDENTIFIER_FORMS:
+    elif in_any_format and decoder.formats.key is DataFormat.AUTO and decoded.form in _IDENTIFIER_FORMS:
         text = decoded.text  # Other topics may store the same ID as text, as JSON or with a window.
     return f"key={_quote_operand(text)}" if text.isprintable() else f"key:hex={record.key.hex()}"
 
 
 def trace_filters(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]]:
     """Yield a label and a filter expression for the record's key, unless it is masked, and for each trace ID."""
-    if (expression := key_filter(record, decoder)) is not None:
+    if (expression := key_filter(record, decoder, in_any_format=True)) is not None:
         yield f"the key {safe(decoder.read_part(record, RecordPart.KEY).text[:200])}", expression
     for trace in extract_traces(record.headers):
         if trace.id.strip("0 "):

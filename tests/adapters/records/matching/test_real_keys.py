@@ -129,7 +129,7 @@ async def test_key_is_found_as_other_consumers_print_it(
 
 @pytest.mark.parametrize("topic", ["totals", "minutes", "plain.public.customers"])
 async def test_tracing_a_long_finds_the_same_id_in_other_formats(topic: str) -> None:
-    text = key_filter(record(0, struct.pack(">q", 1007)), Decoder(formats=AUTO_FORMATS))
+    text = key_filter(record(0, struct.pack(">q", 1007)), Decoder(formats=AUTO_FORMATS), in_any_format=True)
     assert text is not None
     assert len(offsets(await search(text, records_of(topic), topic=topic))) == TOPICS[topic]["matches"]
 
