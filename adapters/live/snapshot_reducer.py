@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final, assert_never
 
+from ktui.adapters.cluster._dual_write import without_lost_controller
 from ktui.adapters.cluster._misreported_brokers import absent_brokers
 from ktui.adapters.cluster._reassigning import AddingReplicas
 from ktui.adapters.cluster.broker_registry import BrokerRegistry, merge_polled_brokers
@@ -356,7 +357,7 @@ class SnapshotReducer:
             leader_candidates=self._candidates,
             unclean_elections=self._observer.unclean_elections,
         )
-        candidate = without_down_controller(candidate)
+        candidate = without_lost_controller(without_down_controller(candidate), seen_at)
         if is_same_snapshot(candidate, before):
             return before
         return replace(candidate, revision=before.revision + 1, taken_at=seen_at)
