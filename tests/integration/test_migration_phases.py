@@ -18,6 +18,9 @@ import pytest
 
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.sandbox.nodes.ports import claim_ports
 from ktui.adapters.sandbox.spec import FaultAction, NodeState, Role, SandboxMode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
@@ -98,6 +101,18 @@ def check_console(terminal: Terminal, truth: Facts) -> Iterator[str]:
         yield header
 
 
+def recorded_controller(watcher: WatchProcess) -> tuple[str, int | None] | None:
+    """Return the watcher's mode and controller from its recording, because no metric exports them."""
+    if (path := max(watcher.home.glob("recordings/*/*.ktui"), default=None)) is None:
+        return None
+    try:
+        player = Player(tape := Recording(path))
+    except AdapterError:  # The first frame has not been written yet.
+        return None
+    player.seek(tape.ends_at, with_past=False)
+    return player.snapshot.mode, player.snapshot.controller and player.snapshot.controller.id
+
+
 def check_watcher(watcher: WatchProcess, truth: Facts) -> Iterator[str]:
     found = watcher.samples()
     sizes = [value for name, value in sorted(found.items()) if "in_sync_replica" in name and TOPIC in name]
@@ -105,6 +120,7 @@ def check_watcher(watcher: WatchProcess, truth: Facts) -> Iterator[str]:
         r'ktui_problem\{key="(?!broker-flapping)([^"]+)".*severity="(?:red|amber)"', "\n".join(found)
     )
     yield from differences(
+        controller=(recorded_controller(watcher), (truth.mode, truth.controller)),
         up=(found.get("ktui_up"), 1),
         brokers=(found.get("kafka_brokers"), len(truth.brokers)),
         isrs=(sizes, [len(isr) for isr in truth.isrs]),
@@ -140,7 +156,8 @@ class Observers:
                 servers if "-b" in options else None, zookeeper=ensemble if "-z" in options else None
             )
             self._feeds[way] = stack.enter_context(Live(config))
-            watcher = WatchProcess(home / f"watch{way}", *options)
+            directory = home / f"watch{way}"
+            watcher = WatchProcess(directory, *options, "--record", str(directory / "recordings"))
             # The many client connections could take an ephemeral port before the watcher binds it.
             (watcher.port,) = claim_ports(cluster.sandbox.status().data_dir, 1, keeps=True)
             self._watchers[way] = stack.enter_context(watcher)
