@@ -42,11 +42,14 @@ class ClusterModeTracker:
             self._modes.pop(source, None)  # ZooKeeper is no longer authoritative
         if source is SourceName.ZOOKEEPER:
             self._migration = event.migration
+        mode = self._effective_mode(event) or snapshot.mode
+        # A rollback to ZooKeeper discards the metadata log, and its version with it.
+        last_version = None if mode is Mode.ZOOKEEPER else snapshot.metadata_version
         return replace(
             snapshot,
             cluster_id=event.cluster_id or snapshot.cluster_id,
-            mode=self._effective_mode(event) or snapshot.mode,
-            metadata_version=event.metadata_version or snapshot.metadata_version,
+            mode=mode,
+            metadata_version=event.metadata_version or last_version,
             migration=self._migration,
         )
 

@@ -251,9 +251,12 @@ class OpenCluster:
         snapshot = self._with_newest_faults(snapshot, {poller.what for poller in poll._cross_checks})
         if snapshot.reported_topics is None or not brokers_without_listener(snapshot.faults):
             return snapshot
-        return replace(
-            snapshot, topics=ServedTopics().follow(snapshot.reported_topics, _missing_brokers(snapshot))
-        )
+        topics = ServedTopics().follow(snapshot.reported_topics, _missing_brokers(snapshot))
+        controller = self.newest().controller
+        if controller is not None and snapshot.controller is None and not snapshot.has_no_controller:
+            # A controller without the listener counted as down until now.
+            snapshot = replace(snapshot, controller=controller, controller_reason=None)
+        return replace(snapshot, topics=topics)
 
     def _with_newest_faults(self, snapshot: ClusterSnapshot, subjects: Container[str]) -> ClusterSnapshot:
         """Return the snapshot with its faults about these subjects brought up to date."""

@@ -52,7 +52,9 @@ def test_broker_without_the_listener_is_named_and_stays_in_sync(
         (problem,) = (each for each in status["wrong"] if each["severity"] != "note")
         assert (problem["key"], problem["next"]) == ("broker-missing:2", "check advertised.listeners")
         assert (problem["severity"], status["brokers"][1]["leaders"]) == ("red", None)
+        assert status["controller"] is not None
         assert "EXTERNAL" in json.dumps(status["faults"])
+        assert "__consumer_offsets" not in cluster.real.ktui_at(external, "doctor").stdout
         described = json.loads(cluster.real.ktui_at(external, "topic", "describe", "orders", "--json").stdout)
         assert not any(row["offline_replicas"] for row in described["topics"][0]["partitions"])
         if ensemble := cluster.sandbox.zookeeper:

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Migration
+from ktui.adapters.cluster._dual_write import MAX_WRITE_AGE_S
+from ktui.adapters.cluster.model import ClusterSnapshot, Migration
+from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.common.formats import counted
 from ktui.tui.text.formats import age, ids, number
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
-MAX_DUAL_WRITE_AGE_S = 15.0
-"""The age up to which ZooKeeper's copy of the metadata counts as current. It is read every five seconds."""
+MAX_DUAL_WRITE_AGE_S = MAX_WRITE_AGE_S
 HEADLINE = "Migrating from ZooKeeper to KRaft: metadata is written to both."
 WITHOUT_ZOOKEEPER = "Migrating from ZooKeeper: the KRaft quorum is the source of truth."
 
@@ -61,7 +62,7 @@ def describe_broker_modes(snapshot: ClusterSnapshot, migration: Migration) -> st
     kraft_brokers = [
         broker.id
         for broker in snapshot.brokers
-        if broker.state is BrokerState.UP and broker.id not in zookeeper_brokers
+        if broker_health(snapshot, broker).is_up and broker.id not in zookeeper_brokers
     ]
     parts = [f"{ids(sorted(zookeeper_brokers))} in ZooKeeper mode"] if zookeeper_brokers else []
     parts += [f"{ids(kraft_brokers)} in KRaft mode"] if kraft_brokers else []

@@ -268,8 +268,16 @@ def suspect_combined_nodes(snapshot: ClusterSnapshot) -> Iterator[int]:
     for voter in quorum.voters:
         if voter.id != quorum.leader_id and _awaits_broker_check(snapshot, voter):
             is_current = has_current_log(snapshot, voter)
-            if is_current is False or (is_current is None and _failed_probe(snapshot, voter)):
+            if is_current is False or (is_current is None and not _has_responded(snapshot, quorum, voter)):
                 yield voter.id
+
+
+def _has_responded(snapshot: ClusterSnapshot, quorum: Quorum, voter: QuorumReplica) -> bool:
+    """Return whether a voter has responded to ktui, not counting a response from before the last election."""
+    return any(
+        probe.id == voter.id and probe.answers and (probe.epoch is None or probe.epoch >= quorum.leader_epoch)
+        for probe in snapshot.controllers
+    )
 
 
 def _count_caught_up(snapshot: ClusterSnapshot, quorum: Quorum) -> int:

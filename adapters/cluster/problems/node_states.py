@@ -205,7 +205,8 @@ def without_down_controller(snapshot: ClusterSnapshot) -> ClusterSnapshot:
     controller = snapshot.controller
     if controller is None or controller.source == "quorum":
         return snapshot
-    if (broker := snapshot.broker(controller.id)) is None:
+    broker = snapshot.broker(controller.id)
+    if broker is None or broker.id in brokers_without_listener(snapshot.faults):
         return snapshot
     if snapshot.is_metadata_frozen:
         is_down = broker.state is not BrokerState.UP or broker.silent_since is not None

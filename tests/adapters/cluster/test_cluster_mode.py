@@ -47,3 +47,9 @@ def test_event_without_a_cluster_mode_leaves_the_mode_unchanged() -> None:
     kinds, snapshot = ClusterModeTracker(), ClusterSnapshot(mode=Mode.KRAFT)
     snapshot = kinds.take(snapshot, ClusterIdentified(Stamp(SourceName.POLL, 1.0), "id", None))
     assert (snapshot.cluster_id, snapshot.mode) == ("id", Mode.KRAFT)
+
+
+def test_rollback_to_zookeeper_drops_the_metadata_version() -> None:
+    tracker, mixed = ClusterModeTracker(), ClusterSnapshot(mode=Mode.MIGRATING, metadata_version="3.9-IV0")
+    assert tracker.take(mixed, identified(SourceName.POLL, Mode.MIGRATING)).metadata_version == "3.9-IV0"
+    assert tracker.take(mixed, identified(SourceName.POLL, Mode.ZOOKEEPER)).metadata_version is None

@@ -67,3 +67,8 @@ def test_status_reports_the_migration_in_text_and_json() -> None:
 def test_age_of_the_last_zookeeper_write_is_unknown_if_its_timestamp_is_in_the_future() -> None:
     lines = list(migration_lines(migrating(replace(MIGRATION, copied_at=NOW + 600)), NOW))
     assert plain(lines[2]).endswith("4,981 of 4,999, age unknown: the controller's clock is ahead")
+
+
+def test_silent_broker_that_has_left_zookeeper_is_not_in_kraft_mode() -> None:
+    snapshot = replace(migrating(), brokers=(broker(1), broker(2), broker(3, silent_since=NOW - 20)))
+    assert describe_broker_modes(snapshot, MIGRATION) == "1, 2 in ZooKeeper mode"

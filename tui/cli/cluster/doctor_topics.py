@@ -16,6 +16,7 @@ from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.internal_topics import uncreatable_message, uncreatable_topics
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import and_more, counted
@@ -87,9 +88,25 @@ async def _find_uncreatable_topics(pool: BrokerPool, timeout_s: float) -> Mappin
     active = next((broker.id for broker in brokers if not broker.is_fenced), None)
     if active is None:
         raise AdapterError("no broker is active")
-    return await client.on_broker(
-        ApiKey.DESCRIBE_CONFIGS, active, lambda link: uncreatable_topics(link, active, len(brokers))
-    )
+
+    async def check(count: int) -> Mapping[str, str]:
+        return await client.on_broker(
+            ApiKey.DESCRIBE_CONFIGS, active, lambda link: uncreatable_topics(link, active, count)
+        )
+
+    reasons = await check(len(brokers))
+    # Kafka does not list the brokers that lack this listener, but they can take replicas.
+    if reasons and (unlisted := await _fetch_replicating_brokers(client) - {broker.id for broker in brokers}):
+        return await check(len(brokers) + len(unlisted))
+    return reasons
+
+
+async def _fetch_replicating_brokers(client: KafkaClient) -> set[int]:
+    """Return the brokers that share an ISR. The last member of an ISR stays in it even when it is down."""
+    raw = await client.on_any_broker(ApiKey.METADATA, lambda link: fetch_metadata(link, None), is_large=True)
+    topics = (await run_steps(MetadataDecoder().decode_all(raw))).changed
+    isrs = (row.isr for topic in topics for row in partitions(topic.table))
+    return {broker for isr in isrs if len(isr) > 1 for broker in isr}
 
 
 async def _fetch_topic_names(pool: BrokerPool, timeout_s: float) -> list[str]:

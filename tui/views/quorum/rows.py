@@ -350,7 +350,7 @@ def no_quorum_message(snapshot: ClusterSnapshot) -> str:
     """Return a message that explains why there is no table of voters."""
     if snapshot.mode is Mode.ZOOKEEPER:
         return "This cluster stores its metadata in ZooKeeper."
-    if snapshot.mode is Mode.MIGRATING and snapshot.migration is not None:
+    if snapshot.mode is Mode.MIGRATING and (snapshot.migration or snapshot.controller):
         return "Brokers in ZooKeeper mode do not report the quorum. Specify a controller with --bootstrap-controller."
     if not snapshot.brokers_loaded:
         return "The quorum has not been loaded yet."

@@ -10,13 +10,14 @@ from ktui.adapters.cluster.broker_registry import BrokerRegistry
 from ktui.adapters.cluster.model import (
     _CUT_OFF,
     HUNG,
+    MISSING_LISTENER,
     BrokerState,
     Controller,
     ControllerProbe,
     QuorumReplica,
     ReadFailure,
 )
-from ktui.adapters.cluster.problems.node_states import count_brokers_up
+from ktui.adapters.cluster.problems.node_states import count_brokers_up, without_down_controller
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
@@ -172,13 +173,20 @@ def test_isolated_broker_has_the_same_state_in_every_output() -> None:
 
 
 @pytest.mark.parametrize(
-    ("elected_s", "responds", "is_unknown"), [(1, False, True), (7, True, True), (1, True, False)]
+    ("elected_s", "probes", "is_unknown"),
+    [
+        (1, [ControllerProbe(3, "c:1", False)], True),
+        (1, [], True),
+        (1, [ControllerProbe(3, "c:1", True, epoch=0)], True),
+        (7, [ControllerProbe(3, "c:1", True)], True),
+        (1, [ControllerProbe(3, "c:1", True)], False),
+    ],
 )
-def test_election_after_a_combined_leader_hangs_is_no_all_clear(elected_s, responds, is_unknown) -> None:
+def test_election_after_a_combined_leader_hangs_is_no_all_clear(elected_s, probes, is_unknown) -> None:
     snapshot = cluster(
         with_isr("orders"),
         voters=[QuorumReplica(3, None, None, None)],
-        controllers=(ControllerProbe(101, "a:1", True), ControllerProbe(3, "c:1", responds)),
+        controllers=(ControllerProbe(101, "a:1", True), *probes),
     )
     snapshot = replace(
         snapshot,
@@ -204,3 +212,11 @@ def test_piped_status_keeps_hyphenated_states_in_one_field() -> None:
     snapshot = cluster(states={2: BrokerState.SHUTTING_DOWN}, faults=CUT_OFF)
 
     assert {"shutting-down", "cut-off"} <= set(" ".join(status_lines(snapshot, limit=0)).split())
+
+
+def test_controller_that_only_lacks_the_listener_stays_the_controller() -> None:
+    missing = cluster(states={3: BrokerState.MISSING}, controller=Controller(3, None, "metadata"))
+    running = replace(missing, faults=(ReadFailure(MISSING_LISTENER, "broker 3", "", NOW, is_urgent=True),))
+
+    assert without_down_controller(missing).controller is None
+    assert without_down_controller(running).controller.id == 3

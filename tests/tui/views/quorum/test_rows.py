@@ -189,3 +189,8 @@ def test_quorum_table_does_not_use_a_combined_nodes_broker_address_as_its_contro
     snapshot = cluster(replicas=[replace(replica(3, NEW_DISK), is_combined=True)])
 
     assert {row.key: plain(row.cells[6]) for row in quorum.rows(snapshot)}[3, NEW_DISK] == "?"
+
+
+def test_dual_write_names_the_option_that_reveals_the_quorum() -> None:
+    snapshot = replace(kraft([], quorum=None), mode=Mode.MIGRATING)
+    assert "--bootstrap-controller" in quorum.no_quorum_message(snapshot)
