@@ -16,15 +16,44 @@ SHELLS: Final = ("bash", "zsh", "fish")
 _ZSH_SETUP: Final = "(( $+functions[compdef] )) || { autoload -Uz compinit && compinit -i }"
 _FUNCTION_START: Final = "_ktui_completion() {\n"
 _ZSH_SKIP_OPTION: Final = "    compset -P '--[^=]#='\n"
-_BASH_JOIN_WORDS: Final = """\
+_BASH_PREPARE_WORDS: Final = """\
+    if [[ $3 =~ ^[0-9\\&]*[\\<\\>]+$ ]]; then  # A redirection takes a file.
+        compopt -o default
+        return 0
+    fi
+    set -- "${1/#\\~\\//$HOME/}"
     # Bash splits HOST:PORT and --option=value into several words.
-    local word previous words=()
+    local word previous words=() rest=$COMP_LINE
     for word in "${COMP_WORDS[@]:0:COMP_CWORD+1}"; do
-        if [[ $word =~ ^[:=@]+$ || $previous =~ ^[:=@]+$ ]]; then words[-1]+=$word; else words+=("$word"); fi
-        previous=$word
+        if [[ $rest != [[:space:]]* && ($word =~ ^[:=@]+$ || $previous =~ ^[:=@]+$) ]]; then
+            words[-1]+=$word
+        else
+            words+=("$word")
+        fi
+        previous=$word rest=${rest#*"$word"}
     done
     local COMP_WORDS=("${words[@]}") COMP_CWORD=$((${#words[@]} - 1))
 """
+_FISH_SCRIPT: Final = f"""\
+function _ktui_completion
+    set -l token (commandline -t)
+    set -l option (string match -r -- '^--[^=]+=' "$token")
+    for completion in (env {VARIABLE}=fish_complete COMP_WORDS=(commandline -cp) COMP_CWORD="$token" ktui)
+        set -l fields (string split -m 1 -- , $completion)
+        switch $fields[1]
+            case dir
+                __fish_complete_directories "$token"
+            case file  # Fish completes paths for a command that it does not know.
+                complete -C"_ktui_unknown_command $token"
+            case plain
+                printf '%s\\n' "$option$fields[2]"
+        end
+    end
+end
+
+complete --no-files --command ktui --arguments "(_ktui_completion)"
+"""
+"""Click's script cuts descriptions at a comma, and completes nothing after `~/`, `$HOME/` or `--option=`."""
 
 
 @click.command(cls=CliCommand)
@@ -48,7 +77,9 @@ def completion(shell: str) -> None:
         script = script.replace(_FUNCTION_START, _FUNCTION_START + _ZSH_SKIP_OPTION)
         script = script.replace("compadd -U", 'compadd -U -i "$IPREFIX"')
     elif shell == "bash":
-        script = script.replace(_FUNCTION_START, _FUNCTION_START + _BASH_JOIN_WORDS)
+        script = script.replace(_FUNCTION_START, _FUNCTION_START + _BASH_PREPARE_WORDS)
+    else:
+        script = _FISH_SCRIPT
     print_lines((script.rstrip("\n"),))
 
 

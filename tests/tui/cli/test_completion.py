@@ -102,3 +102,34 @@ def test_tab_completes_after_colons_and_equals_signs(shell, option, tmp_path, mo
         terminal.wait_for("loaded")
         terminal.type("ktui topic restore -b 127.0.0.1:1 sav\t--log-level=deb\t")
         terminal.wait_for("saved.gz --log-level=debug")
+
+
+def test_bash_completes_after_a_tilde_a_separator_and_a_redirection(tmp_path, monkeypatch) -> None:
+    (tmp_path / "lines.txt").touch()
+    (tmp_path / "bin").symlink_to(Path(sys.executable).parent)
+    monkeypatch.chdir(tmp_path)
+    with Terminal([shutil.which("bash"), "--norc"], env={"HOME": str(tmp_path)}) as terminal:
+        terminal.type("PS1='> '; eval \"$(~/bin/ktui completion bash)\" && echo load''ed\r")
+        terminal.wait_for("loaded")
+        terminal.type("~/bin/ktui produce t --key-separator : --null-m\tx < li\t")
+        terminal.wait_for(": --null-marker x < lines.txt")
+
+
+@pytest.mark.skipif(not shutil.which("fish"), reason="needs fish")
+@pytest.mark.parametrize(
+    ("typed", "offered"),
+    [
+        ("-c ~/cl", "~/client.properties"),
+        ("--command-config=cl", "--command-config=client.properties"),
+        ("--log-level=deb", "--log-level=debug"),
+        ("topi", "topic\tList, describe"),
+    ],
+)
+def test_fish_keeps_prefixes_and_whole_descriptions(typed, offered, tmp_path) -> None:
+    (tmp_path / "client.properties").touch()
+    env = {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": str(tmp_path)}
+    command = ["fish", "-c", f"ktui completion fish | source; complete -C'ktui {typed}'"]
+    output = subprocess.check_output(
+        command, cwd=tmp_path, env=os.environ | env, text=True, timeout=PROCESS_PATIENCE_S
+    )
+    assert output.startswith(offered)
