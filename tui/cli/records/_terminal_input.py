@@ -15,6 +15,7 @@ from typing import Final, Self
 
 from ktui.adapters.common._line_limit import MAX_CANONICAL_BYTES
 from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli._fitting.width import fit_text
 from ktui.tui.cli.records._line_editor import EDITING_KEYS, LineEditor
 
 _SIGNAL_KEYS: Final = {
@@ -39,6 +40,7 @@ class TerminalInput:
         self._answer: asyncio.Future[bytes] | None = None
         self._echoed: list[str] = []
         self._input_at = 0.0
+        self._is_suspended = False
         characters = self._saved[tty.CC]
         keys = {
             characters[index].decode("latin-1"): index
@@ -87,6 +89,11 @@ class TerminalInput:
             raise lines
         return lines
 
+    def show_hint(self, hint: str) -> None:
+        """Show a hint, unless the user has already started to type."""
+        if self._lines.empty() and not self._editor.line:
+            _write(f"{fit_text(hint, sys.stderr)}\n")
+
     async def confirm(self, question: str) -> bool:
         """Ask a yes/no question. Earlier input, and the rest of a paste, remain records and cannot answer it."""
         while self._loop.time() < self._input_at + _PASTE_PAUSE_S:  # noqa: ASYNC110 - silence is not an event
@@ -94,7 +101,7 @@ class TerminalInput:
         unfinished = self._editor.take_line()
         self._flush_echo()
         self._answer = self._loop.create_future()
-        _write(("\n" if unfinished else "") + f"{question} [y/N] ")
+        _write(("\n" if unfinished else "") + fit_text(f"{question} [y/N]", sys.stderr) + " ")
         if (await self._answer).strip().lower() not in (b"y", b"yes"):
             return False
         self._editor.insert(unfinished)
@@ -134,6 +141,7 @@ class TerminalInput:
         except OSError:  # This is not the controlling terminal.
             signal.raise_signal(_SIGNAL_KEYS[key])
         if key == termios.VSUSP:  # Without job control, the signal is ignored and no SIGCONT follows.
+            self._is_suspended = True
             self._loop.call_later(_PASTE_PAUSE_S, signal.raise_signal, signal.SIGCONT)
 
     def _quit(self) -> None:
@@ -143,6 +151,10 @@ class TerminalInput:
     def _resume(self) -> None:
         self._set_mode()
         _write_control(_MARK_PASTES)
+        if self._is_suspended:  # The unfinished line is still part of the next record, so show it again.
+            self._is_suspended = False
+            self._editor.insert(self._editor.take_line())
+            self._flush_echo()
 
     def _set_mode(self) -> None:
         mode = [*self._saved[: tty.CC], [*self._saved[tty.CC]]]

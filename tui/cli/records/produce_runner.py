@@ -150,6 +150,9 @@ async def produce_lines(
     with (
         TerminalInput() if TerminalInput.is_needed() and not target.is_dry_run else nullcontext() as terminal
     ):
+        if terminal is not None and is_interactive() and not as_json:
+            expected = "the record" if is_single_record else "one record per line"
+            terminal.show_hint(f"Type or paste {expected}. Press ctrl+d to finish.")
         if by is not None or target.schema_files:
             lines = replace(lines, encoders=await call_registry(partial(_load_encoders, target, topic, by)))
         schemas = await look_up_schemas(target, topic) if by is None else TopicSchemas()
