@@ -77,7 +77,8 @@ def fit_problem_title(problem: Problem, width: int, among: tuple[str, ...] = ())
         group=about.group and shorter,
         connector=about.connector and shorter,
     )
-    title = problem_title(replace(problem, about=changed))
+    # The label is already safe. In ASCII mode, sanitising it again would escape its ellipsis.
+    title = problem_title(replace(problem, about=changed)).replace(safe(shorter), shorter)
     if about.connector is None or text_width(title) <= width:
         return title
     # The adjacent column says what failed.

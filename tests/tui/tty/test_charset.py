@@ -8,7 +8,9 @@ from collections.abc import Iterator
 
 import pytest
 
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.tui.console.settings import ConsoleAppearance
+from ktui.tui.problems.descriptions import fit_problem_title
 from ktui.tui.text import sanitise
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.charset import Charset, detect_charset
@@ -120,3 +122,10 @@ async def test_non_ascii_topic_names_are_escaped_on_a_terminal_without_utf8() ->
 
 def test_dashed_and_heavy_bar_characters_become_tildes_and_equals_signs_in_ascii_mode() -> None:
     assert "╌╌━".translate(TABLE) == "~~="
+
+
+def test_shortened_title_escapes_the_name_but_not_its_own_ellipsis() -> None:
+    sanitise.set_printable_check(str.isascii)
+    about = ProblemSubject(group="route-optimizer-telemetry-ingest-köln")
+    title = fit_problem_title(Problem(ProblemKind.GROUP_STUCK, about, Severity.AMBER), 40)
+    assert (len(title), "…" in title, "k\\xf6ln" in title) == (40, True, True)
