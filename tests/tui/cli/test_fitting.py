@@ -3,20 +3,31 @@ from __future__ import annotations
 import random
 import shlex
 import sys
+from dataclasses import replace
+from unittest.mock import Mock
 
 import click
 import pytest
 
+from ktui.adapters.cluster.model import THROTTLE, ReadFailure
+from ktui.adapters.polling.throttles import LEFTOVER_THROTTLE_MESSAGE
+from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.records.record import Record, TimestampType
+from ktui.tui.cli._fitting.facts import fit_facts
 from ktui.tui.cli._fitting.layout import Column
 from ktui.tui.cli._fitting.prose import printed_width, wrap
 from ktui.tui.cli._fitting.table import fitted_lines
 from ktui.tui.cli._fitting.width import fit_text
+from ktui.tui.cli.changes.run_change import prompt_line
+from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.cli.examples import EXAMPLES
+from ktui.tui.cli.groups.text import describe_lines
 from ktui.tui.cli.records.tail_text import record_line
 from tests.support.loaded_modules import REPORT, loaded_by
 from tests.support.production.catalogue import ORDERS, TOPICS
 from tests.support.programs.terminal import Terminal
+from tests.tui.builders import small
+from tests.tui.group_builders import READER, detail, listed, part
 
 NAMES = [topic.name for topic in TOPICS]
 VALUES = {
@@ -161,3 +172,60 @@ def test_long_impact_of_a_short_problem_stays_out_of_the_next_column(width):
     )
     assert row == "broker 3 is missing  check broker 3"
     assert below.split()[:2] == ["impact:", "85"]
+
+
+@pytest.mark.parametrize(
+    ("width", "is_ascii", "first"),
+    [
+        (80, "0", "t-9    1,2 → 3"),
+        (80, "1", "t-9    1,2 -> 3"),
+        (13, "0", "t-9   1,2 → 3"),
+        (None, "1", "t-9   1,2 → 3"),
+    ],
+)
+def test_plan_is_aligned_only_on_a_terminal_with_room(width, is_ascii, first, monkeypatch):
+    monkeypatch.setattr("ktui.tui.cli._fitting.facts.output_width", lambda _: width)
+    monkeypatch.setenv("KTUI_ASCII", is_ascii)
+    assert fit_facts(["t-9   1,2 → 3", "  next: a", "t-10   1 → 2"])[:2] == [first, "  next: a"]
+
+
+async def test_prompt_wraps_the_plan_but_not_the_name_to_type(monkeypatch, capsys):
+    monkeypatch.setattr("ktui.tui.cli._fitting.width.output_width", lambda _: 40)
+    monkeypatch.setattr(sys, "stdin", Mock(readline=lambda: "\n"))
+    question = f"Type {'my group ' * 5}to continue: "
+    await prompt_line(f"{'word ' * 12}\n{question}")
+    *plan, last = capsys.readouterr().err.splitlines()
+    assert ([len(line.split()) for line in plan], last) == ([8, 4], question)
+
+
+@pytest.mark.parametrize("marker", "> ")
+def test_numbered_step_continues_below_its_text(marker):
+    assert {line.index("word") for line in wrap(f"{marker} 1. {'word ' * 12}", 40)} == {5}
+
+
+def test_footnote_spells_out_eligible():
+    assert table(80, ID="1", ELIGIBLE="?")[-1] == "Unknown: eligible leader replicas"
+
+
+@pytest.mark.parametrize("width", [80, None])
+def test_only_piped_status_repeats_the_throttle_command_without_its_cluster(width, monkeypatch):
+    monkeypatch.setattr("ktui.tui.cli.cluster.status_text.output_width", lambda: width)
+    fault = ReadFailure(what=THROTTLE, where="broker 1", reason=LEFTOVER_THROTTLE_MESSAGE, since=0.0)
+    problems = [Mock(next=SuggestedAction.CLEAR_THROTTLE)]
+    *_, line = status_lines(replace(small(), faults=(fault,)), limit=None, problems=problems)
+    assert ("broker 1" in line, "--clear-throttle" in line) == (True, width is None)
+
+
+def test_group_summary_has_no_label_without_a_value(monkeypatch):
+    monkeypatch.setattr("ktui.tui.cli.groups.text.output_width", lambda: 80)
+    group = detail("billing", part(0, 9, None), part(1, 5, 9))
+    _, summary, *_ = describe_lines(listed("billing"), group, {}, is_coloured=False)
+    assert not {"trend", "status"} & set(summary.split())
+
+
+def test_member_id_is_shortened_in_ascii_without_utf8(monkeypatch):
+    monkeypatch.setattr("ktui.tui.cli.groups.text.output_width", lambda: 80)
+    monkeypatch.setenv("LC_ALL", "C")
+    group = detail("billing", members=[replace(READER, id=f"{READER.client_id}-9f3f")])
+    *_, member = describe_lines(listed("billing"), group, {}, is_coloured=False)
+    assert member.split()[-1] == "...-9f3f"

@@ -12,6 +12,8 @@ from ktui.widgets.text.cells import Tone
 
 _DETAIL_INDENT: Final = "    "
 _ACRONYMS: Final = frozenset({"ID", "ISR", "RF"})
+_LABELS: Final = {"ELIGIBLE": "eligible leader replicas"}
+"""The labels of columns whose titles are unclear outside their table."""
 _MAX_NAME_SPACES: Final = 2
 """A cell with more spaces is a sentence, and may be wrapped."""
 _MIN_SENTENCE_WIDTH: Final = 24
@@ -46,7 +48,7 @@ def fitted_row(cells: Sequence[str], widths: Sequence[int], width: int) -> list[
 
 
 def _label(column: Column) -> str:
-    return " ".join(
+    return _LABELS.get(column.name) or " ".join(
         word.lower() if word.isupper() and word not in _ACRONYMS else word for word in column.name.split()
     )
 

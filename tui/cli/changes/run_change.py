@@ -16,6 +16,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import GuardError
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.tui.cli._fitting.facts import fit_facts
 from ktui.tui.cli._fitting.width import fit_text
 from ktui.tui.cli.changes.drawing import print_disk_chart
 from ktui.tui.cli.exits import ExitCode, print_error
@@ -76,7 +77,7 @@ async def execute_change(
 async def show_plan(operator: ChangeExecutor, change: Change, *, then: str) -> int:
     """Print the plan of a change without applying it. `then` explains how to apply it."""
     plan = await operator.plan(change)
-    for fact in plan.facts:
+    for fact in fit_facts(plan.facts):
         print_message(fact)
     if sys.stdout.isatty():  # Scripts read one line per partition from a reassignment plan.
         print_disk_chart(plan)
@@ -93,7 +94,7 @@ def print_plan_notes(operator: ChangeExecutor, plan: ChangePlan, *, then: str) -
 def report_dry_run(plans: Sequence[ChangePlan], tells: Callable[[str], None] = print_change_result) -> int:
     """Report the plans of `--dry-run` through `tells`, and return the exit code."""
     for plan in plans:
-        for line in (f"Would send {plan.request}", *plan.facts):
+        for line in (f"Would send {plan.request}", *fit_facts(plan.facts)):
             tells(safe(line))
         _print_objections(plan)
     print_error(_DRY_RUN_NOTE)
@@ -112,7 +113,7 @@ async def validate_change(operator: ChangeExecutor, change: Change) -> int:
     """Have the cluster validate the change without applying it, and print the plan and the result."""
     plan = await operator.plan(change)
     result = await operator.validate(change)
-    for fact in plan.facts:
+    for fact in fit_facts(plan.facts):
         print_message(fact)
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
@@ -146,7 +147,7 @@ async def obtain_confirmation(plan: ChangePlan, confirmed: str | None) -> str | 
             f"Nothing was changed: {safe(plan.name)} was not confirmed. Without a terminal, confirm "
             f"with --confirm {safe(shlex.quote(confirmation.expected))}.",
         )
-    lines = [fit_text(safe(fact), sys.stderr) for fact in plan.facts]
+    lines = fit_facts(plan.facts, sys.stderr)
     spaces_hint = ", including the leading or trailing spaces," if confirmation.has_surrounding_spaces else ""
     return await prompt_line(
         "\n".join([*lines, f"Type {safe(confirmation.expected)}{spaces_hint} to continue: "])
@@ -178,7 +179,9 @@ async def prompt_line(prompt: str) -> str | None:
     """Prompt on standard error and return the line that the user enters, without its newline, or None at end of
     input.
     """
-    sys.stderr.write(prompt)
+    *plan, question = prompt.split("\n")
+    # The question may contain a name to copy, whose spaces must not become line breaks.
+    sys.stderr.write("\n".join([*(fit_text(line, sys.stderr) for line in plan), question]))
     sys.stderr.flush()
     line: str | Exception = ""
     try:

@@ -12,6 +12,7 @@ from ktui.tui.cells.lag_cells import NONE
 from ktui.tui.cli.groups.list_text import resolve_placeholder
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.formats import UNKNOWN
+from ktui.tui.tty.charset import Charset, detect_charset
 from ktui.tui.views.groups import group_rows
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, plain
@@ -48,9 +49,10 @@ def _partitions(detail: GroupDetail, letters: Mapping[str, str]) -> _Table:
 
 def _members(detail: GroupDetail, rows: Sequence[Row], letters: Mapping[str, str]) -> _Table:
     table = _by_title(group_rows.MEMBER_COLUMNS, rows)
+    ellipsis = "…" if detect_charset() is Charset.UNICODE else "..."
     # Kafka builds a member ID from the client ID and a UUID.
     ids = [
-        f"…{member.removeprefix(client)}" if member.startswith(f"{client}-") else member
+        ellipsis + member.removeprefix(client) if member.startswith(f"{client}-") else member
         for client, member in zip(table["CLIENT"], table.pop("MEMBER"), strict=True)
     ]
     owners = {(part.topic, part.index, part.member.id) for part in detail.parts or () if part.member}

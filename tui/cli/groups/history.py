@@ -18,12 +18,15 @@ from ktui.adapters.groups.model import Member
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.parsing.timestamps import iso_utc, parse_timestamp_ms
 from ktui.adapters.polling.scope import ALL_TOPICS
+from ktui.tui.cli._fitting.width import output_width
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
+from ktui.tui.tty.charset import Charset, detect_charset
 from ktui.tui.views.group_history import rows
+from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Line
 
 Json = dict[str, Any]
@@ -61,8 +64,10 @@ async def show_history(target: ConnectionConfig, group: str, since_ms: int, *, a
 def history_lines(history: GroupHistory, width: int) -> Iterator[str]:
     """Yield the summary, the lag chart and a table of events for a group's history."""
     times = TimeFormatter(is_utc=True)
+    is_ascii = output_width() is not None and detect_charset() is not Charset.UNICODE
+    size = rows.LagChartSize(width, _CHART_ROWS, Glyphs.ASCII if is_ascii else Glyphs.BLOCKS)
     yield from map(_plain_text, rows.summary_lines(history, times))
-    yield from map(_plain_text, rows.history_lag_chart(history, times, rows.LagChartSize(width, _CHART_ROWS)))
+    yield from map(_plain_text, rows.history_lag_chart(history, times, size))
     table = [
         (
             iso_utc(event.at_ms),

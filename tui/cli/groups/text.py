@@ -22,8 +22,8 @@ from ktui.tui.views.groups.notes import TopicRetention
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, TextRun, as_line
 
-_UNMEASURED: Final = re.compile(r"   (?:trend|catch-up|status) \?")
-"""The figures that need --rates."""
+_UNMEASURED: Final = re.compile(r"   (?:trend|catch-up|status) (?:\?|(?=   |$))")
+"""The figures that need --rates. They are blank while a leader is unreachable."""
 
 
 def describe_lines(

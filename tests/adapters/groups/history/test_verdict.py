@@ -116,3 +116,10 @@ async def test_history_does_not_vouch_for_partitions_without_a_commit(
     text = await verdict(monkeypatch, [*READ, 1], uncommitted=500)
     assert text.startswith("Current status unknown")
     assert "2 partitions" in text
+
+
+@pytest.mark.parametrize("width", [80, None])
+async def test_chart_is_ascii_on_a_terminal_without_utf8(width, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ktui.tui.cli.groups.history.output_width", lambda: width)
+    monkeypatch.setenv("LC_ALL", "C")
+    assert (await verdict(monkeypatch, [*READ, 1])).isascii() == (width is not None)
