@@ -1,6 +1,8 @@
 """Finds source topics that were recreated and refilled beyond MirrorMaker's position.
 
 MirrorMaker continues at its old position, so its offsets and the newest records agree, and only older records differ.
+
+The oldest synced record is therefore compared, in one partition without offset gaps.
 """
 
 from __future__ import annotations

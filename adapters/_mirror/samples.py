@@ -1,6 +1,9 @@
 """Fetches single records from both clusters, to check MirrorMaker's offsets against the copy.
 
 Records are compared by their timestamps, which MirrorMaker keeps even if a transform rewrites keys and values.
+
+Each partition's last offset sync must lie inside the copy, and have the same record on both clusters. The record at
+which a group would resume must not be later than its next one on the source.
 """
 
 from __future__ import annotations

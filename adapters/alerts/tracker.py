@@ -1,4 +1,8 @@
-"""Decides when alerts fire and resolve, and tracks which receivers have them. No I/O and no clock of its own."""
+"""Decides when alerts fire and resolve, and tracks which receivers have them. No I/O and no clock of its own.
+
+An alert that fires again replaces its undelivered resolution. One that is already firing can change its severity
+even at `MAX_ALERTS_PER_KIND`.
+"""
 
 from __future__ import annotations
 

@@ -9,6 +9,9 @@ digits>-<epoch, 10 digits>.checkpoint`, is a snapshot of the state below its end
 `00000000000000000000-0000000000.checkpoint` holds the records that the cluster was formatted with, and is not a
 state of the cluster. Files that end in `.part` or `.deleted` are incomplete. Source:
 `kafka.raft.KafkaMetadataLog` and `org.apache.kafka.snapshot.Snapshots`.
+
+A last batch whose length and checksum are both damaged can look unfinished. Kafka's checksum does not cover the
+leader epoch, so a replay can show a damaged controller epoch.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Finds the consumers of all topics at once: groups from their coordinators, and others from broker metrics."""
+"""Finds the consumers of all topics at once: groups from their coordinators, and others from broker metrics.
+
+A rebalancing group counts as a consumer only of the topics on which it has offsets or assignments.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Reads the offsets and timestamps that the rules need. Each search goes only to the partitions that need it."""
+"""Reads the offsets and timestamps that the rules need. Each search goes only to the partitions that need it.
+
+Above `MAX_FUTURE_SEARCHES`, a future record is found only an hour after it was written, unless the topic's retention
+is shorter than that. Until then, the record delays nothing.
+"""
 
 from __future__ import annotations
 

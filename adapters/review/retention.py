@@ -2,6 +2,10 @@
 
 Retention deletes whole segments, oldest first, and stops at the first one that it must keep. A segment is as old
 as its largest timestamp.
+
+A future record's bytes count as reclaimable only if the partition's first record is overdue, which is unknown if
+that is the future record. The finding has no command, because `retention.bytes` deletes unexpired records, and
+clients cannot see where the segment ends.
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""The rules for unused topics. A topic counts as unused only if every consumer group could be checked."""
+"""The rules for unused topics. A topic counts as unused only if every consumer group could be checked.
+
+An emptied topic never gets a delete command, because its records may have been deleted only just now. Producers set
+timestamps, so a topic is not idle, emptied or never written if its end offsets advance during the review or, in the
+console, between two reviews.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Parses the PKCS12 format (RFC 7292): lists of keys and certificates, each optionally encrypted, and a MAC."""
+"""Parses the PKCS12 format (RFC 7292): lists of keys and certificates, each optionally encrypted, and a MAC.
+
+A file without a MAC, such as the `cacerts` of recent JDKs, has no integrity check. If it is also unencrypted, the
+password is ignored.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,8 @@
 
 Results and failures are cached by the store's content, because key derivation is slow. A certificate that is about to
 expire is reloaded for every new connection, on the event loop.
+
+As in Java, a store's trusted certificates and each key's own certificate are trusted, but not the rest of a chain.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 InitProducerId creates an ID that does not exist, and FindCoordinator creates `__transaction_state`. The ID is
 therefore looked up with DescribeTransactions on every broker first.
+
+Fencing takes a second request after the abort. It is skipped if the application has restarted or begun another
+transaction, but a restart during that last round trip cannot be seen.
 """
 
 from __future__ import annotations

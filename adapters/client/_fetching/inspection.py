@@ -17,6 +17,9 @@ the start of the log, so that the broker skips the batch before it.
 Compaction can hide two more cases. A batch whose offsets have moved into a hole is read at the wrong offsets. A
 first batch that claims a length beyond the file is missed if the second half of the skipped offsets was compacted
 away, or only the last of them if the next batch exceeds 64 KiB.
+
+If a read starts in a batch with a wrong offset and the broker returns only that batch, the damage is reported after
+its records.
 """
 
 from __future__ import annotations

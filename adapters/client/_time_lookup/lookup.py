@@ -1,4 +1,9 @@
-"""`TimeLookup`: sends ListOffsets by timestamp, and checks each -1 against the cheapest evidence that settles it."""
+"""`TimeLookup`: sends ListOffsets by timestamp, and checks each -1 against the cheapest evidence that settles it.
+
+"No record" is accepted only if the log is empty, its largest timestamp is earlier (Kafka 3.0 and later), or the
+records in question were read. Before Kafka 3.0, figures that are only displayed settle for an older record in the
+log if reading is impossible or over budget. The backfill of charts and the end offsets of `group why` never read.
+"""
 
 from __future__ import annotations
 

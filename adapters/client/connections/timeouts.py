@@ -1,4 +1,7 @@
-"""Timeouts that measure a node's silence, and not distance, logins, downloads or ktui's own pauses."""
+"""Timeouts that measure a node's silence, and not distance, logins, downloads or ktui's own pauses.
+
+A request's timeout, plus four round trips, counts from when it is sent, and then from the last bytes received.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Detects members that repeatedly leave and rejoin, from a group's membership history. Does no I/O."""
+"""Detects members that repeatedly leave and rejoin, from a group's membership history. Does no I/O.
+
+A client is identified by its name and host. If N clients share both, the threshold is N + 2 departures.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""The lag diagnosis rules: pure functions that each yield findings for one cause, or a few mutually exclusive ones."""
+"""The lag diagnosis rules: pure functions that each yield findings for one cause, or a few mutually exclusive ones.
+
+Records are about to be lost if the first unconsumed one has reached `RETENTION_WARNING_SHARE` of `retention.ms`, or
+is in the oldest tenth of a partition that has reached that share of `retention.bytes` plus one segment.
+"""
 
 from __future__ import annotations
 

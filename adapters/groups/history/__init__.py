@@ -6,4 +6,7 @@ the last gap in its offsets. `commits.py` stores the commits, `generations.py` t
 generations, and `lag.py` computes the past lag.
 
 An open history refreshes every 30 s, or after 100 times the duration of the last read if that is longer.
+
+A group is shown as keeping up only if it has members, at least a minute without lag, and no uncommitted record older
+than 30 s.
 """

@@ -1,4 +1,8 @@
-"""Extracts one group's records from batches of `__consumer_offsets`, newest first. Does no I/O."""
+"""Extracts one group's records from batches of `__consumer_offsets`, newest first. Does no I/O.
+
+Offsets that are committed in a transaction take effect when it ends, unless the group made a non-transactional
+commit in the meantime.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Reads the current sizes of moving partitions, and checks that new replicas fit on their brokers' disks."""
+"""Reads the current sizes of moving partitions, and checks that new replicas fit on their brokers' disks.
+
+Under any limit, a move is cancelled if the free space is below `_RESERVE_SHARE`, below `_MAX_RESERVE_BYTES` and
+below twice the size of the broker's incoming replicas.
+"""
 
 from __future__ import annotations
 
