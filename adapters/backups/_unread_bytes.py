@@ -48,6 +48,14 @@ class SizeCheck:
                 gaps.append(Gap(index, 0, end, reason))
         return gaps
 
+    async def find_fully_read(self, read_bytes: Mapping[int, int]) -> set[int]:
+        """Return the partitions in `read_bytes` whose leader stores exactly what it returned.
+
+        A size of 0 proves nothing, because a broker that uses object storage may report it for any log.
+        """
+        sizes = await self._sizes(list(read_bytes))
+        return {index for index, size in sizes.items() if size and size == read_bytes[index]}
+
     async def _is_confirmed(self, index: int, end: int, size: int) -> bool:
         """Return whether neither producers, the log cleaner nor a new leader explain a log's extra bytes."""
         before, name = self._topic.partitions[index], self._topic.name
@@ -90,10 +98,6 @@ class SizeCheck:
 async def _log_sizes(link: Link, led: Mapping[str, Sequence[int]]) -> dict[TopicPartition, int]:
     """Return the size of each log, or 0 if the server does not report one that can be compared."""
     # Only Apache Kafka is known to store batches exactly as it sends them.
-    sizes = (await describe_log_dirs(link, led)).replica_bytes if await is_apache_kafka(link) else {}
+    is_apache_kafka = infer_release(await link.versions()) != KAFKA_COMPATIBLE
+    sizes = (await describe_log_dirs(link, led)).replica_bytes if is_apache_kafka else {}
     return {(name, index): sizes.get(name, {}).get(index, 0) for name in led for index in led[name]}
-
-
-async def is_apache_kafka(link: Link) -> bool:
-    """Return whether a broker's API versions are those of an Apache Kafka release."""
-    return infer_release(await link.versions()) != KAFKA_COMPATIBLE

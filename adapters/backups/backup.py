@@ -15,7 +15,7 @@ from typing import Final, TypeVar
 from ktui.adapters.backups._active_groups import active_group_notes
 from ktui.adapters.backups._file_end import FileEnd
 from ktui.adapters.backups._first_records import was_replaced
-from ktui.adapters.backups._unread_bytes import SizeCheck, is_apache_kafka
+from ktui.adapters.backups._unread_bytes import SizeCheck
 from ktui.adapters.backups.download import Download, reject_masked
 from ktui.adapters.backups.file_format import FORMAT_VERSION, SUFFIX, Header, PartitionRange, Trailer
 from ktui.adapters.backups.file_writer import RESERVED_BYTES, BackupWriter
@@ -24,7 +24,6 @@ from ktui.adapters.backups.verification import Progress
 from ktui.adapters.client._time_lookup.lookup import TimeLookup
 from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, KnownResult, offset_or_end
 from ktui.adapters.client.client import KafkaClient, all_values
-from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.topic_settings import topic_settings
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.requests.config_values import ConfigSource
@@ -161,11 +160,10 @@ async def back_up_topic(
             download = Download(reader, ranges, writer, DeadLetterMasks(options.mask_rules))
             limiter = BandwidthLimiter(options.bytes_per_s)
             await download.run(limiter, retry.within_s, progress)
-            download._gaps += await SizeCheck(client, topic, limiter).find_gaps(
-                ranges, download._sizes_to_check
-            )
+            sizes = SizeCheck(client, topic, limiter)
+            download._gaps += await sizes.find_gaps(ranges, download._sizes_to_check)
             await _check_same_topic(client, reader, download)
-            holes = await _count_unexplained(client, header, download)
+            holes = await _count_unexplained(sizes, header, download)
             trailer = download.trailer(
                 [
                     *_scope_notes(topic, options, groups),
@@ -279,13 +277,13 @@ async def _compaction_notes(reader: PartitionReader, header: Header) -> list[str
     return ["The topic is compacted, so the backup may lack keys that were updated while it ran."]
 
 
-async def _count_unexplained(client: KafkaClient, header: Header, download: Download) -> int:
+async def _count_unexplained(sizes: SizeCheck, header: Header, download: Download) -> int:
     """Count the offsets that only look compacted. Some damage looks the same, and so does very slow storage."""
     if not topic_settings(header.effective_configs).is_compacted:
         return sum(account.compacted for account in download._offsets)
-    if download._skipped_at_ends and not await client.on_any_broker(ApiKey.METADATA, is_apache_kafka):
-        return download._skipped_at_ends
-    return 0
+    skipped = download._skipped_at_ends
+    fully_read = await sizes.find_fully_read({index: download._log_bytes[index] for index in skipped})
+    return sum(count for index, count in skipped.items() if index not in fully_read)
 
 
 def _hole_notes(unexplained: int) -> Iterator[str]:

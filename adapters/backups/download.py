@@ -71,8 +71,8 @@ class Download:
         self._codec_bytes: Counter[int] = Counter({0: 0})
         self._gaps: list[Gap] = []
         self._offsets = [OffsetAccount()] * len(ranges)
-        self._skipped_at_ends = 0
-        """The number of offsets that count as compacted only because the fetches for them stayed empty."""
+        self._skipped_at_ends: Counter[int] = Counter()
+        """By partition, the offsets that count as compacted only because the fetches for them stayed empty."""
         self._log_bytes = [0] * len(ranges)
         """The size of each partition's verified batches, including markers and aborted transactions."""
         self._first_records: dict[int, RecordMark] = {}
@@ -171,7 +171,8 @@ class Download:
                 Gap(partition, offsets.start, offsets.stop, "records lie outside their batch's offsets")
             )
         self._offsets[partition] = self._offsets[partition].plus(account)
-        self._skipped_at_ends += account.compacted if fetched.is_gap else 0
+        if fetched.is_gap:
+            self._skipped_at_ends[partition] += account.compacted
         self._log_bytes[partition] += sum(batch.end - batch.start for batch in fetched.batches)
         self._gaps += sorted(gaps, key=lambda gap: gap.start)
         self._advance(partition, fetched.next_offset)

@@ -88,3 +88,28 @@ def test_only_unread_bytes_keep_a_topic_with_holes(case: str, tmp_path, monkeypa
     assert outcome == (GuardName.BACKUP if is_kept else OutcomeState.DONE), message
     assert ("audit" in cluster.topics) == is_kept
     assert [path.suffix for path in tmp_path.rglob("audit-*.gz*")] == [".incomplete" if is_damaged else ".gz"]
+
+
+@pytest.mark.parametrize("case", ["same size", "denied", "larger and trimmed", "smaller", "size of zero"])
+def test_empty_end_of_a_compacted_log_needs_a_matching_size(case: str, tmp_path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(scenario, "WiredCluster", SizedCluster)
+    monkeypatch.setattr(_unread_bytes, "infer_release", lambda _: "4.4")
+    run = scenario.Scenario({})
+    cluster, (log,) = run.cluster, run.cluster.topics["audit"]
+    cluster.versions[ApiKey.DESCRIBE_LOG_DIRS] = VersionRange(1, 4)
+    cluster.configs["audit"]["cleanup.policy"] = "compact"
+    scenario.append(log, range(3))
+    log.append_gap(100)
+    log.log_start = 1 if case == "larger and trimmed" else 0
+    cluster.overhead = {"larger and trimmed": 100, "smaller": -1}.get(case, 0)
+    cluster.size_error = ErrorCode.CLUSTER_AUTHORIZATION_FAILED if case == "denied" else 0
+    if case == "size of zero":
+        log.batches[:] = [one._replace(data=b"") for one in log.batches]
+
+    outcome, message = run_virtual(
+        run.run(DeleteTopic("audit", backup_directory=scenario.BACKUPS)), monkeypatch
+    )
+
+    assert outcome == (OutcomeState.DONE if case == "same size" else GuardName.BACKUP), message
+    assert ("audit" in cluster.topics) == ("--assume-compacted" in message) == (case != "same size")
