@@ -24,6 +24,8 @@ HOLD_S: Final = {SourceName.METADATA_LOG: 1.5, SourceName.ZOOKEEPER: 2.0, Source
 """The minimum wait by source. Leaders may drop a dead follower before its session expires."""
 ATTRIBUTION_WINDOW_S: Final = 10.0
 """Leader and replica changes up to this long before a broker is seen to be down are attributed to that broker."""
+_HOLD_PER_CHANGE_S: Final = 0.001
+"""A controller writes up to 10,000 changes per batch, and seconds can pass before it commits the next."""
 GRACE_S: Final = 5.0
 """The time after a broker's return during which effects of its absence may still arrive."""
 REBALANCE_S: Final = 330.0
@@ -50,18 +52,23 @@ class CauseWait:
 
     A controller writes that a broker is fenced after all the resulting changes, which takes seconds in a large
     cluster. All changes that concern the broker wait while the burst continues, and then for as long again as
-    it lasted, because writing or reading that many changes is slow.
+    it lasted, because writing or reading that many changes is slow. For the same reason, larger bursts wait longer.
     """
 
     _bursts: dict[int, tuple[float, float]] = field(default_factory=dict)
     """For each broker, when it started losing leaderships and ISR memberships, and until when those changes wait."""
+    _sizes: dict[int, int] = field(default_factory=dict)
+    """The number of changes in each broker's burst."""
 
-    def extend(self, ties: PossibleCauses, source: SourceName, now: float) -> None:
-        """Extend the deadline of each broker that may have caused a new, unexplained change."""
+    def extend(self, ties: PossibleCauses, source: SourceName, now: float, changes: int = 1) -> None:
+        """Extend the deadline of each broker that may have caused new, unexplained changes."""
         for broker in ties.away:
-            since, until = self._bursts.get(broker, (now, now))
-            since = since if now <= until else now
-            self._bursts[broker] = (since, now + max(HOLD_S[source], now - since))
+            if broker in self._bursts and now > self._bursts[broker][1]:
+                self.end(broker)
+            since, _ = self._bursts.get(broker, (now, now))
+            size = self._sizes[broker] = self._sizes.get(broker, 0) + changes
+            by_size_s = min(ATTRIBUTION_WINDOW_S, size * _HOLD_PER_CHANGE_S)
+            self._bursts[broker] = (since, now + max(HOLD_S[source], now - since, by_size_s))
 
     def deadline(self, ties: PossibleCauses, due: float) -> float:
         """Return when a change must be reported: at `due`, or later if a related burst continues."""
@@ -70,6 +77,7 @@ class CauseWait:
     def end(self, broker: int) -> None:
         """Clear a broker's deadline, because the cause is now known."""
         self._bursts.pop(broker, None)
+        self._sizes.pop(broker, None)
 
 
 @method_aliases(
@@ -357,7 +365,7 @@ class IncidentTracker:
         incident = incident or self._recent_or_new_incident(PARTITIONS, at, MAX_GAP_S)
         self._add_item(incident, item)
         if must_wait:
-            self._cause_wait.extend(causes, changes.stamp.source, self._clock())
+            self._cause_wait.extend(causes, changes.stamp.source, self._clock(), changes.size)
             self._waiting.append((incident, item))
         else:
             self._report(incident, item)

@@ -72,6 +72,28 @@ def test_broker_fencing_logged_long_after_its_effects_is_still_reported_first() 
     assert [event_group.head is not None for event_group in scripted.event_groups] == [True]
 
 
+@pytest.mark.parametrize(("pause_s", "is_cause_first"), [(8, True), (11, False)])
+def test_full_batch_of_changes_waits_for_the_fencing_but_not_forever(pause_s, is_cause_first) -> None:
+    scripted = ScriptedCluster(LOG)
+    topics = [topic(f"t{number}", *map(partition, range(1_000))) for number in range(12)]
+    scripted.load(*topics)
+    for state in topics:
+        scripted.apply(scripted.topics(without(state, 2)))
+    scripted.wait(pause_s)
+    scripted.apply(scripted.brokers(1, up(2, state=BrokerState.FENCED), 3))
+    assert scripted.lines().index("broker-fenced 2") == (0 if is_cause_first else 12_000)
+
+
+def test_small_change_after_a_large_burst_has_the_short_wait() -> None:
+    scripted, large = ScriptedCluster(LOG), topic("large", *map(partition, range(5_000)))
+    scripted.load(A, large)
+    scripted.apply(scripted.topics(without(large, 2)))
+    scripted.wait(6)
+    scripted.apply(scripted.topics(without(A, 2)))
+    scripted.wait(2)
+    assert len(scripted.entries) == 5_004
+
+
 def test_isr_shrink_event_for_one_broker_is_not_delayed_by_later_shrinks_for_a_second_broker() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, B)
