@@ -1,15 +1,12 @@
-"""Judges a ratio against a target that may not have been reached yet."""
+"""Checks a ratio to a reference from the same run."""
 
 from __future__ import annotations
-
-import pytest
 
 from tests.support.figures import Report
 
 
-def judge(report: Report, name: str, ratio: float, *, target: float, limit: float) -> None:
-    """Pass up to `target`, fail from `limit` on, and record an expected failure in between."""
-    report(name, f"{ratio:.2f} x", f"< {limit} x, target {target} x")
-    assert ratio < limit
-    if ratio > target:
-        pytest.xfail(f"{ratio:.2f} x misses the target of {target} x")
+def judge(report: Report, name: str, ratio: float, *, limit: float, target: float | None = None) -> None:
+    """Fail from `limit` on, which guards against a regression. The `target` is an aim, and is only reported."""
+    aim = "" if target is None else f", target {target:g} x{' (missed)' if ratio > target else ''}"
+    report(name, f"{ratio:.2f} x", f"< {limit:g} x{aim}")
+    assert ratio < limit, name

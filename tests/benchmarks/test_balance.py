@@ -25,4 +25,4 @@ def test_balance_planning_takes_at_most_five_times_as_long_as_the_status_command
     assert max(entry["after_bytes"] for entry in usage.values()) < 1.06 * mean
     name = f"balance, {cluster.partitions:,} partitions"
     report(f"{name}: status, plan, moves", f"{status_s:.2f} s, {balance_s:.2f} s, {len(plan['moves']):,}")
-    judge(report, f"{name}, beside status", balance_s / status_s, target=5.0, limit=5.0)
+    judge(report, f"{name}, beside status", balance_s / status_s, limit=5.0)

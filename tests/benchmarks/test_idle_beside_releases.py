@@ -115,4 +115,4 @@ def test_idle_overview_uses_about_half_the_network_traffic_of_an_earlier_ktui_ve
     current, reference = (usages[version, "overview"].traffic_mb for version in (CURRENT, TRAFFIC_REFERENCE))
     report(f"idle traffic, {CURRENT}", f"{current:.2f} MB per minute")
     report(f"idle traffic, {TRAFFIC_REFERENCE}", f"{reference:.2f} MB per minute")
-    judge(report, "idle traffic, overview", current / reference, target=0.5, limit=0.5 * LIMIT_FACTOR)
+    judge(report, "idle traffic, overview", current / reference, limit=0.5 * LIMIT_FACTOR)

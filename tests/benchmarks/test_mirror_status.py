@@ -156,4 +156,4 @@ def test_mirror_status_takes_at_most_twice_as_long_as_kcat(
     report("kcat, mirror status", f"{kcat_s:.1f} s, {status_s:.1f} s")
     report("mirror status, peak memory", f"{peak_mb:.0f} MB", "< 200 MB")
     assert peak_mb < 200
-    judge(report, "mirror status at 5,000 partitions", status_s / kcat_s, target=2.0, limit=2.0)
+    judge(report, "mirror status at 5,000 partitions", status_s / kcat_s, limit=2.0)

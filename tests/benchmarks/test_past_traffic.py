@@ -101,8 +101,8 @@ def test_reading_a_day_of_past_traffic_takes_at_most_three_times_as_long_as_with
     process, command, lookups, chart = map(statistics.median, zip(*rounds, strict=True))
     report("librdkafka's process, topic traffic", f"{process:.2f} s, {command:.2f} s")
     report("librdkafka's lookups, the chart", f"{lookups:.2f} s, {chart:.2f} s")
-    judge(report, "a day of 100 partitions, command", command / process, target=3.0, limit=3.0)
-    judge(report, "a day of 100 partitions, chart", chart / lookups, target=3.0, limit=3.0)
+    judge(report, "a day of 100 partitions, command", command / process, limit=3.0)
+    judge(report, "a day of 100 partitions, chart", chart / lookups, limit=3.0)
 
 
 def first_row_ratio(servers: str, row: str, directory: Path) -> float:

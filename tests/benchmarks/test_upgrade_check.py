@@ -55,7 +55,7 @@ def test_upgrade_check_takes_at_most_twice_as_long_as_reading_the_status_and_top
     report(
         "status, all topic configs, upgrade check", f"{status_s:.1f} s, {configs_s:.1f} s, {check_s:.1f} s"
     )
-    judge(report, "upgrade check at 10,000 topics", check_s / (status_s + configs_s), target=2.0, limit=2.0)
+    judge(report, "upgrade check at 10,000 topics", check_s / (status_s + configs_s), limit=2.0)
 
 
 def timed(*arguments: str) -> tuple[float, str]:
