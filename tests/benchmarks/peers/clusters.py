@@ -17,6 +17,7 @@ from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.raw_zookeeper import topic_name
 from tests.support.clusters.big_cluster import BigCluster
 from tests.support.clusters.big_zookeeper import BigZooKeeper
+from tests.support.production.cluster import DEFAULT_TIMEOUTS
 
 TOPICS: Final = 200
 ROWS: Final = 3
@@ -74,9 +75,10 @@ LOG_FROM: Final = 1_000_000
 
 @contextmanager
 def small(mode: SandboxMode) -> Iterator[BenchCluster]:
-    """Start three real brokers."""
+    """Start three real brokers with Kafka's default timeouts."""
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as directory:
-        sandbox = Sandbox(SandboxSpec(mode, Path(directory) / "data", controllers=1), is_guarded=True)
+        spec = SandboxSpec(mode, Path(directory) / "data", controllers=1, properties=DEFAULT_TIMEOUTS)
+        sandbox = Sandbox(spec, is_guarded=True)
         try:
             sandbox.up()
             yield with_topics(sandbox, mode)
