@@ -101,8 +101,8 @@ SHARDS: Final = {
     "versions": integration("versions znode_configs"),
     # franz-go's kfake, plain and imitating hosted services.
     "compatible": integration("kfake"),
-    # An hour of recording and half an hour of a busy cluster.
-    "soak": integration("busy_cluster recording_long"),
+    # Two hours of a console and a watcher, an hour of recording, and half an hour of a busy cluster.
+    "soak": integration("busy_cluster long_session recording_long"),
 }
 """The files of each shard, as shell patterns relative to `tests/`."""
 
