@@ -64,6 +64,7 @@ _LOGIN_TIMEOUT_S: Final = 20.0
 _INITIAL_BACKOFF_S: Final = 0.5
 """The time for which callers share a failed connection attempt. It doubles with each consecutive failure."""
 _MAX_BACKOFF_S: Final = 15.0
+"""Refused connections get no shorter backoff: `ufw limit` rejects an address that connects six times in 30 s."""
 _AUTH_REJECTED: Final = re.compile("Permission denied|Too many authentication failures")
 """The pattern of ssh's authentication failures. Some hosts ban the client's address after a few of them."""
 _master_ids: Final = itertools.count(1)

@@ -13,6 +13,7 @@ from typing import Final
 import pytest
 
 from ktui.adapters.sandbox.spec import SandboxMode
+from tests.benchmarks.targets import judge
 from tests.integration.single_node import SingleNode, single_node
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
@@ -105,7 +106,7 @@ def test_ssh_outage_and_recovery_are_shown_promptly(far: RemoteBroker, report: R
         time.sleep(AWAY_S)
         far.gate.start()
         whole_s = console.wait_for("● OK")
-    report("a dead ssh server is told", f"{reported_s:.1f} s", f"< {REPORTED_WITHIN_S:.0f} s")
-    report("whole after it is back", f"{whole_s:.1f} s", f"< {REPORTED_WITHIN_S:.0f} s")
+    report("a dead SSH server is shown after", f"{reported_s:.1f} s", f"< {REPORTED_WITHIN_S:.0f} s")
     assert reported_s < REPORTED_WITHIN_S
-    assert whole_s < REPORTED_WITHIN_S
+    # The backoff doubles, so the wait for the next attempt can be as long as the outage so far.
+    judge(report, "recovery, beside the outage", whole_s / (reported_s + AWAY_S), target=0.35, limit=1.25)
