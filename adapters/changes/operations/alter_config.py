@@ -57,6 +57,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests._topic_defaults import effective_values
 from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
@@ -74,6 +75,7 @@ _UNLISTED_KEYS = (*RATE_CONFIGS, "replica.alter.log.dirs.io.max.bytes.per.second
 """The valid configs that a broker may list only once they are set, as it does those of a single listener."""
 UNDO_CAUTION = "this can permanently delete records: "
 """The prefix of undo instructions that, for example, shorten the retention again."""
+_BrokerConfigs = Mapping[int, Mapping[str, ConfigValue]]
 _NormalizedValue = tuple[str | Decimal, ...] | None
 """A config value as normalized by `normalize_config_value`, or None if the value is inherited."""
 
@@ -230,7 +232,8 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
     change = replace(change, _has_risky_undo=_undo_removes_records(change, known))
     _check_keys_are_writable(change, current)
     inherited = await read_inherited(context, owner, (known[key] for key in reverted if key in known))
-    risks = _find_risks(change, known)
+    brokers = await _read_each_broker(context) if owner == ConfigOwner.all_brokers() else {}
+    risks = [risk for risk in _find_risks(change, known) if _affects_a_broker(risk.key, change, brokers)]
     is_index = owner.name == REMOTE_METADATA_TOPIC
     endangers = any(risk.key == REMOTE_STORAGE or (is_index and risk.removes_records) for risk in risks)
     is_group = owner.kind is ConfigResourceType.GROUP
@@ -243,7 +246,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
         facts=tuple(_diff_lines(change, known, inherited)),
         warnings=(
             *await _topic_warnings(context, change, {**values, **change.sets}, factor),
-            *await _broker_override_warnings(context, change),
+            *_broker_override_warnings(change, brokers),
             *_plan_warnings(change, current, risks, context.target.protected_topics),
             *(await group_config_warnings(context.admin, owner.name, change.sets) if is_group else ()),
         ),
@@ -490,26 +493,32 @@ async def _topic_warnings(
     return warnings
 
 
-async def _broker_override_warnings(context: PlanContext, change: AlterConfig) -> list[str]:
+async def _read_each_broker(context: PlanContext) -> _BrokerConfigs:
+    ids = sorted(context.identity.brokers)
+    reads = (_read_current(context.admin, ConfigOwner.broker(one), with_documentation=False) for one in ids)
+    return {one: configs or {} for one, configs in zip(ids, await asyncio.gather(*reads), strict=True)}
+
+
+def _affects_a_broker(key: str, change: AlterConfig, brokers: _BrokerConfigs) -> bool:
+    """Return False if every broker's own value shows that a new cluster-wide default is harmless."""
+    new = {key: change.sets.get(key)}
+    return not brokers or any(config_warnings(effective_values(each), new) for each in brokers.values())
+
+
+def _broker_override_warnings(change: AlterConfig, brokers: _BrokerConfigs) -> Iterator[str]:
     """Warn about the brokers whose own dynamic value takes precedence over a changed cluster-wide default."""
-    if change.owner != ConfigOwner.all_brokers():
-        return []
-    owners = [ConfigOwner.broker(broker) for broker in sorted(context.identity.brokers)]
-    reads = (_read_current(context.admin, owner, with_documentation=False) for owner in owners)
-    results = list(zip(owners, await asyncio.gather(*reads), strict=True))
-    warnings = [
-        f"Broker {owner.name} overrides {key} and will keep its own value. "
-        f"To remove the override, run: ktui config delete --broker {owner.name} {key}"
-        for owner, configs in results
+    yield from (
+        f"Broker {broker} overrides {key} and will keep its own value. "
+        f"To remove the override, run: ktui config delete --broker {broker} {key}"
+        for broker, configs in brokers.items()
         for key in (*change.sets, *change.deletes)
-        if configs and key in configs and configs[key].source is ConfigSource.BROKER
-    ]
-    if unread := [owner.name for owner, configs in results if not configs]:
-        warnings.append(
+        if key in configs and configs[key].source is ConfigSource.BROKER
+    )
+    if unread := [str(broker) for broker, configs in brokers.items() if not configs]:
+        yield (
             f"Overrides were not checked on {plural(len(unread), 'broker')} {', '.join(unread)}, whose configs "
             "could not be read. A broker with an override will keep its own value."
         )
-    return warnings
 
 
 def _plan_warnings(

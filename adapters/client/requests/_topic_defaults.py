@@ -93,6 +93,11 @@ def topic_defaults(broker: Mapping[str, ConfigValue]) -> dict[str, ConfigValue]:
     return defaults | {key: replace(defaults[key], value=text) for key, text in corrections.items()}
 
 
+def effective_values(broker: Mapping[str, ConfigValue]) -> dict[str, str | None]:
+    """Return a broker's topic defaults by broker config, such as the `log.retention.ms` that its hours amount to."""
+    return {PARENTS[key][0]: config.value for key, config in topic_defaults(broker).items() if key in PARENTS}
+
+
 def with_overrides(
     defaults: Mapping[str, ConfigValue], overrides: Mapping[str, str]
 ) -> dict[str, ConfigValue]:

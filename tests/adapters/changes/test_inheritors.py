@@ -69,3 +69,22 @@ async def test_unreadable_topics_are_reported_and_block_nothing(admin, operator_
     admin.link.breaks = {ApiKey.DESCRIBE_CONFIGS}
     plan = await operator_of().plan(AlterConfig(ALL, {MIN_ISR: "1"}))
     assert (plan.refusals, "could not be checked" in plan.warnings[0]) == ((), True)
+
+
+@pytest.mark.parametrize(
+    ("third_hours", "is_risky"), [("168", False), ("721", True), ("-1", True), (None, True)]
+)
+async def test_longer_default_retention_is_harmless_only_if_every_broker_shows_it(
+    cluster, operator_of, monkeypatch, third_hours, is_risky
+) -> None:
+    hours, described = {"1": "168", "2": "720", "3": third_hours}, cluster._described
+
+    def with_hours(resource):
+        result = described(resource)
+        if value := hours.get(resource.resource_name):
+            result["configs"].append({"name": "log.retention.hours", "value": value, "config_source": 4})
+        return result
+
+    monkeypatch.setattr(cluster, "_described", with_hours)
+    plan = await operator_of().plan(AlterConfig(ALL, {"log.retention.ms": str(720 * 3_600_000)}))
+    assert any(text.startswith("log.retention.ms") for text in plan.warnings) == is_risky
