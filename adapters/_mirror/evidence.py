@@ -178,9 +178,8 @@ class EvidenceReader:
             if not is_dedicated:
                 found.on_connect.add(position.cluster)
             known, key = flow.positions, (position.topic, position.partition)
-            if (
-                key not in known or known[key].timestamp_ms < timestamp_ms
-            ):  # The flow may have moved to Connect.
+            # The flow may have moved to Connect.
+            if key not in known or known[key].timestamp_ms < timestamp_ms:
                 known[key] = CopiedOffset(position.offset, timestamp_ms)
 
     async def _read_worker_offsets(self, side: Side, topic: Topic, found: ClusterEvidence) -> None:

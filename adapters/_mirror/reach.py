@@ -38,9 +38,8 @@ class ResumePoint(NamedTuple):
         claimed = max(0, self.origin.offset - unconsumed.offset)
         if self.sync and is_synced and self.sync[0].offset <= unconsumed.offset and not claimed:
             return 0
-        is_compacted = (
-            resumed.offset > self.resumed.offset + 1
-        )  # A single offset may be a transaction marker.
+        # A single offset may be a transaction marker.
+        is_compacted = resumed.offset > self.resumed.offset + 1
         if unconsumed.written_ms is None or resumed.written_ms is None or (is_compacted and not claimed):
             return None if claimed else 0
         origin = samples.originals.get(self.origin)

@@ -77,9 +77,8 @@ def _cipher_list(suites: Sequence[str]) -> str:
     names = [_openssl_name(suite) for suite in suites if suite not in _TLS_1_3_SUITES]
     if not names:
         return ""
-    ciphers = ":".join(
-        (*names, "!aNULL", "!eNULL")
-    )  # A restriction must not turn off authentication or encryption.
+    # A restriction must not turn off authentication or encryption.
+    ciphers = ":".join((*names, "!aNULL", "!eNULL"))
     try:
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).set_ciphers(ciphers)
     except (ssl.SSLError, ValueError):

@@ -85,9 +85,8 @@ class Masks:
         rules = self.rules_for(topic, part, headers)
         if not rules or reading.form is TextForm.NULL:
             return reading
-        paths = [
-            parse_mask_path(rule.field or ".") or None for rule in rules
-        ]  # An empty path masks everything.
+        # An empty path masks everything.
+        paths = [parse_mask_path(rule.field or ".") or None for rule in rules]
         if None in paths or reading.note:
             return _mask_whole(reading)
         variants = [variant for path in paths if path for variant in _without_branch_names(path, reading)]
@@ -255,9 +254,8 @@ def _mask_path(content: Any, steps: Sequence[PathStep]) -> bool:
             is_changed |= _mask_path(element, (first, *rest))
         return is_changed
     if isinstance(content, dict) and not isinstance(first, str) and rest:
-        is_changed |= _mask_path(
-            content, rest
-        )  # The rule expects a list, but some producers write a single object instead.
+        # The rule expects a list, but some producers write a single object instead.
+        is_changed |= _mask_path(content, rest)
     if isinstance(first, str) and rest and isinstance(rest[0], str):
         is_changed |= _mask_path(content, (f"{first}.{rest[0]}", *rest[1:]))  # Loggers write dotted keys.
     for key in _matching_keys(content, first):

@@ -243,9 +243,8 @@ class LogFollower:
             tail.read(fetched.records)
         except CorruptLogBatchError as error:
             raise ProtocolError(f"metadata log: {error}") from error
-        if (
-            tail.next_offset == offset < fetched.high_watermark
-        ):  # A leader always sends the first batch whole.
+        # A leader always sends the first batch whole.
+        if tail.next_offset == offset < fetched.high_watermark:
             raise ProtocolError(f"metadata log: batch {offset} is committed, but truncated or missing")
         return tail.pop_committed(fetched.high_watermark)
 

@@ -135,9 +135,8 @@ class BrokersPoller(Poller):
             await self._before_report()
         self._report_brokers(response)
         if was_unreachable and self.state.brokers == known:
-            self._on_change(
-                True
-            )  # Otherwise the slower pollers would keep their errors for up to two minutes.
+            # Otherwise the slower pollers would keep their errors for up to two minutes.
+            self._on_change(True)
         fenced = [broker.id for broker in response.brokers if broker.is_fenced]
         before = (self._responding, self._dead)
         self._responding = dict(

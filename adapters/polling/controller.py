@@ -448,9 +448,8 @@ class ControllerPoller(Poller):
         self._prefer_direct(response)
         leader = response.quorum.leader_id
         endpoint = self._endpoints.get(leader)
-        self.state.clear_faults_except(
-            _ADDRESS_FAULT, [str(endpoint)]
-        )  # only the leader's address is tried again
+        # only the leader's address is tried again
+        self.state.clear_faults_except(_ADDRESS_FAULT, [str(endpoint)])
         controller = Controller(
             leader, response.quorum.leader_epoch, "quorum", str(endpoint) if endpoint else None
         )
@@ -460,9 +459,8 @@ class ControllerPoller(Poller):
             QuorumObserved(stamp, self.roles.with_roles(response.quorum)),
         )
         if isinstance(node, Address):
-            self._emit_without_refresh(
-                *events
-            )  # A controller's response says nothing about brokers and partitions.
+            # A controller's response says nothing about brokers and partitions.
+            self._emit_without_refresh(*events)
         else:
             self._emit_from_broker(*events)
 

@@ -152,9 +152,8 @@ def combine_verdicts(together: StopAssessment) -> StopVerdict:
 def _stopped_nodes(snapshot: ClusterSnapshot, controllers: ControllerQuorum) -> frozenset[int]:
     """Return the nodes that are down in every role. A combined node still votes while its broker recovers its logs."""
     if snapshot.is_metadata_frozen or controllers.general is not None:
-        return (
-            frozenset()
-        )  # ktui may be on the minority side of a partition, and the silent nodes may be serving.
+        # ktui may be on the minority side of a partition, and the silent nodes may be serving.
+        return frozenset()
     dedicated = (controllers.silent & controllers.voters) - {broker.id for broker in snapshot.brokers}
     missing = (broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING)
     return dedicated.union(filter(controllers.is_down, missing))

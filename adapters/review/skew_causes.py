@@ -25,9 +25,10 @@ async def with_skew_causes(
     results = list(findings)
 
     async def sample(index: int) -> None:
+        # Most reviews need no record decoders.
         from ktui.adapters.records.key_stats.sampler import (
             sample_keys,
-        )  # Most reviews need no record decoders.
+        )
 
         skew, topic = skews[index], topics.get(findings[index].topic)
         assert topic is not None

@@ -273,9 +273,8 @@ class Sandbox:
             for node in nodes:
                 if node not in kafka_nodes(state):
                     raise SandboxError(f"{node.name} is not a broker or controller")
-            class_path(
-                release_name(version), self._progress
-            )  # A failed download must not leave a node stopped.
+            # A failed download must not leave a node stopped.
+            class_path(release_name(version), self._progress)
             for node in nodes:
                 state = self._require_state()
                 save_state(

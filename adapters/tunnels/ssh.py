@@ -357,9 +357,8 @@ class SshTunnel(Tunnel):
         if master is None or not master.is_alive():
             self._disconnect_kinds[address] = FailureKind.TUNNEL_SSH_LOST
             return self._connection_lost_message()
-        is_refused = (
-            "connection refused" in (refusal or "").lower()
-        )  # ssh reports the far end's error only as text.
+        # ssh reports the far end's error only as text.
+        is_refused = "connection refused" in (refusal or "").lower()
         self._disconnect_kinds[address] = FailureKind.REFUSED if is_refused else FailureKind.OTHER
         return refusal and f"{self._host} cannot reach {address}: {refusal}"
 

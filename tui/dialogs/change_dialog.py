@@ -150,9 +150,8 @@ class ChangeDialog(ConfirmName):
                     await run_on_feed(self._state.feed, self._check_allowed)
                     self._has_waited = True
                 where = target_line(self._subject, settings.name, settings.environment)
-                reason = re.sub(
-                    r" was not \w+: it has ", " has ", str(error), count=1
-                )  # Nothing has been attempted yet.
+                # Nothing has been attempted yet.
+                reason = re.sub(r" was not \w+: it has ", " has ", str(error), count=1)
                 self.wait((where, line(TextRun(f"▲ {safe(reason)}", Tone.WARN)), _WAITING))
                 await asyncio.sleep(RETRY_INTERVAL_S)
                 if not self.is_open:

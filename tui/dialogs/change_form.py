@@ -175,9 +175,8 @@ def parse_field(
         text.strip(" \n" if field.split is split_lines else None),
         offered.get(field.name, ""),
     )
-    if (
-        field.emptied and initial_text
-    ):  # Someone may have changed the value since, so an untouched input must not set it back.
+    # Someone may have changed the value since, so an untouched input must not set it back.
+    if field.emptied and initial_text:
         text = "" if text == initial_text else text or field.emptied
     return parse_field_value(field, _split_names(field, text) if field.is_many else text, now)
 

@@ -35,9 +35,8 @@ class _BudgetedRegex:
         self._budget_s = _INITIAL_BUDGET_S
         """The remaining time budget. Each name adds a little to it."""
         try:
-            with warnings.catch_warnings(
-                action="ignore", category=FutureWarning
-            ):  # The warning would be printed over the screen.
+            # The warning would be printed over the screen.
+            with warnings.catch_warnings(action="ignore", category=FutureWarning):
                 self._compiled = re.compile(source, re.IGNORECASE)
         except (re.error, OverflowError, RecursionError) as error:
             self.why_not = f"invalid regular expression: {error}"

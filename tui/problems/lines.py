@@ -85,9 +85,8 @@ def next_step_runs(problem: Problem, key: HintLookup) -> Line:
     key_label = key(step.command)
     if key_label is None:
         return (TextRun(key("open") or "", Tone.KEY), TextRun(" inspect"))
-    if (
-        key_label and problem.next is SuggestedAction.RESTART
-    ):  # `A restart` would be misread as a noun phrase.
+    # `A restart` would be misread as a noun phrase.
+    if key_label and problem.next is SuggestedAction.RESTART:
         return (TextRun("press "), TextRun(key_label, Tone.KEY), TextRun(" to restart"))
     if key_label:
         return (TextRun(key_label, Tone.KEY), TextRun(f" {step.words}"))

@@ -471,8 +471,7 @@ def _breadcrumb_label(location: Location) -> str:
     if location.subject is None:
         return SCREENS[location.screen].label
     if location.screen in _RESOURCE_SCREENS:
-        prefix = (
-            f"{location.screen} " if isinstance(location.subject, int) else ""
-        )  # A bare ID would be unclear.
+        # A bare ID would be unclear.
+        prefix = f"{location.screen} " if isinstance(location.subject, int) else ""
         return prefix + short_name(str(location.subject), (), MAX_NAME_WIDTH, cut_start)
     return SCREENS[location.screen].short or location.screen

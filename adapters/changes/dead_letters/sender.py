@@ -114,9 +114,8 @@ class TrialWatch:
             if all(self._positions.get(partition, end) >= end for partition, end in due.items()):
                 self._check_nothing_was_missed()
                 return False
-            if overdue_s >= min(
-                BEST_EFFORT_TIMEOUT_S, self._context.timeout_s
-            ):  # A healthy transaction has ended by now.
+            # A healthy transaction has ended by now.
+            if overdue_s >= min(BEST_EFFORT_TIMEOUT_S, self._context.timeout_s):
                 raise _inconclusive_trial_error(
                     f"an open transaction holds back the newest records of {self._log.name}."
                 )
@@ -298,9 +297,8 @@ class DeadLetterSender:
         self._buffer.append(prepared)
         written = await self._flush()
         if written is None:
-            self._tried_causes.discard(
-                prepared.letter.cause
-            )  # If it was rejected, the next record is the trial.
+            # If it was rejected, the next record is the trial.
+            self._tried_causes.discard(prepared.letter.cause)
             return
         wait_s = self._change.wait_s
         self._context.report_waiting(

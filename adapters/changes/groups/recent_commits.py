@@ -26,9 +26,8 @@ async def read_commit_age(admin: AdminClient, group: str, topics: Collection[str
     """Return the age in seconds of an empty group's recent commit on these topics, or None if there is none."""
 
     async def read() -> float | Unknown | None:
-        if (
-            await admin.topic(OFFSETS_TOPIC) is None
-        ):  # On such a server, every plan would carry the same caveat.
+        # On such a server, every plan would carry the same caveat.
+        if await admin.topic(OFFSETS_TOPIC) is None:
             return None
         return commit_age(await read_recent_log(admin.client, group), topics)
 

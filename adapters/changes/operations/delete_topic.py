@@ -280,9 +280,8 @@ def _build_evidence(
 ) -> ChangeEvidence:
     """Return the evidence of whether the topic was deleted, is queued for deletion or still exists."""
     name, after = change.name, f"after {waited_s:.0f}s, {observed.reason}"
-    if (
-        observed.is_queued
-    ):  # A queued deletion proves that the controller accepted it, even without a response.
+    # A queued deletion proves that the controller accepted it, even without a response.
+    if observed.is_queued:
         text = f"The deletion of {name} is queued: {observed.reason}. The cluster will complete it automatically."
         return ChangeEvidence(
             None, False, unconfirmed=text, pending=OutcomeState.QUEUED, notes=(lost,) if lost else ()

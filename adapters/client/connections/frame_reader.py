@@ -246,9 +246,8 @@ class ReceiveLowWaterMark:
             return
         with suppress(OSError):
             if not self._limit:
-                self._set(
-                    _MAX_LOW_WATER_BYTES * _RCVBUF_DIVISOR
-                )  # Linux grows the receive buffer to fit the mark.
+                # Linux grows the receive buffer to fit the mark.
+                self._set(_MAX_LOW_WATER_BYTES * _RCVBUF_DIVISOR)
                 buffer = self._socket.getsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF)
                 self._limit = max(1, min(_MAX_LOW_WATER_BYTES, buffer // _RCVBUF_DIVISOR))
             wanted = min(count, self._limit)

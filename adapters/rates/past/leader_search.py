@@ -154,9 +154,8 @@ class LeaderSearch:
             batch, keys = keys[:size], keys[size:]
             self.lookups += 0 if is_free else len(batch)
             found, errors = await self._broker.search(batch, at)
-            self.lookups -= sum(
-                isinstance(error, NotSupportedError) for error in errors.values()
-            )  # Never sent.
+            # Never sent.
+            self.lookups -= sum(isinstance(error, NotSupportedError) for error in errors.values())
             search.errors.update(errors)
             for topic, records in found.items():
                 search.found[topic] |= records

@@ -100,9 +100,8 @@ class IdleTopicsPoller(Poller):
             rested.clear()
         if self._check_unreachable(snapshot):
             return
-        if (
-            self._rates.borrowed_bytes >= self._allowance_bytes
-        ):  # Skipping a poll repays what other reads used.
+        # Skipping a poll repays what other reads used.
+        if self._rates.borrowed_bytes >= self._allowance_bytes:
             self._rates.borrowed_bytes -= self._allowance_bytes
             return
         if len(self._idle_digests) > MAX_DIGESTS:

@@ -39,9 +39,8 @@ def connect_schema(schema: Schema) -> ConnectSchema | None:
 
 def _translate(node: Any) -> ConnectSchema | None:
     match node:
-        case {"title": name} if (
-            name in LOGICAL_NAMES and name != DECIMAL
-        ):  # A Decimal is declared as a number.
+        # A Decimal is declared as a number.
+        case {"title": name} if name in LOGICAL_NAMES and name != DECIMAL:
             return {"name": name}
         case {"oneOf": [{"type": "null"}, optional] | [optional, {"type": "null"}]}:
             return _translate(optional)

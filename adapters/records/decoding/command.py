@@ -165,9 +165,8 @@ class _Child:
         That proves nothing if the command reads ahead, as `docker run -i` does, so the responses are also compared.
         """
         data = max(reversed(outputs), key=lambda data: (bool(data), outputs[data] != UNDECODED))
-        self.exchange(
-            b"", silence_s=0
-        )  # Otherwise one read could take the last request together with this one.
+        # Otherwise one read could take the last request together with this one.
+        self.exchange(b"", silence_s=0)
         self.exchange(b64encode(data), silence_s=0)
         if _parse_response(self.exchange(b"\n")) != outputs[data]:
             # Either the real response is still to come, or the output varies, for example with the current time.

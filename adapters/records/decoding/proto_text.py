@@ -35,9 +35,10 @@ def parse_proto(text: str) -> Any:
     if len(text) > MAX_PROTO_LENGTH:
         raise ValueError("too long to parse")
     try:
+        # The parser accepts comments only in some positions.
         file = Parser(setup_lexer=_install_error_listener, setup_parser=_install_error_listener).parse(
             strip_comments(text)
-        )  # The parser accepts comments only in some positions.
+        )
     except RecursionError as error:
         raise ValueError("nested too deeply") from error
     except Exception as error:

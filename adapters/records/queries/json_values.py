@@ -35,9 +35,8 @@ def parse_documents(values: Sequence[bytes | None], names: frozenset[str] | None
     documents, decode = [], _fast_decoder(names)
     for value in values:
         try:
-            documents.append(
-                decode((value or b"").decode())
-            )  # msgspec does not validate the text that it skips.
+            # msgspec does not validate the text that it skips.
+            documents.append(decode((value or b"").decode()))
         except (ValueError, RecursionError):
             documents.append(parse_document(value))
     return documents

@@ -260,9 +260,8 @@ class TopicStore:
             return False
         version = (node.czxid, node.version)
         if not node.error and version <= record.version:
-            return (
-                version == record.version
-            )  # An older version is stale, so its states are not applied either.
+            # An older version is stale, so its states are not applied either.
+            return version == record.version
         try:
             decoded = parse_topic_node(record.name, require_data(node))
         except UnreadableNodeError as error:

@@ -102,9 +102,10 @@ def _next_step(problem: Problem, target: ConnectionConfig | None) -> str:
     """Return the next step. On a terminal, a command names the cluster, or pasting it would act on the default one."""
     if target is None or output_width() is None:
         return shell_step(problem)
+    # A healthy cluster does not need this import.
     from ktui.adapters.changes.shell import (
         format_ktui_command,
-    )  # A healthy cluster does not need this import.
+    )
 
     return shell_step(problem, lambda words: format_ktui_command(words, target))
 

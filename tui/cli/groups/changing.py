@@ -90,9 +90,8 @@ async def reset_groups(
             if not executes:
                 return ExitCode.DONE
         if executes:
-            print_result = (
-                print_error if exports else print_change_result
-            )  # The exported CSV must contain only offsets.
+            # The exported CSV must contain only offsets.
+            print_result = print_error if exports else print_change_result
             return await _apply_plans(
                 executor, sorted(plans, key=lambda plan: not plan.refusals), print_result
             )

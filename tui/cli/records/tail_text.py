@@ -126,9 +126,8 @@ def _format_timestamp(timestamp_ms: int) -> str:
     if timestamp_ms < 0:
         return "-"
     try:
-        instant = _EPOCH + timedelta(
-            milliseconds=timestamp_ms
-        )  # A float would lose the last digit of distant times.
+        # A float would lose the last digit of distant times.
+        instant = _EPOCH + timedelta(milliseconds=timestamp_ms)
     except OverflowError:
         return str(timestamp_ms)
     return instant.isoformat(timespec="milliseconds").replace("+00:00", "Z")

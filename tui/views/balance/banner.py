@@ -43,9 +43,8 @@ class BalanceBanner(LinesPanel):
         self._draw()
 
     async def _check(self, cluster_id: str) -> None:
-        with contextlib.suppress(
-            OSError
-        ):  # Starting a balance reports a state directory that cannot be read.
+        # Starting a balance reports a state directory that cannot be read.
+        with contextlib.suppress(OSError):
             self._is_saved = await asyncio.to_thread(_has_journal, cluster_id)
         self._draw()
 

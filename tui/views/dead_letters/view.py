@@ -91,9 +91,8 @@ class DeadLettersView(DetailedTableView):
         self._pair_reader: PeriodicReader[tuple[object, DeadLetterPair | None]] = PeriodicReader(
             state, self, self._handle_result, self._read_pair, period_s=PAIR_PERIOD_S
         )
-        self._decoder = create_decoder(
-            state.settings, lambda: None
-        )  # A schema that arrives later is used on the next tick.
+        # A schema that arrives later is used on the next tick.
+        self._decoder = create_decoder(state.settings, lambda: None)
         self._masks = Masks(state.settings.mask_rules)
 
     def show_location(self, place: Location) -> None:
@@ -107,9 +106,8 @@ class DeadLettersView(DetailedTableView):
         if is_new or place.aspect != self._cause_id:
             self._previous_cause_id, self._cause_id = None if is_new else self._cause_id, place.aspect
             self.name_filter, self.marks, self.arranger.sort = NameFilter(), frozenset(), None
-            self.table.can_mark = (
-                self._cause_id is None
-            )  # A send-back takes whole causes, or one dead letter.
+            # A send-back takes whole causes, or one dead letter.
+            self.table.can_mark = self._cause_id is None
             self.table.show(EMPTY_MODEL)
         super().show_location(place)
 

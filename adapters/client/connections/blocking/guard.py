@@ -213,9 +213,8 @@ class _Admission:
         view = await self._query_broker(partial(fetch_view, topic=self._topic))
         if view.has_topic:
             return None
-        if (
-            not view._hides_topic
-        ):  # Most users may not describe the internal topics, which nearly always exist.
+        # Most users may not describe the internal topics, which nearly always exist.
+        if not view._hides_topic:
             self._check_policy()
         if view.broker is None and has_alternatives:
             raise self._withheld_error("the broker at this address is unknown", is_temporary=True)

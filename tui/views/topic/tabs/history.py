@@ -49,9 +49,8 @@ class HistoryTab(TopicTab):
         search_key = (self.topic_name, self.name_filter.text)
         has_changed = search_key != self._searched_for
         if has_changed:
-            plain = (
-                self.name_filter if Query(self.name_filter).is_plain else NameFilter()
-            )  # The arranger applies qualifiers.
+            # The arranger applies qualifiers.
+            plain = self.name_filter if Query(self.name_filter).is_plain else NameFilter()
             self._search = topic_history.HistorySearch(self.topic_name, plain)
             self._searched_for = search_key
         self._rebuild.request(from_start=has_changed)
