@@ -82,15 +82,8 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
 
     def command_args(self, change: DeleteTopic) -> tuple[str, ...]:
         override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()
-        return (
-            "topic",
-            "delete",
-            Positional(change.name),
-            *override,
-            *backup_args(change),
-            "--confirm",
-            change.name,
-        )
+        options = (*override, *backup_args(change), "--confirm", change.name)
+        return ("topic", "delete", Positional(change.name), *options)
 
     def kafka_command_args(self, change: DeleteTopic) -> tuple[str, ...]:
         """Return the equivalent `kafka-topics.sh` command, which deletes by name and never by ID."""
@@ -318,12 +311,9 @@ def _error_message(change: DeleteTopic, result: ChangeResult) -> str | None:
                 f"Not authorized: deleting {change.name} requires Delete and Describe on the topic. Nothing "
                 "was deleted."
             )
-        case c if c in (ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID):
-            return (
-                f"Topic {change.name} does not exist, or you are not authorized to describe it. Nothing was "
-                "deleted."
-            )
-        case c if c in (ErrorCode.TOPIC_DELETION_DISABLED, ErrorCode.INVALID_REQUEST):
+        case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION | ErrorCode.UNKNOWN_TOPIC_ID:
+            return f"Topic {change.name} does not exist, or you are not authorized to describe it. Nothing was deleted."
+        case ErrorCode.TOPIC_DELETION_DISABLED | ErrorCode.INVALID_REQUEST:
             return (
                 f"{change.name} was not deleted: topic deletion is disabled on this cluster "
                 "(delete.topic.enable=false)"
