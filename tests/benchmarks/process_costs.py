@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import math
+import statistics
 import time
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 from typing import Final
 
@@ -50,3 +52,12 @@ def speed(share: float = 1.0) -> float:
     for number in range(int(share * ADDITIONS)):
         total += number
     return share * TYPICAL_CORE_S / (time.thread_time() - start)
+
+
+def reference_core_share(pid: int, seconds: float) -> float:
+    """Return a process's CPU use as a percentage of a reference core. A VM's speed can change every second."""
+    with ThreadPoolExecutor(1) as pool:
+        share, speeds = pool.submit(core_share, pid, seconds), []
+        while not speeds or wait([share], 1).not_done:
+            speeds.append(speed(0.05))
+    return share.result() * statistics.mean(speeds)

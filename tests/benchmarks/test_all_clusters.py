@@ -25,7 +25,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from ktui.tui.clusters.known import KnownClusters
 from ktui.tui.profiles.config import Config, read_config
-from tests.benchmarks.process_costs import core_share, resident_mb, typical_core_seconds
+from tests.benchmarks.process_costs import reference_core_share, resident_mb
 from tests.integration.cluster_profiles import configured
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.writers import Writers
@@ -132,18 +132,13 @@ def test_monitoring_twenty_clusters_stays_within_the_cpu_and_memory_limits(
     ) as terminal:
         took_s = terminal.wait_for(are_all_shown, 180)
         time.sleep(SETTLED_S)
-        share, resident = core_share(terminal.pid, MEASURED_S), resident_mb(terminal.pid)
+        share, resident = reference_core_share(terminal.pid, MEASURED_S), resident_mb(terminal.pid)
         screen = terminal.screen()
     report("twenty clusters: all are told with their groups", f"{took_s:.1f} s")
-    usual = typical_core_seconds(share)
-    report(
-        "twenty clusters: of a core",
-        f"{usual:.1f} % of a usual one, {share:.1f} % of this one",
-        f"< {CORE_PERCENT:.0f} %",
-    )
+    report("twenty clusters: CPU", f"{share:.1f} % of a reference core", f"< {CORE_PERCENT:g} %")
     report("twenty clusters: memory", f"{resident:.0f} MB", f"< {MOST_MB:.0f} MB")
     assert screen.count(f"{GROUPS} ok") + screen.count(f" of {GROUPS} ") == REAL, screen
-    assert usual < CORE_PERCENT
+    assert share < CORE_PERCENT
     assert resident < MOST_MB
 
 

@@ -5,17 +5,17 @@ from __future__ import annotations
 import tempfile
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Final
 
-import psutil
 import pytest
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.sandbox import launch
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
-from tests.benchmarks.process_costs import resident_mb
+from tests.benchmarks.process_costs import reference_core_share, resident_mb
 from tests.benchmarks.socket_bytes import SS, SocketBytes
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.steady_producer import SteadyProducers
@@ -102,21 +102,18 @@ def test_console_on_10_000_partitions_stays_within_the_cpu_and_traffic_limits(
     terminal = Terminal(ktui("-b", big.bootstrap_servers, "--screen", screen), columns=120, rows=40)
     with SteadyProducers(big.bootstrap_servers, seconds, moving, acks="1") as producers, terminal:
         terminal.wait_for("live", 60)
-        with SocketBytes(terminal.pid) as moved:
+        with SocketBytes(terminal.pid) as moved, ThreadPoolExecutor(1) as pool:
             time.sleep(SETTLES_S)
-            before, written = psutil.Process(terminal.pid).cpu_times(), terminal.bytes_received
-            start = time.monotonic()
-            traffic = moved.rate(MEASURED_S)
-            after, elapsed = psutil.Process(terminal.pid).cpu_times(), time.monotonic() - start
+            written, counting = terminal.bytes_received, pool.submit(moved.rate, MEASURED_S)
+            share, traffic = reference_core_share(terminal.pid, MEASURED_S), counting.result()
             written = terminal.bytes_received - written
         resident = resident_mb(terminal.pid)
     assert len(producers.acknowledged) == MOVING
-    share = 100 * (after.user + after.system - before.user - before.system) / elapsed
     report(
         f"the console on {TOPICS * ROWS:,} partitions, {MOVING} topics move, {screen}",
-        f"{share:.2f} % of a core, {traffic / 1000:.0f} kB/s, {resident:.0f} MB",
+        f"{share:.2f} % of a reference core, {traffic / 1000:.0f} kB/s, {resident:.0f} MB",
         f"< {CORE_PERCENT:.0f} %, < {BYTES_PER_S // 1000} kB/s",
     )
-    report("    to the terminal", f"{written / elapsed:,.0f} bytes/s")
+    report("    to the terminal", f"{written / MEASURED_S:,.0f} bytes/s")
     assert traffic < BYTES_PER_S
     assert share < CORE_PERCENT
