@@ -20,6 +20,7 @@ from textual.screen import Screen
 from textual.timer import Timer
 
 from ktui.aliases import method_aliases
+from ktui.widgets.output._compositor import CullingCompositor
 from ktui.widgets.output.screen_buffer import DiffUpdate, ScreenBuffer
 
 WINDOW_BYTES: Final = 1_000
@@ -136,6 +137,11 @@ class FlowControlledApp(App[Result]):
         self._frames = FrameTracker(time.monotonic)
         self._response_timer: Timer | None = None
         self._deferred_action: Callable[[], None] | None = None
+
+    def get_default_screen(self) -> Screen[object]:
+        screen = super().get_default_screen()
+        screen._compositor = CullingCompositor()
+        return screen
 
     def _display(self, screen: Screen[object], renderable: RenderableType | None) -> None:
         """Record Textual's update in the screen buffer and send only the difference.

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator
+from functools import lru_cache
 from typing import Final
 
 from rich.cells import cell_len
@@ -46,20 +47,22 @@ class CellRow:
 
     def write(self, start: int, text: str, look: CellStyle) -> int:
         """Write text at column `start`, clipped to the row, and return the column after it."""
-        cells = list(text) if _SINGLE_WIDTH.fullmatch(text) else _split_into_cells(text)
+        cells, looks = _styled_cells(text, look)
         end = min(start + len(cells), len(self.characters))
         if end <= start:
             return start
         # As in a terminal, half of a double-width character becomes a space.
         if end - start < len(cells) and cells[end - start] == "":
-            cells[end - start - 1] = " "
+            cells, looks = (
+                (*cells[: end - start - 1], " "),
+                (*looks[: end - start - 1], style_for_space(look)),
+            )
         if start and self.characters[start] == "":
             self.characters[start - 1] = " "
         if end < len(self.characters) and self.characters[end] == "":
             self.characters[end] = " "
         self.characters[start:end] = cells[: end - start]
-        blank = style_for_space(look)
-        self.looks[start:end] = [blank if cell == " " else look for cell in self.characters[start:end]]
+        self.looks[start:end] = looks[: end - start]
         return end
 
     def copy_from(self, other: CellRow) -> None:
@@ -110,6 +113,14 @@ def _changed_spans(shown: CellRow, wanted: CellRow) -> Iterator[tuple[int, int]]
             start = column
         end = column + 1
     yield start, end
+
+
+@lru_cache(maxsize=512)
+def _styled_cells(text: str, look: CellStyle) -> tuple[tuple[str, ...], tuple[CellStyle, ...]]:
+    """Return the character and the style of each cell. Most of a changed line was also in the previous frame."""
+    cells = tuple(text if _SINGLE_WIDTH.fullmatch(text) else _split_into_cells(text))
+    blank = style_for_space(look)
+    return cells, tuple([blank if cell == " " else look for cell in cells])
 
 
 def _split_into_cells(text: str) -> list[str]:
@@ -165,7 +176,7 @@ class ScreenBuffer:
         """Write the changed spans of a partial update into the wanted screen contents."""
         for y, span_start, span_end in update.spans:
             for end, (x, strip) in zip(update.chop_ends[y], update.chops[y].items(), strict=False):
-                if strip is not None and x <= span_end and end > span_start:
+                if strip is not None and x < span_end and end > span_start:
                     self._write(x, y, strip.crop(0, min(end, span_end) - x) if end > span_end else strip)
 
     def _write(self, x: int, y: int, strip: Strip) -> int:
