@@ -69,7 +69,9 @@ class RateFrame(NamedTuple):
 
     def measured(self, slot: int) -> float | None:
         """Return the rate in a slot, which may be a lower bound, or None if nothing was measured."""
-        return unpack_rate(self.values[slot]) if slot < len(self.values) else None
+        if slot >= len(self.values):
+            return None
+        return value if (value := self.values[slot]) >= 0 else unpack_rate(value)
 
 
 @frozen

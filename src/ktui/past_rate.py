@@ -31,6 +31,8 @@ class PastEstimate(PastRate):
 def of_same_kind(inputs: Sequence[float], result: float) -> float:
     """Return `result` as a past rate if it was computed only from past rates, and otherwise as `derived_from` does."""
     kinds = set(map(type, inputs))
+    if kinds == {float}:
+        return result
     if PastEstimate in kinds:
         return PastEstimate(result)
     return PastRate(result) if kinds == {PastRate} else derived_from(inputs, result)

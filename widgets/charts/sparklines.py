@@ -171,7 +171,7 @@ def _level(value: float, highest: float, steps: int) -> int:
     """Scale a value to a bar height from 0 to `steps`. No positive value maps to 0."""
     if value <= 0:
         return 0
-    return steps if value >= highest else max(1, ceil(value / highest * steps))
+    return steps if value >= highest else ceil(value / highest * steps) or 1
 
 
 def _highest(cells: Sequence[float | None]) -> float:

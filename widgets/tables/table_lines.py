@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from functools import cache
 from typing import Final
 
 from ktui.widgets.tables._names import TableNames, title_with_prefix
+from ktui.widgets.tables._row_cells import GUTTER as GUTTER
+from ktui.widgets.tables._row_cells import fitted_runs, sized_cells
 from ktui.widgets.tables.columns import PlacedColumn
 from ktui.widgets.tables.rows import Row, TupleModel
-from ktui.widgets.text.cells import SELECTED_MARK, Align, Cell, Line, TextRun, Tone, as_line
-from ktui.widgets.text.fitting import fit, fit_line, text_width
-
-GUTTER: Final = 3
-"""The width of the gutter: the selection mark, the row's symbol and a space."""
-MARK_SIGN: Final = "*"
+from ktui.widgets.text.cells import Align, TextRun, Tone, as_line
+from ktui.widgets.text.fitting import fit, text_width
 
 ClippedNames = Mapping[tuple[int, str], str]
 """The text to show for each shortened name, by column index and name."""
@@ -58,41 +55,9 @@ def row_runs(
 
     The caller applies the row's tone to runs in the normal tone.
     """
-    yield TextRun(SELECTED_MARK if is_selected else " ", Tone.MARK)
-    yield from fit_line(_gutter_symbol(row), GUTTER - 1)
-    used, names = GUTTER, names or TableNames()
-    for placed in columns:
-        column_width = min(placed.width, width - used)
-        cell: Cell = row.cells[placed.index] if placed.index < len(row.cells) else ()
-        yield from _fit_cell(as_line(cell), column_width, placed, clipped, names)
-        used += column_width
-        gap = min(placed.gap, width - used)
-        yield _spaces(gap)
-        used += gap
-    yield _spaces(width - used)
-
-
-@cache
-def _spaces(count: int) -> TextRun:
-    return TextRun(" " * count)
-
-
-def _gutter_symbol(row: Row) -> TextRun:
-    """Return the mark for a marked row, or otherwise the row's own symbol."""
-    if row.marked:
-        return TextRun(MARK_SIGN, Tone.MARK)
-    return row.sign if isinstance(row.sign, TextRun) else TextRun(row.sign)
-
-
-def _fit_cell(runs: Line, width: int, column: PlacedColumn, clipped: ClippedNames, names: TableNames) -> Line:
-    """Pad or truncate a cell to its column's width. Its names are shortened first."""
-    if column.spec.spark_width:
-        runs = runs[:1] if column.width < column.spec.width else runs
-    elif clipped and runs and (text := clipped.get((column.index, runs[0].text))):
-        runs = (TextRun(text, runs[0].tone), *(runs[1:] if text_width(text) < width else ()))
-    else:
-        runs = names.shorten(runs, width, column)
-    return fit_line(runs[0] if len(runs) == 1 else runs, width, column.spec.align)
+    names = names or TableNames()
+    for cell in sized_cells(row, columns, width, is_selected=is_selected, names=names, clipped=clipped):
+        yield from fitted_runs(cell)
 
 
 def clip_lookalikes(rows: Sequence[Row], columns: Sequence[PlacedColumn]) -> ClippedNames:

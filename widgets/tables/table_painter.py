@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Final
 
-from rich.style import Style
 from textual.strip import Strip
 
 from ktui.aliases import method_aliases
 from ktui.widgets.tables._name_layout import lay_out_names
 from ktui.widgets.tables._names import TableNames
+from ktui.widgets.tables._row_cells import SizedCell, fitted_runs, sized_cells
 from ktui.widgets.tables.columns import PlacedColumn
 from ktui.widgets.tables.rows import Row, RowModel, TupleModel
-from ktui.widgets.tables.table_lines import GUTTER, header_line, row_runs
+from ktui.widgets.tables.table_lines import GUTTER, header_line
+from ktui.widgets.text._pieces import Piece, merge_pieces
 from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone, line
 from ktui.widgets.text.painting import build_strip, line_strip
 from ktui.widgets.text.tones import ToneStyles
+
+MAX_CACHED_CELLS: Final = 1_000
 
 
 @method_aliases(placed="column_layout", sentence="placeholder")
@@ -29,6 +33,8 @@ class TablePainter:
         self._width = -1
         self._sorted_by: str | None = None
         self._names = TableNames()
+        self._cells: dict[tuple[SizedCell, Tone, bool, int], Sequence[Piece]] = {}
+        """The styled cells, by everything that their look depends on. A row mostly changes in one or two cells."""
 
     def use_columns(self, columns: tuple[ColumnSpec, ...]) -> None:
         """Replace the columns and invalidate the cached layout."""
@@ -82,10 +88,21 @@ class TablePainter:
 
     def row(self, row: Row, width: int, *, cursor: bool) -> Strip:
         """Render a row, highlighted if `cursor` is set."""
+        pieces: list[Piece] = []
+        for cell in sized_cells(row, self.column_layout(width), width, is_selected=cursor, names=self._names):
+            key = (cell, row.tone, cursor, self._styles._revision)
+            if (styled := self._cells.get(key)) is None:
+                if len(self._cells) >= MAX_CACHED_CELLS:
+                    self._cells.clear()
+                styled = self._cells[key] = self._style_cell(cell, row.tone, cursor=cursor)
+            pieces += styled
+        return build_strip(pieces, width)
 
-        def style(tone: Tone) -> Style:
-            shown = row.tone if tone is Tone.NORMAL else tone
-            return self._styles.selected(shown) if cursor else self._styles[shown]
-
-        runs = row_runs(row, self.column_layout(width), width, is_selected=cursor, names=self._names)
-        return build_strip(((run.text, style(run.tone)) for run in runs), width)
+    def _style_cell(self, cell: SizedCell, row_tone: Tone, *, cursor: bool) -> Sequence[Piece]:
+        """Fit and style a cell. Leading spaces stay separate, because they can join the previous cell."""
+        style = self._styles.selected if cursor else self._styles.__getitem__
+        pieces = [
+            (run.text, style(row_tone if run.tone is Tone.NORMAL else run.tone)) for run in fitted_runs(cell)
+        ]
+        first = next((at for at, (text, _) in enumerate(pieces) if text.strip()), len(pieces))
+        return (*pieces[:first], *merge_pieces(pieces[first:]))
