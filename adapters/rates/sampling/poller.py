@@ -26,7 +26,7 @@ from ktui.adapters.rates.sampling.offsets_channel import OffsetsChannels
 from ktui.adapters.rates.sleep import SleepDetector
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.rates.store import RateStore, Tick
-from ktui.adapters.rates.tracker import TopicRateTracker
+from ktui.adapters.rates.tracker import LeaderPartitions, TopicRateTracker
 from ktui.aliases import method_aliases
 
 TICK_S: Final = 1.0
@@ -82,6 +82,8 @@ class RatesPoller(Poller):
         """The batches for every tick, followed by the batches of each turn. The list is replaced when the hot
         topics change.
         """
+        self._batched: list[dict[TopicRateTracker, tuple[LeaderPartitions, ...]]] = []
+        """The partitions and leaders that the batches were built for."""
         self._resting: frozenset[str] = frozenset()
         """The topics of a small cluster that are sampled only once in `REST_PERIOD_S` ticks."""
         self._resting_batches: list[LeaderBatch] = []
@@ -181,8 +183,12 @@ class RatesPoller(Poller):
         """Build the requests of each turn, and those of the resting topics."""
         tracks = [self.hot.tracks[name] for name in sorted(resting)]
         turns = [[track for track in turn if track.name not in resting] for turn in self.hot.build_schedule()]
+        batched = [{track: track.groups for track in turn} for turn in (*turns, tracks)]
+        if batched == self._batched:
+            return  # Topics of similar rates keep replacing each other on the screen, but all are sampled anyway.
         self.turns = [await run_steps(build_leader_batches(turn)) for turn in turns]
         self._resting, self._resting_batches = resting, await run_steps(build_leader_batches(tracks))
+        self._batched = batched
 
     def _due_batches(self) -> list[LeaderBatch]:
         """Return the batches that the current tick samples."""

@@ -421,3 +421,16 @@ async def test_byte_rates_from_metrics_end_when_their_broker_goes_missing() -> N
         view = await cluster.tick()
         assert view.bytes_per_s(2) is view.bytes_out_per_s(2) is None
         assert view.bytes_out_per_s(1) == pytest.approx(100)
+
+
+async def test_requests_are_rebuilt_for_a_new_leader_but_not_for_other_visible_topics() -> None:
+    async with watched(topic("a", (1,)), topic("b", (2,))) as cluster:
+        await cluster.tick()
+        batches = cluster.rates.turns
+        for name in "aba":
+            cluster.state.watched = frozenset(name)
+            await cluster.tick(a=5, b=5)
+        assert cluster.rates.turns is batches
+        cluster.leaders.topics[1] = topic("b", (3,))
+        await cluster.tick(a=5, b=5)
+        assert cluster.leaders.requests == {1: 5, 2: 4, 3: 1}
