@@ -14,7 +14,7 @@ from array import array
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from math import inf
-from operator import gt
+from operator import gt, itemgetter
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
@@ -112,6 +112,7 @@ def _encode_sample(sample: Sample) -> tuple[int, int, int, int, int]:
 _WIDTH: Final = len(Sample._fields)
 _COMMITTED, _END, _LAG = range(1, _WIDTH - 1)
 """The field indexes within a sample. Subtract `_WIDTH` to address the newest sample."""
+_COLUMNS: Final = itemgetter(*(slice(column, None, _WIDTH) for column in range(_WIDTH)))
 _PROGRESSING: Final = frozenset({LagStatus.OK, LagStatus.WARNING})
 
 
@@ -174,8 +175,7 @@ class LagSeries:
             self._progress.offset = None
         self._track_off_by_one(sample, row[0])
         self._track_progress(sample, row[0] / 1000)
-        last, last_but_one = numbers[-_WIDTH:], numbers[-2 * _WIDTH : -_WIDTH]
-        if row[1:] == last[1:] == last_but_one[1:]:
+        if row[1:] == numbers[1 - _WIDTH :] == numbers[1 - 2 * _WIDTH : -_WIDTH]:
             numbers[-_WIDTH] = row[0]
         else:
             numbers.extend(row)
@@ -201,7 +201,7 @@ class LagSeries:
     def _is_resting_on_last_record(self) -> bool:
         """Return whether exactly one readable record remains and has waited longer than a commit interval."""
         numbers, read = self._numbers, self._read
-        if read is None or not self.committed == read.record.offset == numbers[_END - _WIDTH] - 1:
+        if read is None or not numbers[_END - _WIDTH] - 1 == read.record.offset == self.committed:
             return False
         since = min(self._seen_ms / 1000, inf if read.written_at is None else read.written_at)
         is_old = numbers[-_WIDTH] / 1000 - since >= NORMAL_TIME_LAG_S
@@ -260,10 +260,10 @@ class LagSeries:
             return GroupPartition(
                 *key, end, end, owner, growth, LagStatus.OK, 0, known_start, 0, 0.0, self._throughput()
             )
-        samples = Samples(*(self._numbers[column::_WIDTH] for column in range(_WIDTH)))
-        if lag and not self.has_unread and not self.is_off_by_one:
+        samples, has_unread = Samples._make(_COLUMNS(self._numbers)), self.has_unread
+        if lag and not has_unread and not self.is_off_by_one:
             samples = samples.without_lag()
-        has_unread = self.has_unread and not self._may_be_marker
+        has_unread = has_unread and not (lag == 1 and self._may_be_marker)
         behind_s, is_at_least = self._time_lag(key, ranges) if has_unread else (0.0, False)
         standing = self._progress.stall(behind_s) if committed > end or has_unread else None
         status = evaluate_status(
@@ -274,7 +274,7 @@ class LagSeries:
             return GroupPartition(
                 *key, committed, end, owner, status=status, start=known_start, standing=standing
             )
-        deleted = self._count_lost(samples)
+        deleted = 0 if 0 <= start <= committed else self._count_lost(samples)
         is_doubtful = not reaches_end and committed == end - 1 and (has_unread or bool(deleted))
         return GroupPartition(
             *key, committed, end, owner, trend(samples), status, samples.lags[-1], known_start, deleted,
@@ -343,6 +343,16 @@ class LagSeries:
         if self.first_unread >= self._seen_end:
             self._seen_end, self._seen_ms = self._numbers[_END - _WIDTH], self._numbers[-_WIDTH]
 
+    def _may_need_fetch(self, now: float) -> bool:
+        """Return whether there is an unread record that no recent fetch covers."""
+        read = self._read
+        is_covered = (
+            read is not None
+            and read.from_offset <= self.first_unread
+            and now - read.read_at < REFETCH_INTERVAL_S
+        )
+        return not is_covered and self.has_unread
+
     def next_fetch_offset(self, written: WriteTimeEstimate | None) -> int | None:
         """Choose and remember the offset to fetch for the age of the first unread record, or return None if
         none is needed.
@@ -350,9 +360,7 @@ class LagSeries:
         `written` is the write time estimated from the end offsets.
         """
         now, offset, read = time.monotonic(), self.first_unread, self._read
-        if not self.has_unread:
-            return None
-        if read is not None and read.from_offset <= offset and now - read.read_at < REFETCH_INTERVAL_S:
+        if not self._may_need_fetch(now):
             return None
         is_known = read is not None and read.record.offset == offset and read.written_at is not None
         is_precise = written is not None and written.doubt_s <= max(
@@ -417,7 +425,7 @@ class LagSeries:
         read = self._read
         if read is None or read.record.stable is None or read.record.offset != self.first_unread:
             return False
-        return self.has_unread and read.record.stable <= read.record.offset
+        return read.record.stable <= read.record.offset and self.has_unread
 
     def _time_lag(self, key: TopicPartition, ranges: OffsetRangeCache) -> tuple[float | None, bool]:
         """Return the age of the first unread record, None if unknown, and whether it is only a lower bound."""

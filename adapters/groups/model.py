@@ -287,7 +287,7 @@ def with_totals(parts: Iterable[GroupPartition]) -> Steps[PartitionsWithTotals]:
         if committed := [part for part in chunk if part.committed is not None]:
             totals.append(_aggregate(committed))
         yield
-    result.totals = _aggregate(totals) if totals else LagTotals()
+    result.totals = _aggregate(totals) if len(totals) > 1 else totals[0] if totals else LagTotals()
     return result
 
 
@@ -373,6 +373,7 @@ class GroupDetail:
         return None if lag is None or trend is None or trend >= 0 else lag / -trend
 
 
+_TOTALLED_FIELDS: Final = attrgetter(*LagTotals._fields)
 _STATUS_RANK: Final = {status: number for number, status in enumerate(LagStatus)}
 
 
@@ -393,7 +394,7 @@ def append_lag_sample(past: LagTimeline, now: float, lag: int) -> LagTimeline:
 
 def _aggregate(items: Sequence[GroupPartition] | Sequence[LagTotals]) -> LagTotals:
     """Combine partitions or subtotals into one set of lag totals."""
-    columns = (list(map(attrgetter(name), items)) for name in LagTotals._fields)
+    columns = zip(*map(_TOTALLED_FIELDS, items), strict=True)
     lags, lost, ages, trends, statuses, at_least, off_by_one = columns
     worst = max(set(statuses) - {None}, key=_STATUS_RANK.__getitem__, default=None)
     return LagTotals(

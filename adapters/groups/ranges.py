@@ -92,7 +92,9 @@ class OffsetRangeCache:
             if self.starts.get(key, 0) > end:
                 del self.starts[key]  # The topic was recreated.
             self.ends[key] = end
-            self._times.setdefault(key, EndTimes()).add(end, at)
+            if (times := self._times.get(key)) is None:
+                times = self._times[key] = EndTimes()
+            times.add(end, at)
             if pace.is_over():
                 yield
                 pace.restart()

@@ -293,7 +293,7 @@ class GroupStore:
         for name in names:
             series, unchanged = self._series.get(name, {}), dict(self.offsets_of(name))
             for key, committed in self.offsets_of(name).items():
-                if key in series and series[key].committed != committed.offset:
+                if (known := series.get(key)) is not None and known.committed != committed.offset:
                     del unchanged[key]
                 if pace.is_over():
                     yield
@@ -340,11 +340,11 @@ class GroupStore:
                 yield from keep_only(record.progress, offsets)
             for key in common_partitions(offsets, ends):
                 (end, at), start = ends[key], self._ranges.starts.get(key)
-                lag = offsets[key].lag(end, start or 0)
-                offset = offsets[key]._offset_for_loss(start or 0)
-                if key not in series:
-                    series[key] = LagSeries(record.progress_of(key))
-                series[key].add(Sample(at, offset, end, lag, start))
+                commit = offsets[key]
+                lag, offset = commit.lag(end, start or 0), commit._offset_for_loss(start or 0)
+                if (known := series.get(key)) is None:
+                    known = series[key] = LagSeries(record.progress_of(key))
+                known.add(Sample(at, offset, end, lag, start))
                 if pace.is_over():
                     yield
                     pace.restart()
@@ -361,9 +361,10 @@ class GroupStore:
         pace = StepTimer()
         for name in names:
             for key, series in self._series.get(name, {}).items():
-                offset = series.next_fetch_offset(self._ranges.written(key, series.first_unread))
-                if offset is not None:
-                    positions.add(PartitionOffset(*key, offset))
+                if series._may_need_fetch(time.monotonic()):
+                    offset = series.next_fetch_offset(self._ranges.written(key, series.first_unread))
+                    if offset is not None:
+                        positions.add(PartitionOffset(*key, offset))
                 if pace.is_over():
                     yield
                     pace.restart()

@@ -38,6 +38,9 @@ _LAST_BY_NAME: Final = 9
 _PLAIN: Final = struct.Struct(">iq")
 """A partition's index and offset. From version 5 on, a leader epoch follows."""
 _WITH_EPOCH: Final = struct.Struct(">iqi")
+_USUAL_TAIL: Final = bytes(4)
+"""The rest of a partition's entry if it has empty metadata and no error."""
+_USUAL_FLEXIBLE_TAIL: Final = b"\1\0\0\0"
 _UNKNOWN: Final = -1
 _ABSENT_TOPIC: Final = (
     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -115,14 +118,18 @@ def _read_group(wire: WireReader, version: int, group: str) -> Steps[CommittedOf
     """Decode one group's committed offsets, or its error, from an OffsetFetch response."""
     offsets: CommittedOffsets = {}
     head, pace = _WITH_EPOCH if version >= _FIRST_WITH_EPOCH else _PLAIN, StepTimer()
+    usual_tail = _USUAL_FLEXIBLE_TAIL if wire.is_flexible else _USUAL_TAIL
     for _ in range(wire.array_length(item_bytes=2)):
         topic = wire.string()
         for _ in range(wire.array_length(item_bytes=head.size + 3)):
             index, offset, *_epoch = head.unpack_from(wire.data, wire.position)
             wire.position += head.size
-            wire.nullable_string()
-            code = wire.int16()
-            wire.tags()
+            if wire.data[wire.position : wire.position + len(usual_tail)] == usual_tail:
+                wire.position, code = wire.position + len(usual_tail), 0
+            else:
+                wire.nullable_string()
+                code = wire.int16()
+                wire.tags()
             if not code and offset >= 0:
                 offsets[topic, index] = Committed(offset)
             if pace.is_over():

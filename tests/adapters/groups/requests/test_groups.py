@@ -8,6 +8,7 @@ from kio.index import load_response_schema
 from kio.serial import entity_reader
 from kio.serial.errors import SerialError
 
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
@@ -282,3 +283,24 @@ async def test_share_offset_fetch_returns_an_error_if_the_share_coordinator_is_u
     groups = [{"group_id": "s", "topics": [{"topic_name": "t", "partitions": parts}]}]
     offsets = await fetch_share_offsets(scripted(SHARE_OFFSETS, 0, {"groups": groups}), ["s"])
     assert isinstance(offsets["s"], RequestError) == is_error
+
+
+@pytest.mark.parametrize("version", range(2, 10))
+def test_offsets_are_decoded_with_any_mix_of_metadata_and_errors(version: int) -> None:
+    dice = random.Random(version)
+    codes = dice.choices((0, 0, 3), k=40)
+    rows = [
+        {
+            "partition_index": n,
+            "committed_offset": 7 * n,
+            "metadata": dice.choice(("", None, "\0\0", "x")),
+            "error_code": code,
+        }
+        for n, code in enumerate(codes)
+    ]
+    topics = [{"name": "t", "partitions": rows}]
+    data = response(
+        ApiKey.OFFSET_FETCH, version, {"topics": topics, "groups": [{"group_id": "a", "topics": topics}]}
+    )
+    expected = {("t", n): Committed(7 * n) for n, code in enumerate(codes) if not code}
+    assert run_steps_sync(decode_offsets(data, version, "a")) == {"a": expected}
