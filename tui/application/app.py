@@ -20,6 +20,7 @@ from textual.worker import Worker, WorkerState
 
 from ktui.adapters.cluster.model import is_same_except_quorum
 from ktui.adapters.common._running_work import interrupt_running_work, running_work
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.aliases import method_aliases
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME, COMMANDS
@@ -234,11 +235,21 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         elif not picture.is_same(replace(shown, snapshot=picture.snapshot)):
             if arrived.is_only_later and not self.state.rates.shows_past:
                 self._redraw_schedule.mark_idle()
-            else:
+            elif not self._has_only_hidden_changes(shown, picture):
                 self._redraw_schedule.mark_drawn()
                 self._redraw_live_values()
         elif self.state.player is not None:
             self.show_header()
+
+    def _has_only_hidden_changes(self, before: ClusterState, now: ClusterState) -> bool:
+        """Return whether a state with the same metadata only brings response times that the view does not show.
+
+        Such a state arrives just ahead of each second's rates, so every row would be built twice.
+        """
+        if self.pages.view._SHOWS_PROBES or self.state.player is not None:
+            return False
+        rest = replace(before, snapshot=now.snapshot, latency=now.latency)
+        return now.is_same(rest) and now.latency.is_like(before.latency)
 
     def show_all(self) -> None:
         """Redraw the header and the current view after the cluster state or a display option has changed."""

@@ -89,6 +89,8 @@ class View(Vertical):
     """The maximum number of read failures listed below the content."""
     LISTS_UNSUPPORTED: ClassVar[bool] = False
     """Whether the view names the cluster data that the server does not offer. That never changes, so one view does."""
+    _SHOWS_PROBES: ClassVar[bool] = False
+    """Whether the view shows response times or the quorum's offsets, which change with every poll of the nodes."""
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(classes="view")

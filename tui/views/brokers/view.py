@@ -94,6 +94,7 @@ class BrokersView(DetailedTableView):
     SORTS = brokers.SORTS
     GREATEST_FIRST = brokers.GREATEST_FIRST
     HAS_FILTER = False
+    _SHOWS_PROBES = True
     CAN_MARK = True
     _ROWS = Kind.BROKER
 

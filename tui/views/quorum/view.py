@@ -60,6 +60,7 @@ class QuorumView(TableView):
     KEYS: ClassVar[Mapping[str, str]] = {"history": "history", "refresh": "refresh", "copy": "copy"}
     COLUMNS = quorum.COLUMNS
     HAS_FILTER = False
+    _SHOWS_PROBES = True
     _ROWS = Kind.BROKER
 
     def __init__(self, state: ConsoleState) -> None:
