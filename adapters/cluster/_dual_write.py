@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.cluster.model import REASSIGNMENTS, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import REASSIGNMENTS, VERSIONS, BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.common.errors import FailureKind
 
 MAX_WRITE_AGE_S: Final = 15.0
@@ -16,16 +16,27 @@ MAX_WRITE_AGE_S: Final = 15.0
 
 
 def without_lost_controller(snapshot: ClusterSnapshot, now: float) -> ClusterSnapshot:
-    """Return the snapshot without an active controller, if forwarded requests fail and a second source agrees.
+    """Return the snapshot without an active controller, if forwarded requests fail.
 
-    Either sign alone could be a hung broker, a firewall or a wrong clock.
+    The controller is only unknown, unless a second source agrees and no hung broker explains the failure. That source
+    alone proves nothing: there may be a firewall, a wrong clock, or a controller that writes no no-op records.
     """
     is_unobserved = snapshot.mode is Mode.MIGRATING and snapshot.quorum is None
     if not is_unobserved or snapshot.has_no_controller or not _is_forwarding_failing(snapshot):
         return snapshot
-    if (reason := _confirmation(snapshot, now)) is None:
+    write_age_s = _write_age_s(snapshot, now)
+    if write_age_s is not None and write_age_s <= MAX_WRITE_AGE_S:
         return snapshot
-    return replace(snapshot, controller=None, controller_reason=reason, has_no_controller=True)
+    are_all_silent = {probe.answers for probe in snapshot.controllers} == {False}
+    if (write_age_s is not None or are_all_silent) and not _may_have_hung_broker(snapshot):
+        evidence = "to ktui" if write_age_s is None else "writes to ZooKeeper"
+        reason = f"no KRaft controller responds to brokers or {evidence}"
+        return replace(snapshot, controller=None, controller_reason=reason, has_no_controller=True)
+    if snapshot.controller is None:
+        return snapshot
+    options = "--bootstrap-controller" if snapshot.migration else "-z or --bootstrap-controller"
+    reason = f"no response from {snapshot.controller.id} through the brokers; pass {options}"
+    return replace(snapshot, controller=None, controller_reason=reason)
 
 
 def _is_forwarding_failing(snapshot: ClusterSnapshot) -> bool:
@@ -34,11 +45,19 @@ def _is_forwarding_failing(snapshot: ClusterSnapshot) -> bool:
     return not snapshot.is_unanswered and FailureKind.OTHER in kinds
 
 
-def _confirmation(snapshot: ClusterSnapshot, now: float) -> str | None:
-    """Return what else shows that the controllers are lost. An active one writes to ZooKeeper twice per second."""
+def _may_have_hung_broker(snapshot: ClusterSnapshot) -> bool:
+    """Return whether an active broker is silent. One that refuses connections holds up no request."""
+    kinds = {fault.broker: fault.kind for fault in snapshot.faults if fault.what == VERSIONS}
+    return any(
+        broker.silent_since is not None or broker.id in kinds
+        for broker in snapshot.brokers
+        if broker.state is BrokerState.UP and kinds.get(broker.id) is not FailureKind.REFUSED
+    )
+
+
+def _write_age_s(snapshot: ClusterSnapshot, now: float) -> float | None:
+    """Return the time since the controller last wrote to ZooKeeper, or None if that is unknown."""
     written_at = None if snapshot.migration is None else snapshot.migration.copied_at
-    if written_at is not None and snapshot._zookeeper_fault is None:
-        is_stalled = now - written_at > MAX_WRITE_AGE_S
-        return "no KRaft controller responds to brokers or writes to ZooKeeper" if is_stalled else None
-    are_all_silent = {probe.answers for probe in snapshot.controllers} == {False}
-    return "no KRaft controller responds to brokers or to ktui" if are_all_silent else None
+    if written_at is None or snapshot._zookeeper_fault is not None or written_at > now + MAX_WRITE_AGE_S:
+        return None
+    return now - written_at

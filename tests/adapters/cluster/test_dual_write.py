@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 import pytest
 
+from ktui.adapters.cluster._dual_write import without_lost_controller
 from ktui.adapters.cluster.events import (
     ClusterIdentified,
     ControllerChanged,
@@ -12,10 +15,20 @@ from ktui.adapters.cluster.events import (
     SourceState,
     Stamp,
 )
-from ktui.adapters.cluster.model import REASSIGNMENTS, Controller, ControllerProbe, Migration, Mode
+from ktui.adapters.cluster.model import (
+    REASSIGNMENTS,
+    VERSIONS,
+    ClusterSnapshot,
+    Controller,
+    ControllerProbe,
+    Migration,
+    Mode,
+    ReadFailure,
+)
 from ktui.adapters.common.errors import FailureKind, NoResponseError
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
-from tests.tui.builders import NOW
+from tests.support.broker_faults import cluster
+from tests.tui.builders import NOW, broker
 
 SILENCE = NoResponseError("no response").kind
 
@@ -25,7 +38,6 @@ SILENCE = NoResponseError("no response").kind
     [
         pytest.param(SILENCE, 30, (), True, id="writes-stopped"),
         pytest.param(SILENCE, None, (False,), True, id="named-controller-dead"),
-        pytest.param(SILENCE, None, (), False, id="hung-broker"),
         pytest.param(SILENCE, 2, (False,), False, id="hung-broker-and-firewall"),
         pytest.param(None, 30, (False,), False, id="wrong-clock-and-firewall"),
         pytest.param(FailureKind.DENIED, 30, (False,), False, id="denied"),
@@ -49,3 +61,32 @@ def test_controller_is_lost_only_while_two_sources_agree(forwarding, write_age_s
 
     assert (during.has_no_controller, during.controller is None) == (is_lost, is_lost)
     assert (after.has_no_controller, after.controller.id) == (False, 101)
+
+
+def failing_to_forward(write_age_s: float | None, *faults: ReadFailure, **fields: object) -> ClusterSnapshot:
+    snapshot = cluster(
+        mode=Mode.MIGRATING,
+        quorum=None,
+        migration=write_age_s and Migration(101, 1, 78, NOW - write_age_s, (1, 2)),
+        faults=(ReadFailure(REASSIGNMENTS, "cluster", "failed", NOW, kind=SILENCE), *faults),
+        **fields,
+    )
+    return without_lost_controller(snapshot, NOW)
+
+
+@pytest.mark.parametrize(("write_age_s", "option"), [(None, "-z"), (-600, "--bootstrap-controller")])
+def test_unconfirmed_controller_is_unknown_with_the_option_that_reveals_it(write_age_s, option) -> None:
+    snapshot = failing_to_forward(write_age_s)
+
+    assert (snapshot.controller, snapshot.has_no_controller) == (None, False)
+    assert f"pass {option}" in snapshot.controller_reason
+
+
+@pytest.mark.parametrize("write_age_s", [None, 600], ids=["firewall", "wrong-clock-or-no-no-op-records"])
+def test_hung_broker_explains_a_failed_request_but_a_stopped_one_does_not(write_age_s) -> None:
+    check = partial(failing_to_forward, write_age_s, controllers=(ControllerProbe(101, "c:1", False),))
+    fault = partial(ReadFailure, VERSIONS, "broker 2", "failed", NOW)
+
+    assert not check(brokers=(broker(1), broker(2, silent_since=NOW))).has_no_controller
+    assert not check(fault(kind=SILENCE)).has_no_controller
+    assert check(fault(kind=FailureKind.REFUSED)).has_no_controller
