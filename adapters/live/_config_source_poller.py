@@ -11,7 +11,13 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.connections.blocking._policy import OVERRIDE, Reach, Role
 from ktui.adapters.cluster.events import SourceState
-from ktui.adapters.cluster.model import DISCOVERED_ZOOKEEPER, TOPIC_CONFIGS, Mode
+from ktui.adapters.cluster.model import (
+    DISCOVERED_ZOOKEEPER,
+    TOPIC_CONFIGS,
+    ClusterSnapshot,
+    Mode,
+    ReadFailure,
+)
 from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.live._config_readers import ConfigReaders
 from ktui.adapters.polling.poller import Poller, PollState
@@ -88,6 +94,16 @@ class ConfigSourcePoller(Poller):
                 return True
         return False if reader.suspects_outage and not self._policy.allows() else None
 
+    def with_outage(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+        """Add a fault if a command could not read a migrating cluster's discovered ensemble. This sends nothing."""
+        reader = self._readers.current
+        relies_on_discovery = snapshot.mode is Mode.MIGRATING and self.state.target.zookeeper is None
+        if not relies_on_discovery or reader is None or not reader.suspects_outage:
+            return snapshot
+        reason, kind = _outage_reason(reader), FailureKind.ZOOKEEPER_SUSPECTED
+        fault = ReadFailure(DISCOVERED_ZOOKEEPER, self.where, reason, time.time(), kind=kind)
+        return replace(snapshot, faults=(*snapshot.faults, fault))
+
     async def poll(self) -> None:
         # Even without topics, a console's first pass must begin and end at its start.
         is_starting = self._policy.role is Role.CONSOLE and self.state.mode is Mode.ZOOKEEPER
@@ -136,11 +152,8 @@ class ConfigSourcePoller(Poller):
             self._working_at = now
             self.state.clear_fault(DISCOVERED_ZOOKEEPER, self.where)
         elif now - self._working_at >= _ELECTION_S:
-            reason = "down or unreachable" + (
-                f" at {reader.discovered.ensemble}" if reader.discovered else ""
-            )
             self.state.set_fault(
-                DISCOVERED_ZOOKEEPER, self.where, reason, kind=FailureKind.ZOOKEEPER_SUSPECTED
+                DISCOVERED_ZOOKEEPER, self.where, _outage_reason(reader), kind=FailureKind.ZOOKEEPER_SUSPECTED
             )
 
     async def _maintain(self, values: LastValues, reach: Reach) -> None:
@@ -165,3 +178,7 @@ class ConfigSourcePoller(Poller):
             self.state.sink(
                 [SourceState(stamp, TOPIC_CONFIGS, self.where, reason, kind=FailureKind.NOT_REFRESHED)]
             )
+
+
+def _outage_reason(reader: TopicConfigReader) -> str:
+    return "down or unreachable" + (f" at {reader.discovered.ensemble}" if reader.discovered else "")

@@ -275,6 +275,11 @@ class OpenCluster:
             is_working = await poll._zookeeper_witness.is_zookeeper_working()
         return is_working is False
 
+    def _with_zookeeper_outage(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+        """Add a fault if the reads so far suggest that a migrating cluster has lost ZooKeeper."""
+        source = self._cluster.poll._config_source
+        return snapshot if source is None else source.with_outage(snapshot)
+
     async def _reads_configs_safely(self) -> bool:
         """Return whether a read of topic configs cannot block a broker, or the user has accepted that risk."""
         if self.poll_state.mode is Mode.KRAFT or self.target.configs_from_brokers:

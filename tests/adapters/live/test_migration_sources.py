@@ -10,11 +10,14 @@ import pytest
 
 from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified, ControllerChanged, SourceState
 from ktui.adapters.cluster.model import LEFT_ZOOKEEPER, NO_ZOOKEEPER, Controller, Mode
+from ktui.adapters.live._config_source_poller import ConfigSourcePoller
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from ktui.adapters.polling import controller
 from ktui.adapters.zookeeper.decode import ControllerNode
 from ktui.adapters.zookeeper.reporter import zookeeper_stamp
 from tests.adapters.polling.poll_states import state
+from tests.support.broker_faults import cluster
 
 
 async def test_broker_named_in_metadata_is_the_controller_only_if_kraft_has_not_taken_over(
@@ -81,3 +84,17 @@ async def test_lost_zookeeper_hides_the_controller_without_advice_to_pass_it_aga
 
     assert reducer.snapshot.controller is None
     assert "pass --bootstrap-controller" in reducer.snapshot.controller_reason
+
+
+@pytest.mark.parametrize(
+    ("mode", "suspects_outage", "is_unknown"),
+    [(Mode.MIGRATING, True, True), (Mode.MIGRATING, False, False), (Mode.KRAFT, True, False)],
+)
+def test_command_reports_a_lost_discovered_ensemble_as_unknown(mode, suspects_outage, is_unknown) -> None:
+    readers = Mock(current=SimpleNamespace(suspects_outage=suspects_outage, discovered=None))
+    source = ConfigSourcePoller(state(Mode.ZOOKEEPER)[0], readers, Mock(), Mock())
+
+    problems = ProblemDetector().check(source.with_outage(cluster(mode=mode)), now=0)
+
+    assert ("ZooKeeper" in problems.not_known) is is_unknown
+    assert not problems.counted_problems
