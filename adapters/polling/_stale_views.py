@@ -152,4 +152,10 @@ class StaleViewPoller(Poller):
 
 
 def _is_behind(view: BrokerView, current: BrokerView) -> bool:
-    return view in Comparison([current, view]).behind
+    return not _are_from_different_listeners(view, current) and view in Comparison([current, view]).behind
+
+
+def _are_from_different_listeners(view: BrokerView, other: BrokerView) -> bool:
+    """Return whether every broker in both views has two addresses. Each listener has its own list of brokers."""
+    shared = view.brokers.keys() & other.brokers.keys()
+    return bool(shared) and all(view.brokers[broker] != other.brokers[broker] for broker in shared)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from itertools import chain
+from typing import Final
 
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
@@ -19,8 +20,17 @@ from ktui.adapters.restarts.model import (
     StopVerdict,
     UnsafeReason,
 )
-from ktui.adapters.restarts.preconditions import VERIFIED, Blocks, ProbeResults, check_broker, check_cluster
+from ktui.adapters.restarts.preconditions import (
+    VERIFIED,
+    Blocks,
+    ProbeResults,
+    check_broker,
+    check_cluster,
+    unverified_blocks,
+)
 from ktui.adapters.restarts.survey import StopSurvey, merge_reasons, sort_by_severity
+
+_NO_LISTENER: Final = "the broker is running, but lacks ktui's listener; connect through another one"
 
 
 def assess_stop(
@@ -73,14 +83,18 @@ def _assess_running_nodes(
     survey.scan(snapshot.topics)
     harms, has_lists = survey.reasons(), survey.has_replica_lists
     cluster_checks = check_cluster(snapshot, controllers, responding, evidence)
+    unlisted = brokers_in(snapshot, NodeCondition.NO_LISTENER)
+    silent = (up - responding) | unlisted
     for node, stop in stop_of.items():
-        checks, node_harms = dict(cluster_checks), _with_silent(harms.get(node, ()), up - responding)
+        checks, node_harms = dict(cluster_checks), _with_silent(harms.get(node, ()), silent)
         checked: set[Precondition] = set()
         if snapshot.broker(node) is not None:
             checks |= check_broker(
                 snapshot, node, up - responding - stop, evidence, has_replica_lists=has_lists
             )
             checks[Precondition.METADATA] += _stale_broker_blocks(snapshot, stop)
+            if node in unlisted:
+                checks[Precondition.METADATA] += unverified_blocks(MissingEvidence.METADATA, _NO_LISTENER)
             checked.add(Precondition.PARTITIONS)
         is_voter = node in controllers.voters and controllers.leader is not None
         if is_voter:
@@ -155,7 +169,7 @@ def _stopped_nodes(snapshot: ClusterSnapshot, controllers: ControllerQuorum) -> 
         # ktui may be on the minority side of a partition, and the silent nodes may be serving.
         return frozenset()
     dedicated = (controllers.silent & controllers.voters) - {broker.id for broker in snapshot.brokers}
-    missing = (broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING)
+    missing = brokers_in(snapshot, NodeCondition.MISSING)
     return dedicated.union(filter(controllers.is_down, missing))
 
 

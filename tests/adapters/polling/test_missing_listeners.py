@@ -12,18 +12,20 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster._misreported_brokers import count_possible_brokers
 from ktui.adapters.cluster._partition_states import described_partitions
 from ktui.adapters.cluster.events import BrokersChanged, QuorumObserved, TopicsReplaced, TopicState
-from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
 from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from ktui.adapters.polling import _missing_listeners as module
+from ktui.adapters.restarts.judge import assess_stop
+from ktui.tui.cli.cluster import status_text
 from ktui.tui.cli.cluster.status_json import status_document
 from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.views.problems.details import offers_unclean_election
 from tests.adapters.polling.poll_states import UnconnectedLink, state
-from tests.support.broker_faults import cluster, replica
+from tests.support.broker_faults import cluster, replica, with_isr
 from tests.tui.builders import NOW, broker, partition, topic
 
 
@@ -137,3 +139,21 @@ async def test_json_health_of_an_unlisted_broker_is_still_its_state(monkeypatch)
     found = status_document(snapshot, limit=0)["brokers"][2]
 
     assert (found["health"], found.get("displayed_state")) == ("missing", "no-listener")
+
+
+async def test_broker_without_the_listener_is_neither_stopped_nor_out_of_sync_for_may_stop(monkeypatch):
+    faults = (await checked(monkeypatch, Mode.KRAFT, (3, 1), (3,))).faults
+    snapshot = cluster(with_isr("orders"), states={3: BrokerState.MISSING}, faults=faults)
+
+    peer, _, own, *_ = assess_stop(snapshot).verdicts
+
+    assert (own.is_away, own.may_stop) == (False, False)
+    assert (peer.blocks[0].waits_for, peer.blocks[0].awaits_response) == ((3,), True)
+
+
+@pytest.mark.parametrize(("width", "label"), [(120, "no listener"), (None, "no-listener")])
+async def test_status_uses_the_consoles_label_except_in_a_pipe(monkeypatch, width, label):
+    snapshot = await checked(monkeypatch, Mode.KRAFT, (3, 1), (3,))
+    monkeypatch.setattr(status_text, "output_width", lambda: width)
+
+    assert label in " ".join(status_text.status_lines(snapshot, limit=0))

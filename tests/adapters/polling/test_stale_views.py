@@ -240,3 +240,16 @@ async def test_single_check_compares_a_suspect_with_a_later_reference(
     )
 
     assert bool(polled.fault_locations(_CUT_OFF)) is is_stale
+
+
+@pytest.mark.parametrize(
+    ("moved", "is_stale"), [((2, 3), False), ((3,), True)], ids=["listener", "new-address"]
+)
+async def test_broker_is_not_stale_because_another_listener_omits_it(
+    moved: Sequence[int], is_stale: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    snapshot, own = cluster(orders((2, 3)), states={1: BrokerState.MISSING}), view(1)
+    for each in own.metadata.header.brokers:
+        each.host = "internal" if each.id in moved else each.host
+
+    assert any(await stale_after_each_check(monkeypatch, snapshot, view(2, (2, 3)), [own])) is is_stale

@@ -152,7 +152,7 @@ def _broker_table(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Ite
         (
             str(broker.id),
             _format_address(broker),
-            _broker_state_text(broker, snapshot, problems),
+            _broker_state_text(broker, snapshot, problems).replace("-", " "),
             *_broker_counts(broker, snapshot),
             safe(broker.rack or ""),
             str(broker.release or ""),
@@ -195,7 +195,7 @@ def _broker_state_text(broker: Broker, snapshot: ClusterSnapshot, problems: Sequ
     condition = broker_health(snapshot, broker, problems).condition
     if condition is NodeCondition.UP and is_broker_cordoned(snapshot, broker.id):
         return CORDONED_LABEL
-    # Scripts split these lines into fields, so the other states keep their hyphens.
+    # Scripts split piped lines into fields, so the other states keep their hyphens.
     return "not responding" if condition is NodeCondition.NOT_RESPONDING else str(condition)
 
 
