@@ -170,6 +170,7 @@ class PollSource:
             self.brokers._next_header = self.topics._next_header
             self.moving._is_resting = lambda: self.topics._is_resting
         self._pollers += [DefaultsPoller(self.state)] if self.state.target.live_log else []
+        self.kind._snapshot = self._snapshot
         self._cross_checks: list[Poller] = []
         self._zookeeper_witness = ZooKeeperWitnessPoller(self.state, self._snapshot)
         self._add_cross_check(SharedAddressPoller(self.state))

@@ -196,6 +196,7 @@ class ModePoller(EachBrokerPoller):
         self._is_migrating: dict[int, bool] = {}
         self._refusing: set[int] = set()
         self._first_versions: ApiVersions | None = None
+        self._snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot
 
     def full_period_s(self) -> float:
         """Return the interval between polls of all brokers, which is short while the mode is still being detected."""
@@ -214,6 +215,7 @@ class ModePoller(EachBrokerPoller):
             await self.state.is_oriented.wait()
         brokers = self.state.up
         self._modes = {broker: mode for broker, mode in self._modes.items() if broker in brokers}
+        self.state._unmigrated_brokers.intersection_update(self._snapshot().shares)
         await self.poll_due_brokers()
         self._on_releases(self._releases.values())
         # This includes brokers that did not respond, so it does not count as hearing from the cluster.
@@ -302,6 +304,8 @@ class ModePoller(EachBrokerPoller):
         if broker is not None:
             self._modes[broker], self._is_migrating[broker] = mode, versions.is_migrating
         self.state._zookeeper_brokers = {each for each, own in self._modes.items() if own is Mode.ZOOKEEPER}
+        self.state._unmigrated_brokers.difference_update(self._modes)
+        self.state._unmigrated_brokers.update(self.state._zookeeper_brokers)
         self.state._is_migration_enabled = versions.is_migrating and all(
             map(self._is_migrating.get, self._modes)
         )

@@ -103,6 +103,8 @@ class PollState:
     """Whether ktui's own failure to reach ZooKeeper is no evidence: a broker reaches it, or is yet to be asked."""
     _zookeeper_brokers: Collection[int] = ()
     """The brokers that are known to run in ZooKeeper mode."""
+    _unmigrated_brokers: set[int] = field(default_factory=set)
+    """The brokers that were last seen in ZooKeeper mode, including those that are down but still have replicas."""
     _is_migration_enabled: bool = False
     """Whether all brokers would let a KRaft controller take over. They do not report whether one has."""
     _is_claimed_by_kraft: bool | None = None
@@ -119,6 +121,8 @@ class PollState:
     @property
     def _cluster_mode(self) -> Mode:
         """Return the mode of the cluster. `mode` is that of its brokers, which decides the requests they accept."""
+        if self.mode is Mode.KRAFT and self._unmigrated_brokers:
+            return Mode.MIGRATING
         may_be_claimed = self._is_migration_enabled and self._is_claimed_by_kraft is not False
         return Mode.MIGRATING if self.mode is Mode.ZOOKEEPER and may_be_claimed else self.mode
 

@@ -1,15 +1,18 @@
 from __future__ import annotations
 
 import asyncio
+from unittest.mock import Mock
 
 import pytest
 
 from ktui.adapters.client.requests.api_versions import ApiVersions
+from ktui.adapters.cluster.events import ClusterIdentified
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.polling import mode_and_log_dirs
 from ktui.adapters.polling.mode_and_log_dirs import ModePoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
+from tests.tui.builders import broker, kraft, partition, topic
 
 
 async def test_using_cached_api_versions_does_not_count_as_a_broker_response(
@@ -83,3 +86,28 @@ async def test_api_versions_poll_reports_no_response_yet_until_a_slow_broker_res
     may_respond.set()
     await task
     assert events.reasons("broker versions") == ["no response yet", None]
+
+
+@pytest.mark.parametrize("is_retired", [False, True], ids=["returns-in-kraft-mode", "retired"])
+async def test_migration_does_not_end_because_the_last_zookeeper_mode_broker_is_down(
+    is_retired: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    modes = {1: Mode.KRAFT, 2: Mode.ZOOKEEPER}
+    shared, events = state(Mode.MIGRATING)
+    poller = ModePoller(shared)
+
+    async def respond(link: UnconnectedLink) -> Mock:
+        return Mock(mode=modes[link.node], ranges={}, finalized_features={}, is_migrating=False)
+
+    async def mode_with(up: tuple[int, ...], replicas: tuple[int, ...] = (1, 2)) -> Mode:
+        shared.brokers = {each: broker(each) for each in up}
+        poller._snapshot = lambda: kraft([topic("orders", [partition(0, replicas, up)])])
+        await poller.poll()
+        return events.last(ClusterIdentified).mode
+
+    monkeypatch.setattr(mode_and_log_dirs, "api_versions", respond)
+    monkeypatch.setattr(mode_and_log_dirs, "detect_mode", lambda versions: versions.mode)
+
+    assert [await mode_with(up) for up in ((1, 2), (1,), (1,))] == [Mode.MIGRATING] * 3
+    modes[2] = Mode.KRAFT
+    assert await (mode_with((1,), replicas=(1,)) if is_retired else mode_with((1, 2))) is Mode.KRAFT
