@@ -468,6 +468,7 @@ class Sandbox:
                     data_dir=self._data_dir,
                     progress=self._progress,
                     start_again=lambda server: start(server.node),
+                    _lacks_quorum=_lacks_quorum(self._require_state(), nodes),
                 )
         except BaseException:
             self._roll_back_start(started)
@@ -538,6 +539,13 @@ def _startup_stages(nodes: Sequence[Node]) -> list[list[Node]]:
     between = tuple(role for role in Role if role not in (*first, *last))
     stages = ([node for node in nodes if node.role in roles] for roles in (first, between, last))
     return [stage for stage in stages if stage]
+
+
+def _lacks_quorum(state: SandboxState, starting: Sequence[Node]) -> bool:
+    """Return whether the KRaft controllers have no majority, even with the nodes that are starting."""
+    names, working = {node.name for node in starting}, (NodeState.RUNNING, NodeState.SLOW)
+    votes = sum(node.name in names or _inspect_node(node).state in working for node in state.voters)
+    return 2 * votes <= len(state.voters)
 
 
 def _can_migrate(state: SandboxState) -> bool:

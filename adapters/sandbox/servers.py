@@ -82,9 +82,11 @@ def wait_until_serving(
     data_dir: Path,
     progress: Progress,
     start_again: Callable[[StartedServer], StartedServer],
+    _lacks_quorum: bool = False,
 ) -> None:
     """Wait until every server is ready, and every broker among them knows all of `brokers`.
 
+    With `_lacks_quorum`, no broker can get ready, so only the controller of a combined node is awaited.
     Raises `NodeFailedError` if a server exits or is not ready in time.
     """
     deadline = time.monotonic() + START_TIMEOUT_S
@@ -94,6 +96,9 @@ def wait_until_serving(
             if _is_ready(server.node, brokers):
                 waiting.remove(server)
                 progress(f"{server.node.name} is listening on {HOST}:{server.node.port}")
+            elif _lacks_quorum and (port := server.node.controller_port) and is_listening(port):
+                waiting.remove(server)
+                progress(f"{server.node.name} is waiting for a quorum; restart the other nodes too")
             elif processes.process_state(server.node.process) is ProcessState.GONE:
                 waiting[waiting.index(server)] = _restart_or_raise(server, data_dir, start_again)
         if waiting and time.monotonic() > deadline:

@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import json
+import os
+from dataclasses import replace
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from click.testing import CliRunner
 
-from ktui.adapters.sandbox.cluster import inspect_sandbox
+from ktui.adapters.sandbox import servers
+from ktui.adapters.sandbox.cluster import Sandbox, inspect_sandbox
 from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.nodes import processes
 from ktui.adapters.sandbox.properties import server_properties
-from ktui.adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from ktui.adapters.sandbox.state import STATE_FILE, load_state, save_state
 from ktui.tui.cli.sandboxes.choice import SandboxOptions, build_sandbox_spec
 from ktui.tui.cli.sandboxes.commands import sandbox
@@ -75,3 +80,24 @@ def test_combined_option_is_refused_for_an_existing_sandbox_with_dedicated_contr
     save_state(tmp_path, state_of(SandboxMode.KRAFT))
     ran = CliRunner().invoke(sandbox, ["up", "--combined", "--data-dir", str(tmp_path)])
     assert ", 3 brokers, 3 controllers, " in str(ran.exception)
+
+
+def test_restart_waits_for_a_combined_nodes_broker_only_once_there_is_a_quorum(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    save_state(tmp_path, state_of(SandboxMode.KRAFT, brokers=3, is_combined=True))
+    identity = processes.identify(os.getpid())
+    monkeypatch.setattr(Sandbox, "_prepare_runtime", Mock())
+    monkeypatch.setattr(processes, "kill", Mock())
+    monkeypatch.setattr(processes, "send_signal", Mock())
+    monkeypatch.setattr(
+        servers, "start", lambda _, __, node: servers.StartedServer(replace(node, process=identity), 0)
+    )
+    monkeypatch.setattr(servers, "is_listening", lambda _: True)
+    monkeypatch.setattr(servers, "brokers_known_to", lambda _: frozenset())
+    monkeypatch.setattr(servers, "START_TIMEOUT_S", 0)
+    box = Sandbox.at(tmp_path)
+
+    assert box.inject_fault(FaultAction.RESTART, "broker-1").nodes[0].state == "running"
+    with pytest.raises(SandboxError, match="not ready"):
+        box.inject_fault(FaultAction.RESTART, "broker-2")
