@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from ktui.adapters.cluster.model import (
+    HUNG,
     MISSING_LISTENER,
     Broker,
     BrokerState,
@@ -17,6 +18,11 @@ from ktui.adapters.cluster.model import (
 def brokers_without_listener(faults: Iterable[ReadFailure]) -> set[int | None]:
     """Return the brokers that are proven to be active, but to lack the listener that ktui uses."""
     return {fault.broker for fault in faults if fault.what == MISSING_LISTENER and fault.is_urgent}
+
+
+def hung_brokers(faults: Iterable[ReadFailure]) -> dict[int | None, str]:
+    """Return the brokers that accept connections but do not respond, each with the evidence."""
+    return {fault.broker: fault.reason for fault in faults if fault.what == HUNG}
 
 
 def absent_brokers(brokers: Iterable[Broker], faults: Iterable[ReadFailure]) -> frozenset[int]:

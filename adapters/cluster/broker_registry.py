@@ -29,7 +29,9 @@ def _merge_polled_broker(broker: Broker, polled: Broker | None) -> Broker:
     is_fenced = broker.state is BrokerState.FENCED
     if polled is None:
         return replace(broker, state=BrokerState.MISSING) if is_fenced else broker
-    is_unresponsive = is_fenced and polled.state is BrokerState.MISSING
+    # The log reports the fencing of a hung broker before the next poll does.
+    is_silent = polled.state is BrokerState.UP and polled.silent_since is not None
+    is_unresponsive = is_fenced and (is_silent or polled.state is BrokerState.MISSING)
     state = BrokerState.MISSING if is_unresponsive else broker.state
     if polled.host is None:
         return replace(broker, state=state)

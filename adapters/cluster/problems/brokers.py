@@ -7,14 +7,13 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.cluster._misreported_brokers import brokers_without_listener, may_lead_unseen
+from ktui.adapters.cluster._misreported_brokers import brokers_without_listener, hung_brokers, may_lead_unseen
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import (
     _SHARED_ADDRESS,
     CLUSTER_MISMATCH,
-    HUNG,
     MISSING_LISTENER,
     NO_BROKER,
     VERSIONS,
@@ -283,8 +282,7 @@ def _sign_of_life(snapshot: ClusterSnapshot, broker: Broker) -> str | None:
     """Return the reason if ktui's own connections show that a missing broker is running, or else None."""
     if _cut_off_since(snapshot, broker.id) is not None:
         return _advice_for_stale(snapshot, broker)[1]
-    hung = (fault for fault in snapshot.faults if fault.what == HUNG and fault.broker == broker.id)
-    return next((fault.reason for fault in hung), None)
+    return hung_brokers(snapshot.faults).get(broker.id)
 
 
 def _check_cut_off_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:

@@ -7,11 +7,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.cluster._misreported_brokers import hung_brokers
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import (
     _ZOOKEEPER_ROUTE,
     _ZOOKEEPER_SERVER,
-    HUNG,
     ZOOKEEPER_NOT_RESPONDING,
     BrokerState,
     ClusterSnapshot,
@@ -170,7 +170,7 @@ def _has_elected_leader(probes: Sequence[ControllerProbe]) -> bool:
 
 def _may_be_hung(snapshot: ClusterSnapshot, probe: ControllerProbe) -> bool:
     """Return whether the controller or the broker of its combined node is hung, or that broker is still active."""
-    if probe._is_hung or any(fault.what == HUNG and fault.broker == probe.id for fault in snapshot.faults):
+    if probe._is_hung or probe.id in hung_brokers(snapshot.faults):
         return True
     broker = None if probe.id is None else snapshot.broker(probe.id)
     return broker is not None and broker.state is BrokerState.UP

@@ -150,7 +150,8 @@ def _heading_runs(broker: Broker, state: ConsoleState) -> Iterator[TextRun]:
     if health.condition is NodeCondition.NO_LISTENER:
         yield TextRun(" lacks ktui's listener", symbol.tone)
     elif broker.state is not BrokerState.UP:
-        yield TextRun(f" {describe_broker_outage(broker, state.times, state.now())}", symbol.tone)
+        outage = describe_broker_outage(broker, state.times, state.now(), _faults=state.snapshot.faults)
+        yield TextRun(f" {outage}", symbol.tone)
     elif not health.is_up:
         yield TextRun(f" {node_label(health, state.now()).text}", symbol.tone)
     elif broker.registered_at is not None:

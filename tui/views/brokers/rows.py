@@ -8,9 +8,16 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
-from ktui.adapters.cluster._misreported_brokers import may_lead_unseen
+from ktui.adapters.cluster._misreported_brokers import hung_brokers, may_lead_unseen
 from ktui.adapters.cluster.broker_shares import BrokerShare
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage, broker_location
+from ktui.adapters.cluster.model import (
+    Broker,
+    BrokerState,
+    ClusterSnapshot,
+    LogDirUsage,
+    ReadFailure,
+    broker_location,
+)
 from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     NodeHealth,
@@ -277,9 +284,13 @@ def _state_cell(health: NodeHealth, now: float, *, is_cordoned: bool | None = No
     return node_label(health, None if health.condition is NodeCondition.NOT_RESPONDING else now)
 
 
-def describe_broker_outage(broker: Broker, times: TimeFormatter, now: float) -> str:
+def describe_broker_outage(
+    broker: Broker, times: TimeFormatter, now: float, *, _faults: Sequence[ReadFailure] = ()
+) -> str:
     """Describe a broker that is not up, such as `left at 18:39:44` or `has been fenced since 18:39:44`."""
     is_missing = broker.state is BrokerState.MISSING
+    if is_missing and broker.id in hung_brokers(_faults):
+        return "is missing, may be hung"
     verb = "left" if is_missing else f"has been {BROKER_STATE_LABELS[broker.state]}"
     if broker.since is None:
         return f"is {BROKER_STATE_LABELS[broker.state]}"

@@ -119,7 +119,8 @@ def _panel_title(facts: OverviewFacts, worst: Problem, broker: Broker | None, wi
         return fit_problem_title(worst, width - _TITLE_MARGIN)
     if broker is None:
         return headline(worst, facts.times, facts.now, width - _TITLE_MARGIN)
-    return f"Broker {broker.id} {describe_broker_outage(broker, facts.times, facts.now)}"
+    outage = describe_broker_outage(broker, facts.times, facts.now, _faults=facts.snapshot.faults)
+    return f"Broker {broker.id} {outage}"
 
 
 def _duration_note(facts: OverviewFacts, worst: Problem) -> Line:

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.broker_registry import BrokerRegistry
+from ktui.adapters.cluster.broker_registry import BrokerRegistry, merge_polled_brokers
 from ktui.adapters.cluster.model import (
     _CUT_OFF,
     HUNG,
@@ -220,3 +220,10 @@ def test_controller_that_only_lacks_the_listener_stays_the_controller() -> None:
 
     assert without_down_controller(missing).controller is None
     assert without_down_controller(running).controller.id == 3
+
+
+@pytest.mark.parametrize(("silent_since", "state"), [(NOW, "missing"), (None, "fenced")])
+def test_silent_broker_is_missing_as_soon_as_the_log_fences_it(silent_since, state) -> None:
+    (merged,) = merge_polled_brokers([broker(3, BrokerState.FENCED)], [broker(3, silent_since=silent_since)])
+
+    assert merged.state == state

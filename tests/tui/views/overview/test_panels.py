@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 from textual.geometry import Region, Size
 
-from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, DiskSizes, ReadFailure
+from ktui.adapters.cluster.model import HUNG, NO_BROKER, BrokerState, ClusterSnapshot, DiskSizes, ReadFailure
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS
 from ktui.adapters.live.problem_detector import ProblemDetector
@@ -573,3 +573,8 @@ def test_event_panel_does_not_report_a_trickle_as_having_become_active() -> None
     )
     shown = lines(event_panel(facts(small(), rates=changed), 70, 6))
     assert {line.split()[1] for line in shown} == {"orders", "payments"}
+
+
+def test_health_panel_does_not_say_that_a_hung_broker_left() -> None:
+    snapshot = replace(without_broker_2(small()), faults=(ReadFailure(HUNG, "broker 2", "silent", 0),))
+    assert "missing, may be hung" in plain(health_panel(facts(snapshot), 76).title)
