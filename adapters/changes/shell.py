@@ -49,9 +49,8 @@ def format_rollback_command(file: Path, target: ConnectionConfig, options: tuple
 
     It omits `--execute`, so that the plan can be reviewed first.
     """
-    return format_ktui_command(
-        ("partition", "reassign", *options, "--reassignment-json-file", str(file)), target
-    )
+    words = ("partition", "reassign", *options, "--reassignment-json-file", str(file))
+    return format_ktui_command(words, target)
 
 
 def with_connection_args(advice: str, target: ConnectionConfig) -> str:
@@ -85,6 +84,8 @@ def _connection_args(target: ConnectionConfig) -> list[str]:
         args += ["--bootstrap-server", ",".join(str(address) for address in target.bootstrap_servers)]
     elif target.zookeeper:
         args += ["--zookeeper", target.zookeeper]
+    elif target.bootstrap_controllers:
+        args += ["--bootstrap-controller", ",".join(map(str, target.bootstrap_controllers))]
     if target.command_config:
         args += ["--command-config", target.command_config]
     return args

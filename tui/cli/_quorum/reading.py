@@ -12,6 +12,7 @@ from ktui.adapters.cluster.problems.controllers import check_controllers
 from ktui.adapters.cluster.problems.node_states import NodeHealth, observer_health, voter_health
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import Scope
+from ktui.tui.cli._suggested_commands import name_cluster
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.text_table import table_lines
@@ -80,7 +81,7 @@ def _lines(snapshot: ClusterSnapshot, quorum: Quorum) -> Iterator[str]:
     ]
     yield from table_lines(_TITLES, rows, right=("ID", "LOG END", "LAG"))
     if problems := _problem_lines(snapshot):
-        yield from ("", *problems)
+        yield from ("", *map(name_cluster, problems))
 
 
 def _problem_lines(snapshot: ClusterSnapshot) -> Sequence[str]:

@@ -11,6 +11,7 @@ from ktui.adapters.problems.model import Problem, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cli._fitting.width import output_width
+from ktui.tui.cli._suggested_commands import name_cluster
 from ktui.tui.cli.cluster.status_check import unreachable_listeners
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.text_table import table_lines
@@ -103,11 +104,10 @@ def _next_step(problem: Problem, target: ConnectionConfig | None) -> str:
     if target is None or output_width() is None:
         return shell_step(problem)
     # A healthy cluster does not need this import.
-    from ktui.adapters.changes.shell import (
-        format_ktui_command,
-    )
+    from ktui.adapters.changes.shell import format_ktui_command
 
-    return shell_step(problem, lambda words: format_ktui_command(words, target))
+    step = shell_step(problem, lambda words: format_ktui_command(words, target))
+    return name_cluster(safe(step), target=target)  # The steps that change voters are plain text.
 
 
 def problem_duration(problem: Problem, now: float) -> str:
