@@ -228,11 +228,11 @@ class ReassignOperation(Operation[Reassign]):
         change = await _with_files(context, replace(change, before=current, earlier_rates=rates), original)
 
         async def check_min_isr(admin: AdminClient) -> Findings:
-            warnings, refusals = await check_fewer_replicas(
-                replace(context, admin=admin), original, change.moves
-            )
-            return warnings, () if change.ignores_min_isr else refusals
+            found = await check_fewer_replicas(replace(context, admin=admin), original, change.moves)
+            return (found[0], ()) if change.ignores_min_isr else found
 
+        min_isr = safeguard("min ISR", check_min_isr, is_advisory=True)
+        min_isr_warnings, refusals = await min_isr.read(context.admin)
         draft = PlanDraft(
             change,
             request="AlterPartitionReassignments: "
@@ -251,11 +251,12 @@ class ReassignOperation(Operation[Reassign]):
                 ),
                 *(() if change.placement is None else change.placement.notes),
                 *_plan_warnings(change, current, running, context.identity.mode),
+                *min_isr_warnings,
                 *_offline_warnings(change, context.snapshot.topics),
                 *_down_broker_warnings(change, down),
                 *await _check_throttles(context, change, rates, unknown_to_none(running) or {}),
             ),
-            _preconditions=(safeguard("min ISR", check_min_isr, is_advisory=True),),
+            _preconditions=(replace(min_isr, seen=((), refusals)),),
             disks=() if change.placement is None else change.placement.brokers,
             concentration=None if change.placement is None else change.placement.concentration,
         )
@@ -353,16 +354,10 @@ def _down_brokers(
     context: PlanContext, change: Reassign, current: Mapping[TopicPartition, Replicas]
 ) -> list[int]:
     """Return the target brokers that are down. Raises RequestError if one of them would receive a replica."""
-    down = sorted(
-        {broker for new in change.moves.values() for broker in new} - context.identity.brokers.keys()
-    )
-    new_and_down = [
-        b for b in down if any(b in new and b not in current[key] for key, new in change.moves.items())
-    ]
-    if new_and_down:
-        text = (
-            f"Nothing was reassigned: {brokers_with_verb(new_and_down)} not up and cannot receive replicas."
-        )
+    down = sorted({one for new in change.moves.values() for one in new} - context.identity.brokers.keys())
+    receivers = {broker for key, new in change.moves.items() for broker in new if broker not in current[key]}
+    if unable := sorted(receivers.intersection(down)):
+        text = f"Nothing was reassigned: {brokers_with_verb(unable)} not up and cannot receive replicas."
         raise kafka_error(ErrorCode.INVALID_REPLICA_ASSIGNMENT, text)
     return down
 

@@ -61,3 +61,10 @@ async def test_replication_factor_below_min_isr_requires_the_ignore_min_isr_flag
     assert "--ignore-min-isr" in plan.command
     assert (await operator.apply(plan, typed="yes")).is_done
     assert admin.topics["orders"].partitions[0].replicas == (1,)
+
+
+async def test_min_isr_warning_follows_the_warnings_about_the_move(admin: FakeAdmin, operator_of) -> None:
+    prepare_orders(admin, "4.4", 2)
+    *general, last = (await operator_of().plan(Reassign({("orders", 0): (1, 2)}))).warnings
+    assert general
+    assert [text for text in (*general, last) if text.startswith("orders: ")] == [last]
