@@ -15,6 +15,8 @@ from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.common.formats import first_few
 
+_SAME_ON_ALL_BROKERS = (ConfigSource.TOPIC, ConfigSource.BROKER_DEFAULT)
+
 
 async def inheritor_warnings(
     context: PlanContext, owner: ConfigOwner, defaults: Mapping[str, str | None], min_isr: int
@@ -28,7 +30,7 @@ async def inheritor_warnings(
     keys = sorted({*changes, "cleanup.policy", "retention.ms", "retention.bytes"})
     warned: defaultdict[str | None, list[str]] = defaultdict(list)
     for name, configs in (await client.configs_of_topics(list(topics), keys)).items():
-        replicas = (row.replicas for row in topics[name].partitions)
+        replicas = [row.replicas for row in topics[name].partitions]
         if not (factors := [len(ids) for ids in replicas if owner.name in (ALL_BROKERS, *map(str, ids))]):
             continue
         if not isinstance(configs, Mapping):
@@ -38,6 +40,10 @@ async def inheritor_warnings(
         if "min.insync.replicas" not in overridden:
             warned[min_isr_warning(min(factors), min_isr, is_strict=is_strict)].append(name)
         inherited = {key: value for key, value in changes.items() if key not in overridden}
+        if owner.name == ALL_BROKERS and set().union(*replicas) - context.identity.brokers.keys():
+            shared = {key: one.value for key, one in configs.items() if one.source in _SAME_ON_ALL_BROKERS}
+            if any(risk.removes_records for risk in config_warnings(shared, inherited)):
+                warned["Not checked on a broker that is down, where this may delete records."].append(name)
         for risk in config_warnings({key: config.value for key, config in configs.items()}, inherited):
             for text in (risk.text, *(remote_metadata_warnings(name) if risk.removes_records else ())):
                 warned[text].append(name)

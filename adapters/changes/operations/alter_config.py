@@ -133,11 +133,9 @@ class AlterConfigOperation(Operation[AlterConfig]):
         """Raise ConfigError if the change is empty, or both sets and deletes a key."""
         if not change.sets and not change.deletes:
             raise ConfigError(
-                "No changes specified. Pass NAME=VALUE to set a config, or pass the name of a config to "
-                "delete."
+                "No changes specified. Pass NAME=VALUE to set a config, or pass the name of a config to delete."
             )
-        both = sorted(change.sets.keys() & set(change.deletes))
-        if both:
+        if both := sorted(change.sets.keys() & set(change.deletes)):
             raise ConfigError(f"Cannot both set and delete {both[0]}.")
 
     def subject(self, change: AlterConfig) -> ChangeSubject:

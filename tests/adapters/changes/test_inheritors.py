@@ -88,3 +88,10 @@ async def test_longer_default_retention_is_harmless_only_if_every_broker_shows_i
     monkeypatch.setattr(cluster, "_described", with_hours)
     plan = await operator_of().plan(AlterConfig(ALL, {"log.retention.ms": str(720 * 3_600_000)}))
     assert any(text.startswith("log.retention.ms") for text in plan.warnings) == is_risky
+
+
+@pytest.mark.parametrize(("retention", "topics"), [("2592000000", ["stranded"]), ("-1", [])])
+async def test_new_default_is_not_vouched_for_on_a_broker_that_is_down(admin, operator_of, retention, topics):
+    admin.put("stranded", ((1, 9),))
+    plan = await operator_of().plan(AlterConfig(ALL, {"log.retention.ms": retention}))
+    assert [text.partition(":")[0] for text in plan.warnings if "is down" in text] == topics
