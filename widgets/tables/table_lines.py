@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.widgets.tables._names import TableNames, title_with_prefix
 from ktui.widgets.tables._row_cells import GUTTER as GUTTER
+from ktui.widgets.tables._row_cells import MARK_SIGN as MARK_SIGN
 from ktui.widgets.tables._row_cells import fitted_runs, sized_cells
 from ktui.widgets.tables.columns import PlacedColumn
 from ktui.widgets.tables.rows import Row, TupleModel

@@ -10,7 +10,7 @@ import pytest
 from ktui.widgets.tables import table_painter
 from ktui.widgets.tables._names import NameList
 from ktui.widgets.tables.rows import Row, TupleModel
-from ktui.widgets.tables.table_lines import row_runs
+from ktui.widgets.tables.table_lines import MARK_SIGN, row_runs
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
 from ktui.widgets.text.painting import build_strip
 from tests.widgets.doubles import LETTERS, Names, TableApp
@@ -80,3 +80,8 @@ async def test_only_new_cells_are_fitted_and_the_cache_stays_bounded(monkeypatch
         for value in range(50):
             app.table.show(Names(names, {"a3": value}))
         assert len(app.table._painter._cells) <= 30
+
+
+def test_marked_row_has_the_mark_in_its_gutter() -> None:
+    runs = row_runs(Row("a", (), marked=True), (), 10, is_selected=False)
+    assert "".join(run.text for run in runs).strip() == MARK_SIGN
