@@ -221,6 +221,8 @@ class OpenCluster:
         suspects = [broker.id for broker in snapshot.brokers if broker.id in failed]
         silent = await self._cluster.poll.liveness.confirm(suspects) if suspects else {}
         dead |= possibly_fenced_brokers(snapshot).intersection(silent)
+        if (source := self._cluster.poll._config_source) is not None:
+            snapshot = source.with_outage(snapshot)
         corrected = _with_probe_results(snapshot, dead, silent)
         if not corrected.topics.health.unjudged:
             return corrected
@@ -274,11 +276,6 @@ class OpenCluster:
         if is_working is None:
             is_working = await poll._zookeeper_witness.is_zookeeper_working()
         return is_working is False
-
-    def _with_zookeeper_outage(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
-        """Add a fault if the reads so far suggest that a migrating cluster has lost ZooKeeper."""
-        source = self._cluster.poll._config_source
-        return snapshot if source is None else source.with_outage(snapshot)
 
     async def _reads_configs_safely(self) -> bool:
         """Return whether a read of topic configs cannot block a broker, or the user has accepted that risk."""

@@ -84,7 +84,6 @@ async def _read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
         if snapshot.listener_fault is not None:
             return snapshot
         await early
-    snapshot = cluster._with_zookeeper_outage(snapshot)
     # The early check is repeated only if the confirmed topics or brokers differ.
     return await _with_facts_for_advice(cluster, await cluster.with_internal_topics(snapshot))
 
