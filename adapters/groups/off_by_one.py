@@ -3,9 +3,9 @@
 Such a group rests one offset before the end of an idle partition, exactly like one that is stuck on the last
 record. The difference is whether its commits ever reach the end. This module does no I/O.
 
-A group is stuck if a commit has reached the end of any partition, or the unconsumed record was written more than 5 s
-after the last commit. It is off by one if it rests on the last record of several partitions, or if its offset moves
-to a new record within 30 s and stops again.
+A group that rests there is stuck if a commit has reached the end of any partition, or the unconsumed record was
+written more than 5 s after the last commit. It is off by one if it rests on the last record of several partitions, or
+if its offset moves to a new record within 30 s and stops again.
 """
 
 from __future__ import annotations

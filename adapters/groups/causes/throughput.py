@@ -3,8 +3,8 @@
 Lag rises and falls between commits, so it is compared only right after commits. A member may process its
 partitions one after the other, so they are evaluated together.
 
-A member is falling behind if its first unconsumed record is older than `BEHIND_S`, and its lag has grown across
-successive commits by more than one commit interval's records.
+A member is falling behind if its first unconsumed record is older than both `BEHIND_S` and two commit intervals, and
+its lag has grown across successive commits by more than one commit interval's records.
 """
 
 from __future__ import annotations
