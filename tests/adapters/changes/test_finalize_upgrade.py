@@ -13,7 +13,8 @@ from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgrade
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.common.errors import ConfigError, GuardError, RequestError
+from ktui.adapters.common.errors import ConfigError, GuardError, NothingToDoError, RequestError
+from ktui.adapters.upgrades.findings import FindingSeverity
 from ktui.adapters.upgrades.levels import ELR_VERSION, FeatureUpdate, parse_release
 from ktui.adapters.upgrades.route import Step
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -119,3 +120,42 @@ def test_refusal_names_only_the_nodes_with_an_older_release() -> None:
         Mock(nodes=nodes), Step.UPGRADE_NODES, FinalizeUpgrade("4.1")
     )
     assert next(sentences) == f"{nodes[0].name} runs Kafka 4.0."
+
+
+async def test_upgrade_is_finalized_only_once(cluster, executor) -> None:
+    assert (await executor.apply(await executor.plan(FinalizeUpgrade("4.4")), typed="4.4")).is_done
+    with pytest.raises(NothingToDoError):
+        await executor.plan(FinalizeUpgrade("4.4"))
+
+
+async def test_controller_times_out_before_the_client(cluster) -> None:
+    await finalize_upgrade._send(cluster.admin, FinalizeUpgrade("4.4"), 10, validate_only=True)
+    ((_, request),) = cluster.admin.link.sent
+    assert request.timeout.total_seconds() == 6
+
+
+async def test_new_broker_does_not_block_the_upgrade(cluster, executor) -> None:
+    plan = await executor.plan(FinalizeUpgrade("4.4"))
+    cluster.admin.brokers[4] = "four:9092"
+    assert (await executor.apply(plan, typed="4.4")).is_done
+
+
+@pytest.mark.parametrize(
+    ("steps", "blockers", "warnings"),
+    [
+        ([], [], ["Risky. Fix: Wait."]),
+        ([Step.FINALIZE_FEATURES], [], ["Risky. Fix: Wait."]),
+        ([Step.UPGRADE_NODES, Step.FINALIZE_FEATURES], ["first."], []),
+        ([Step.FINALIZE_MIGRATION, Step.FINALIZE_FEATURES], ["next step."], []),
+    ],
+)
+def test_earlier_step_blocks_but_a_warning_does_not(monkeypatch, steps, blockers, warnings) -> None:
+    findings = [
+        Mock(id="upgrade-unconfirmed"),
+        Mock(severity=FindingSeverity.WARNING, summary="Risky.", fix="Wait."),
+    ]
+    monkeypatch.setattr(finalize_upgrade, "remaining_steps", lambda *_: steps)
+    monkeypatch.setattr(finalize_upgrade, "build_report", lambda *_: Mock(findings=findings))
+    blocked, warned = finalize_upgrade._objections(Mock(nodes=()), FinalizeUpgrade("4.4"), " ".join)
+    assert all(text.endswith(ending) for text, ending in zip(blocked, blockers, strict=True))
+    assert warned == warnings

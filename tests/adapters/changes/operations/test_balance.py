@@ -181,3 +181,23 @@ def test_form_rejects_an_unknown_target_broker(broker) -> None:
     assert bool(BalanceDisksOperation().field_errors(kraft([]), BalanceDisks(to_brokers=(1, broker)))) is (
         broker == 9
     )
+
+
+@pytest.mark.parametrize(
+    ("below", "options"), [(None, "--to-broker 4"), (0.755, "--below 75.5 --to-broker 4")]
+)
+def test_command_repeats_the_goal(below, options) -> None:
+    assert " ".join(BalanceDisksOperation().command_args(BalanceDisks(below, (4,)))).startswith(
+        f"partition balance {options} "
+    )
+
+
+def test_progress_callback_does_not_make_it_another_change() -> None:
+    assert BalanceDisks(on_progress=[].append) == BalanceDisks()
+
+
+@pytest.mark.parametrize("why", [None, "All disks are full."])
+async def test_empty_plan_warns_about_the_goal_but_not_the_pace(operator_of, monkeypatch, why) -> None:
+    monkeypatch.setattr(balance, "pace_warnings", lambda _: ("Too slow.",))
+    plan = await operator_of().plan(BalanceDisks(placement=PlacementPlan((), (), why=why)))
+    assert (why in plan.warnings, "Too slow." in plan.warnings) == (bool(why), False)

@@ -4,14 +4,17 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import nullcontext
+from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import UnknownOutcomeError
+from ktui.adapters.common.errors import NoResponseError, UnknownOutcomeError
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import Stage
 from tests.support.virtual_time import run_virtual
@@ -110,4 +113,29 @@ def test_lost_response_waits_for_the_metadata_to_show_the_original_replicas(
         asyncio.get_running_loop().call_later(0.01, stage.admin.put, "orders", ((1, 2),) * 8)
 
     stage.admin.link.breaks, stage.admin.on_change = {API}, lag
+    assert run_virtual(stage.do(FIRST), monkeypatch).is_done
+
+
+@pytest.mark.parametrize("allows_unclean", [False, True])
+async def test_command_repeats_the_override(stage: Stage, allows_unclean) -> None:
+    plan = await stage.plan(replace(FIRST, allows_unclean=allows_unclean))
+    assert ("unclean" in plan.command) is allows_unclean
+
+
+async def test_controller_times_out_before_the_client(stage: Stage) -> None:
+    await stage.do(FIRST)
+    ((_, request),) = stage.admin.link.changes
+    assert request.timeout.total_seconds() == pytest.approx(0.6 * ConnectionConfig().timeout_s)
+
+
+async def test_cancellation_is_incomplete_if_reassignments_cannot_be_listed(stage: Stage) -> None:
+    silent = Mock(side_effect=NoResponseError("timed out"))
+    stage.admin.on_change = lambda: stage.admin.link.set_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
+    outcome = await stage.do(FIRST)
+    assert (outcome.is_done, "cannot be listed" in outcome.sentence) == (False, True)
+
+
+def test_cancellation_waits_until_the_partition_stops_moving(stage: Stage, cluster, monkeypatch) -> None:
+    stage.admin.takes_effect = False
+    stage.admin.on_change = lambda: asyncio.get_running_loop().call_later(0.01, cluster.moving.clear)
     assert run_virtual(stage.do(FIRST), monkeypatch).is_done

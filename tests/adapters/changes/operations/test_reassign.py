@@ -6,6 +6,8 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from contextlib import nullcontext
+from dataclasses import replace
 from typing import Any
 from unittest.mock import AsyncMock, Mock
 
@@ -17,15 +19,25 @@ from ktui.adapters.changes.operations import reassign
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
+from ktui.adapters.changes.optional_reads import UNKNOWN
 from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
 from ktui.adapters.changes.reassignments import completion
 from ktui.adapters.changes.reassignments.broker_rates import ExistingRates
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.common.errors import NoResponseError, NothingToDoError, RequestError, UnknownOutcomeError
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import (
+    ConfigError,
+    NoResponseError,
+    NothingToDoError,
+    RequestError,
+    UnknownOutcomeError,
+)
+from ktui.adapters.placement.model import DEFAULT_LIMIT, BrokerUsage, Move, PlacementPlan
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import SlowCluster, with_orders
+from tests.tui.builders import kraft, partition, topic
 
 ORDERS = ("orders", 0)
 OTHERS = ("others", 0)
@@ -415,3 +427,268 @@ def test_batched_plan_warns_only_about_its_own_moving_partitions(running) -> Non
 @pytest.mark.parametrize("is_down", [False, True])
 def test_hidden_replicas_fail_only_the_drain_of_a_live_broker(is_down) -> None:
     assert isinstance(reassign._nothing_to_reassign_error(Mock(is_down=is_down)), NothingToDoError) is is_down
+
+
+OPERATION = ReassignOperation()
+MOVE = Reassign({ORDERS: (2, 3)})
+PLACEMENT = PlacementPlan(
+    (Move(ORDERS, (1, 2), (2, 3), 1, {3: "/data"}),),
+    (BrokerUsage(1, None, 1, 1, 1, 9, 0),),
+    notes=("Racks are uneven.",),
+    concentration=Mock(),
+)
+
+
+def many_moves(count: int, **options) -> Reassign:
+    return Reassign({("orders", index): (1,) for index in range(count)}, **options)
+
+
+@pytest.mark.parametrize("limit", [None, 0.5])
+@pytest.mark.parametrize(("how", "topics"), [("factor", (("orders", None),)), ("from_broker", ())])
+def test_form_remembers_whether_the_user_set_the_disk_limit(how, topics, limit) -> None:
+    wanted = OPERATION.build_change(
+        {"topics": topics, "how": (how, 2), "limit": limit, "throttle": None}
+    ).wanted
+    assert (wanted.limit, wanted.has_limit) == ((0.5, True) if limit else (DEFAULT_LIMIT, False))
+    OPERATION.check(Reassign({}, wanted=wanted))
+
+
+def test_replication_factor_is_never_changed_for_all_topics() -> None:
+    with pytest.raises(ConfigError, match="at least one topic"):
+        OPERATION.build_change({"topics": (), "how": ("factor", 2), "throttle": None})
+
+
+@pytest.mark.parametrize(
+    ("change", "reason"),
+    [
+        (many_moves(0), "Nothing to reassign"),
+        (many_moves(0, drained=0), None),
+        (many_moves(1_000), None),
+        (many_moves(1_001), "At most"),
+        (many_moves(1_001, moves_per_broker=1), None),
+        (replace(MOVE, moves_per_broker=1, waits=False), "--no-wait"),
+        (replace(MOVE, throttle=1), None),
+        (replace(MOVE, throttle=0), "at least 1 byte"),
+        (Reassign({ORDERS: ()}), "at least one broker"),
+        (Reassign({ORDERS: (1, 1)}), "duplicates"),
+    ],
+)
+def test_invalid_reassignment_is_rejected(change, reason) -> None:
+    with pytest.raises(ConfigError, match=reason) if reason else nullcontext():
+        OPERATION.check(change)
+
+
+@pytest.mark.parametrize(("count", "listed"), [(1, 1), (1_000, 1_000), (1_001, 0)])
+def test_command_lists_the_moves_unless_they_need_a_file(count, listed) -> None:
+    assert OPERATION.command_args(many_moves(count)).count("--move") == listed
+
+
+@pytest.mark.parametrize(("has_limit", "options"), [(False, ()), (True, ("--limit", "50"))])
+def test_command_repeats_only_the_options_of_the_user(has_limit, options) -> None:
+    assert OPERATION.command_args(replace(MOVE, limit=0.5, has_limit=has_limit))[3:-1] == (
+        "orders:0=2:3",
+        *options,
+    )
+
+
+@pytest.mark.parametrize("throttle", [None, RATE])
+async def test_throttle_is_shown_and_needs_more_permissions(operator, throttle) -> None:
+    plan = await operator.plan(replace(MOVE, throttle=throttle))
+    assert ("--throttle" in plan.kafka_command, "throttled" in plan.request) == (bool(throttle),) * 2
+    assert len(OPERATION.required_permissions(plan.change)) == (4 if throttle else 2)
+
+
+async def test_plan_shows_the_forecast_of_the_planner(operator) -> None:
+    plan = await operator.plan(replace(MOVE, placement=PLACEMENT))
+    assert (plan.disks, plan.concentration) == (PLACEMENT.brokers, PLACEMENT.concentration)
+    assert PLACEMENT.notes[0] in plan.warnings
+
+
+@pytest.mark.parametrize(
+    ("options", "limit", "log_dirs"),
+    [({}, 1, {}), ({"has_limit": True}, 0.5, {}), ({"placement": PLACEMENT}, 0.5, {3: "/data"})],
+)
+async def test_batched_run_keeps_the_disk_limit_and_directories(
+    operator, monkeypatch, options, limit, log_dirs
+) -> None:
+    monkeypatch.setattr(reassign.MoveJournal, "create", create := Mock())
+    await operator.plan(replace(MOVE, moves_per_broker=1, limit=0.5, **options))
+    _, _, (move,), settings = create.call_args.args
+    assert (settings.limit, move.log_dirs) == (limit, log_dirs)
+
+
+@pytest.mark.parametrize(
+    ("options", "expected"), [({"drained": 1}, (True, 1)), ({"from_broker": 1}, (False, 1))]
+)
+async def test_batched_run_records_the_drained_broker(operator, options, expected) -> None:
+    plan = await operator.plan(replace(MOVE, moves_per_broker=1, **options))
+    journal = plan.change.journal
+    assert (journal.is_full_drain, journal.drained_broker) == expected
+    assert OPERATION.parameters(plan, plan.change)["run"] == journal.run_id
+
+
+@pytest.mark.parametrize(
+    ("options", "checks"),
+    [({}, 0), ({"has_limit": True}, 1), ({"has_limit": True, "placement": PLACEMENT}, 0)],
+)
+async def test_disk_limit_is_checked_unless_the_planner_applied_it(
+    operator, monkeypatch, options, checks
+) -> None:
+    monkeypatch.setattr(reassign, "require_room", require_room := Mock())
+    await operator.plan(replace(MOVE, **options))
+    assert require_room.call_count == checks
+
+
+async def test_refused_log_directory_stops_the_reassignment(operator, cluster, monkeypatch) -> None:
+    monkeypatch.setattr(reassign, "name_log_dirs", AsyncMock(return_value={ORDERS: "/data is offline"}))
+    with pytest.raises(RequestError, match="orders-0, /data is offline"):
+        await run(operator, replace(MOVE, placement=PLACEMENT, waits=False))
+    assert (cluster.moving, list(operator.state_folder.glob("rollbacks/*"))) == ({}, [])
+
+
+async def test_unwritable_rollback_file_does_not_block_the_reassignment(operator, monkeypatch) -> None:
+    monkeypatch.setattr(reassign, "save_rollback_file", Mock(side_effect=OSError(28, "Disk full")))
+    outcome = await run(operator, replace(MOVE, waits=False))
+    assert (outcome.state, outcome.rollback_path) == (OutcomeState.STARTED, None)
+    assert "Disk full" in outcome.notes[0]
+
+
+async def test_partly_rejected_reassignment_is_incomplete(operator, cluster) -> None:
+    cluster.moving, cluster.kept = {OTHERS: ((3,), (1,))}, {OTHERS}
+    outcome = await run(
+        operator, Reassign(dict.fromkeys((ORDERS, ("orders", 1), OTHERS), (2, 3)), waits=False)
+    )
+    assert outcome.state is OutcomeState.INCOMPLETE
+    assert (" 2 partitions" in outcome.sentence, "others-0" in outcome.notes[0]) == (True, True)
+
+
+async def test_rejection_of_many_moves_reports_a_throttle_that_remains(
+    operator, cluster, admin, monkeypatch
+) -> None:
+    admin.put("orders", ((2,),) * 300)
+    cluster.errors[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = (ErrorCode.INVALID_REPLICA_ASSIGNMENT, None)
+    monkeypatch.setattr(
+        reassign.ReassignmentThrottle, "remove", AsyncMock(return_value=Mock(notes=("Still throttled.",)))
+    )
+    with pytest.raises(RequestError, match="Still throttled"):
+        await run(operator, many_moves(300, waits=False))
+
+
+async def test_only_the_partitions_that_arrived_count_as_reassigned(stage, monkeypatch) -> None:
+    stage.admin.put("orders", ((2,),) * 8)
+    misplaced = {("orders", index): (2,) for index in range(3)}
+    monkeypatch.setattr(reassign, "wait_for_reassignments", AsyncMock(return_value=misplaced))
+    monkeypatch.setattr(
+        reassign, "require_empty", check := AsyncMock(side_effect=lambda _, evidence, *__: evidence)
+    )
+    assert " 5 partitions" in (await stage.do(many_moves(8, drained=2))).sentence
+    assert check.call_args.args[2:] == (2, {("orders", index) for index in range(3, 8)})
+
+
+@pytest.mark.parametrize("current", [(1,), (1, 2, 3), (2, 1)])
+async def test_any_change_of_replicas_outdates_the_plan(admin, current) -> None:
+    admin.put("orders", (current,))
+    with pytest.raises(RequestError, match="have changed"):
+        await reassign.check_replicas_unchanged(admin, {ORDERS: (1, 2)})
+
+
+@pytest.mark.parametrize(
+    ("moves", "reason"),
+    [({("orders", 7): (1,)}, "orders-7 does not exist"), ({ORDERS: (1, 9)}, "9 is not up")],
+)
+async def test_missing_partition_or_broker_is_named(operator, moves, reason) -> None:
+    with pytest.raises(RequestError, match=reason):
+        await operator.plan(Reassign(moves))
+
+
+async def test_plan_counts_only_the_partitions_on_a_down_broker(operator, admin) -> None:
+    del admin.brokers[1]
+    plan = await operator.plan(Reassign({ORDERS: (2, 1), OTHERS: (2, 1), ("orders", 1): (2,)}))
+    assert "Broker 1 is down: replicas of 2 partitions" in " ".join(plan.warnings)
+
+
+async def test_plan_ignores_the_throttles_of_other_brokers(operator, cluster) -> None:
+    cluster.brokers = {broker: {LEADER_RATE: "777"} for broker in "23"}
+    (warning,) = (
+        text for text in (await operator.plan(Reassign({ORDERS: (2, 1)}))).warnings if "777" in text
+    )
+    assert warning.startswith("Broker 2 is throttled")
+
+
+async def test_rollback_omits_the_replicas_that_are_still_being_added(operator, cluster, admin) -> None:
+    admin.put("orders", ((1, 2, 3),))
+    cluster.moving = {ORDERS: ((3,), ())}
+    change = (await operator.plan(MOVE)).change
+    assert (change.original, reassign._kept_replicas(change)) == ({ORDERS: (1, 2)}, {})
+    assert reassign._kept_replicas(replace(change, moves={ORDERS: (2, 4)})) == {ORDERS: {1, 2, 4}}
+
+
+@pytest.mark.parametrize(
+    ("new", "options", "running", "expected"),
+    [
+        ((2, 1), {}, {}, []),
+        ((2, 3, 4), {}, {}, ["2 replicas will be copied"]),
+        ((2, 3), {"throttle": RATE}, {}, []),
+        ((1,), {}, {}, ["1 partition will end up with fewer"]),
+        ((2, 1), {}, UNKNOWN, ["rollback file", "It is unknown"]),
+        ((2, 1), {"moves_per_broker": 2}, UNKNOWN, ["at most 2 moves", "rollback file"]),
+    ],
+)
+def test_plan_has_only_the_warnings_that_apply(new, options, running, expected) -> None:
+    warnings = reassign._plan_warnings(Reassign({ORDERS: new}, **options), {ORDERS: (1, 2)}, running, None)
+    assert all(part in text for part, text in zip(expected, warnings, strict=True))
+
+
+def test_plan_names_only_its_own_offline_partitions() -> None:
+    rows = [partition(index, [1, 2, 3], isr) for index, isr in enumerate(([], [1], [1, 2], [1, 2, 3], []))]
+    (warning,) = reassign._offline_warnings(many_moves(4), kraft([topic("orders", rows)]).topics)
+    assert ": orders-0." in warning
+
+
+@pytest.mark.parametrize("point", [ChangeStage.CHECKING, ChangeStage.SENT])
+def test_interruption_mentions_only_what_was_left_behind(point, tmp_path) -> None:
+    text = OPERATION.interruption_message(
+        replace(MOVE, throttle=RATE, rollback_path=tmp_path / "unsaved"), point
+    )
+    assert ("throttle" in text, "rollback" in text) == (point is ChangeStage.SENT, False)
+
+
+@pytest.mark.parametrize(("options", "warns"), [({}, True), ({"moves_per_broker": 1}, False)])
+async def test_only_an_unbatched_reassignment_shares_its_rate(operator, options, warns) -> None:
+    await run(operator, replace(MOVE, throttle=RATE, waits=False))
+    plan = await operator.plan(Reassign({OTHERS: (2, 3)}, throttle=RATE, **options))
+    assert ("share the new rate" in " ".join(plan.warnings)) is warns
+
+
+@pytest.mark.parametrize("waits", [False, True])
+@pytest.mark.parametrize(
+    ("moving", "is_draining"), [((), False), ((0,), False), ((0, 1), True), ((0, 1, 2), True)]
+)
+async def test_drain_without_moves_fails_unless_it_is_already_under_way(
+    monkeypatch, waits, moving, is_draining
+) -> None:
+    monkeypatch.setattr(reassign, "check_hidden_replicas", AsyncMock(return_value=None))
+    monkeypatch.setattr(reassign, "replicas_on", lambda *_: many_moves(2).moves)
+    monkeypatch.setattr(reassign, "describe_remaining", lambda *_: "")
+    orders = Mock(moving=moving)
+    orders.name = "orders"
+    with pytest.raises(RequestError, match="Racks are uneven") as caught:
+        await reassign._check_drain(
+            Mock(snapshot=Mock(topics=[orders])), Reassign({}, waits=waits, drained=1, placement=PLACEMENT)
+        )
+    assert ("already being moved" in str(caught.value)) is is_draining
+    assert isinstance(caught.value, NothingToDoError) is (is_draining and not waits)
+
+
+@pytest.mark.parametrize("left", [set(), {ORDERS}])
+@pytest.mark.parametrize(
+    ("replicas", "is_reordered"), [([1, 2], True), ([2, 1], False), ([1], False), ([1, 2, 3], False)]
+)
+async def test_replica_order_is_reported_only_if_it_stays_wrong(
+    tmp_path, monkeypatch, left, replicas, is_reordered
+) -> None:
+    monkeypatch.setattr(reassign, "restore_order", AsyncMock(return_value=left))
+    change = replace(MOVE, original={ORDERS: (2, 1)}, rollback_path=tmp_path / "file")
+    assert bool(await reassign._tidy_up(Mock(), change, {ORDERS: tuple(replicas)})) is (
+        is_reordered and bool(left)
+    )

@@ -6,7 +6,7 @@ import re
 from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
@@ -14,7 +14,14 @@ from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.operations.reset_offsets import ResetOffsetsOperation
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import AdapterError, ConfigError, UnknownOutcomeError
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConfigError,
+    GuardError,
+    RequestError,
+    UnknownOutcomeError,
+)
 from ktui.adapters.parsing.fields import ZonedTimestamp
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record, TimestampType
@@ -188,3 +195,66 @@ async def test_share_group_proves_a_lost_reset_only_by_having_moved(stage: Stage
     stage.admin.link.breaks = {ApiKey.ALTER_SHARE_GROUP_OFFSETS}
     with pytest.raises(UnknownOutcomeError) if target == 500 else nullcontext():
         assert (await stage.do(ResetOffsets("billing", ResetTarget.OFFSET, target, FIRST))).is_done
+
+
+@pytest.mark.parametrize("aim", [ResetTarget.OFFSET, ResetTarget.TIME])
+def test_absolute_target_cannot_be_negative(aim) -> None:
+    OPERATION.check(ResetOffsets("billing", aim, 0))
+    with pytest.raises(ConfigError):
+        OPERATION.check(ResetOffsets("billing", aim, -1))
+
+
+@pytest.mark.parametrize(("start", "is_outdated"), [(3, False), (4, False), (5, True)])
+async def test_plan_is_outdated_once_its_target_is_deleted(stage: Stage, start, is_outdated) -> None:
+    plan = await stage.plan(SHIFT)
+    InMemoryCluster(stage.admin, first=start)
+    with pytest.raises(GuardError, match="orders 0 were deleted") if is_outdated else nullcontext():
+        assert (await stage.operator.apply(replace(plan, _is_reviewed=True), typed="yes")).is_done
+
+
+@pytest.mark.parametrize(
+    "code",
+    [ErrorCode.GROUP_AUTHORIZATION_FAILED, ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.THROTTLING_QUOTA_EXCEEDED],
+)
+async def test_only_a_missing_group_gets_advice_on_creating_it(stage: Stage, monkeypatch, code) -> None:
+    error = RequestError(int(code), code.name, "Failed.")
+    monkeypatch.setattr(f"{OPERATION.__module__}.require_group", AsyncMock(side_effect=error))
+    assert ("new group" in await stage.refused(LATEST)) is (code is ErrorCode.GROUP_ID_NOT_FOUND)
+
+
+@pytest.mark.parametrize("only", [(), FIRST])
+async def test_lost_commit_is_proved_by_the_selected_partitions(stage: Stage, only) -> None:
+    stage.admin.link.breaks = {ApiKey.OFFSET_COMMIT}
+    assert (await stage.do(replace(LATEST, only=only))).is_done
+
+
+@pytest.mark.parametrize(
+    ("now", "unseen", "reason"),
+    [
+        (3, None, None),
+        (10, None, None),
+        (5, None, "3 to 5"),
+        (5, "hidden", "3 to 5"),
+        (None, None, "3 to none"),
+        (None, "hidden", None),
+    ],
+)
+async def test_plan_is_outdated_if_an_offset_is_known_to_have_moved(
+    stage: Stage, now, unseen, reason
+) -> None:
+    plan = await stage.plan(replace(LATEST, only=FIRST))
+    (offsets,) = (each for each in plan._preconditions if each.name == "group offsets")
+    with pytest.raises(GuardError, match=reason) if reason else nullcontext():
+        offsets.check(Mock(offsets={} if now is None else {("orders", 0): now}, unseen=unseen))
+
+
+async def test_partly_denied_reset_counts_the_offsets_and_names_the_permission(stage: Stage) -> None:
+    stage.admin.put("orders", ((1,),) * 8)
+    codes = [ErrorCode.TOPIC_AUTHORIZATION_FAILED] * 3 + [0] * 5
+    rows = [{"partition_index": index, "error_code": code} for index, code in enumerate(codes)]
+    stage.admin.link.set_handler(
+        ApiKey.OFFSET_COMMIT, lambda _: {"topics": [{"name": "orders", "partitions": rows}]}
+    )
+    outcome = await stage.do(replace(LATEST, only=(("orders", None),)))
+    assert not outcome.is_done
+    assert re.match(r"5 of 8 offsets.*Read on topic orders", outcome.sentence)

@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from ktui.adapters.backups.group_offsets import TopicGroups
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operations import restore_planning
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.restores.request import TIMESTAMP_TYPE, RestoreTopic
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.common.errors import AuthorizationError, ConfigError
+from ktui.adapters.common.errors import AuthorizationError, ConfigError, NoResponseError
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import MEMBER
 from tests.support.backups import stored, write_backup
@@ -128,3 +129,64 @@ async def test_invalid_or_denied_restore_has_no_plan(stage, plan_restore) -> Non
     stage.admin.answer = ChangeResult(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     with pytest.raises(AuthorizationError):
         await plan_restore()
+
+
+@pytest.fixture
+def existing(stage) -> None:
+    InMemoryCluster(stage.admin, {"copy": FOREVER | {"flush.ms": "500"}}, end=0)
+    stage.admin.put("copy", ((1,),))
+
+
+@pytest.mark.parametrize("value", ["400", "500", "600"])
+async def test_existing_topic_keeps_a_config_that_differs(existing, plan_restore, value) -> None:
+    plan = await plan_restore(configs={"flush.ms": value})
+    assert ("keeps its own flush.ms." in " ".join(plan.warnings)) == (value != "500")
+    assert "stays on CreateTime" not in " ".join(plan.warnings)
+
+
+async def test_topic_with_records_is_refused(stage, plan_restore) -> None:
+    stage.admin.put("copy", ((1,),))
+    (refusal,) = (await plan_restore()).refusals
+    assert "not empty" in refusal.sentence
+
+
+@pytest.mark.parametrize(
+    ("groups", "is_unknown"), [(TopicGroups(), False), (NoResponseError("timed out"), True)]
+)
+async def test_unreadable_groups_do_not_count_as_none(
+    existing, plan_restore, monkeypatch, groups, is_unknown
+) -> None:
+    monkeypatch.setattr(restore_planning, "read_topic_groups", AsyncMock(side_effect=[groups]))
+    monkeypatch.setattr(restore_planning, "skipped_group_warnings", warn := Mock(return_value=()))
+    await plan_restore()
+    assert bool(warn.call_args.args[1].errors) is is_unknown
+
+
+async def test_group_is_compared_only_with_its_offsets_on_the_target(
+    stage, plan_restore, monkeypatch
+) -> None:
+    stage.offsets.update({("copy", 0): 7, ("audit", 2): 9})
+    monkeypatch.setattr(restore_planning, "restored_group_warnings", warn := Mock(return_value=()))
+    await plan_restore(groups=("billing",))
+    assert warn.call_args.args[1:] == ("billing", {0: 7}, [0])
+
+
+@pytest.mark.parametrize(
+    ("source", "defaults", "policy"),
+    [
+        ({}, COMPACT, None),
+        (COMPACT, {"cleanup.policy": "compact,delete"}, "compact"),
+        ({"cleanup.policy": "compact,delete"}, COMPACT, "compact,delete"),
+    ],
+)
+async def test_known_cleanup_policy_overrides_any_other_default(
+    plan_restore, monkeypatch, source, defaults, policy
+) -> None:
+    monkeypatch.setattr(restore_planning, "read_new_topic_defaults", AsyncMock(return_value=defaults))
+    plan = await plan_restore({"inherited_configs": source})
+    assert plan.change.target.create.configs.get("cleanup.policy") == policy
+
+
+async def test_only_the_timestamp_type_is_shown_as_temporary(plan_restore) -> None:
+    plan = await plan_restore(configs=APPEND | {"flush.ms": "1"})
+    assert [TIMESTAMP_TYPE in fact for fact in plan.facts if ", then" in fact] == [True]

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from unittest.mock import AsyncMock, Mock
@@ -12,12 +14,15 @@ from ktui.adapters.backups.upload import Upload
 from ktui.adapters.backups.verification import verify_backup
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operations import restore_steps
+from ktui.adapters.changes.restores import target as restore_target
 from ktui.adapters.changes.restores.request import RestoreTarget, RestoreTopic
 from ktui.adapters.changes.restores.target import TopicState, find_conflicts, unusable_reason
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.producer import Producer, ProducerBatch
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import OffsetRange, TopicDescription
-from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common._request_errors import kafka_error
+from ktui.adapters.common.errors import AuthorizationError, GuardError, NoResponseError
 from tests.support.backups import stored, write_backup
 
 
@@ -131,3 +136,178 @@ async def test_failed_switch_to_append_time_is_reported(result, has_failed, tmp_
     monkeypatch.setattr(restore_steps.AlterConfigOperation, "apply", AsyncMock(side_effect=[result]))
     run = await new_run(tmp_path, RestoreTarget(None))
     assert bool(await run._restore_append_time()) is has_failed
+
+
+EMPTY = TopicState(TARGET, {"retention.ms": "-1"}, [OffsetRange(0, 0)])
+TIMEOUT = NoResponseError("timed out")
+CONFIRMED = ChangeEvidence(None, True)
+EXISTING, NEW = RestoreTarget(None), RestoreTarget(Mock())
+
+
+@pytest.fixture
+def context() -> Mock:
+    admin = Mock(topic=AsyncMock(return_value=TARGET))
+    return Mock(timeout_s=5, admin=admin, patience=WaitPolicy(5, 0.001))
+
+
+@pytest.fixture
+def upload(monkeypatch) -> Mock:
+    """Replace the upload with one that writes one record."""
+    upload = Mock(
+        run=AsyncMock(),
+        written=1,
+        has_unacknowledged=False,
+        translate=lambda _, old: old,
+        _rewind_error=lambda _: None,
+    )
+    monkeypatch.setattr(restore_steps, "Upload", Mock(return_value=upload))
+    monkeypatch.setattr(restore_steps, "read_ranges", AsyncMock(return_value=[OffsetRange(0, 1)]))
+    return upload
+
+
+@pytest.fixture
+def restore_to(context, tmp_path):
+    async def prepare(target: RestoreTarget, **header) -> restore_steps.RestoreRun:
+        path = write_backup(tmp_path / "file", [stored(0)], **header)
+        change = RestoreTopic(path, all_groups="groups" in header, target=target, state_folder=tmp_path)
+        return restore_steps.RestoreRun(context, Mock(), change.with_backup(await verify_backup(path)))
+
+    return prepare
+
+
+@pytest.mark.parametrize(
+    ("target", "first_read", "error", "reason"),
+    [
+        (NEW, TIMEOUT, None, None),
+        (NEW, AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "denied"), AuthorizationError, "denied"),
+        (NEW, EMPTY._replace(ranges=[OffsetRange(0, 5)]), None, None),
+        (EXISTING, EMPTY._replace(ranges=[OffsetRange(0, 5)]), GuardError, "not empty"),
+        (NEW, EMPTY._replace(configs={**EMPTY.configs, "max.message.bytes": "1"}), GuardError, "config set"),
+    ],
+)
+async def test_target_is_checked_just_before_writing(
+    restore_to, monkeypatch, target, first_read, error, reason
+) -> None:
+    monkeypatch.setattr(restore_steps, "read_topic_state", AsyncMock(side_effect=[first_read, EMPTY]))
+    run = await restore_to(target)
+    with pytest.raises(error, match=reason) if error else nullcontext():
+        assert await run._checked_state(TARGET) == EMPTY
+
+
+@pytest.mark.parametrize(
+    ("target", "written", "is_unknown"), [(NEW, 0, False), (EXISTING, 1, False), (EXISTING, 0, True)]
+)
+async def test_failed_upload_is_an_outcome_if_the_cluster_may_have_changed(
+    restore_to, upload, target, written, is_unknown
+) -> None:
+    upload.run.side_effect, upload.written, upload.has_unacknowledged = TIMEOUT, written, is_unknown
+    evidence = await (await restore_to(target))._fill(EMPTY)
+    assert evidence.is_unknown is is_unknown
+    assert is_unknown or not evidence.is_complete
+    assert "Add --config" not in evidence.sentences[-1]
+
+
+async def test_failed_upload_is_an_error_if_nothing_changed(restore_to, upload) -> None:
+    upload.run.side_effect, upload.written = TIMEOUT, 0
+    with pytest.raises(NoResponseError):
+        await (await restore_to(EXISTING))._fill(EMPTY)
+
+
+async def test_oversized_record_names_the_config_to_raise(restore_to, upload) -> None:
+    upload.run.side_effect = kafka_error(ErrorCode.MESSAGE_TOO_LARGE, "too large")
+    assert "--config max.message.bytes=" in (await (await restore_to(NEW))._fill(EMPTY)).notes[0]
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "is_complete"),
+    [(b"aa", b"bb", False), (b"aa", bytes([97, 97]), True), (None, b"aa", True), (b"aa", None, True)],
+)
+async def test_only_two_different_ids_prove_a_recreated_topic(
+    restore_to, context, upload, before, after, is_complete
+) -> None:
+    context.admin.topic.return_value = replace(TARGET, id=after)
+    evidence = await (await restore_to(NEW))._fill(EMPTY._replace(topic=replace(TARGET, id=before)))
+    assert evidence.is_complete is is_complete
+
+
+@pytest.mark.parametrize("is_exact", [False, True])
+@pytest.mark.parametrize(
+    ("first", "end", "counts"),
+    [
+        (3, 10, []),
+        (2, 9, []),
+        (3, 11, ["up to 1"]),
+        (4, 10, ["oldest 1"]),
+        (12, 28, ["up to 18", "oldest 9"]),
+    ],
+)
+async def test_outcome_counts_foreign_and_deleted_records(restore_to, first, end, counts, is_exact) -> None:
+    run, before = await restore_to(EXISTING), EMPTY._replace(ranges=[OffsetRange(3, 3)])
+    text = " ".join(run._offset_notes(before, [OffsetRange(first, end)], Mock(written=7, is_exact=is_exact)))
+    assert re.findall(r"((?:up to|oldest) \S+) record", text) == counts
+    assert ("read some again" in text) is (end > 10 and not is_exact)
+
+
+@pytest.mark.parametrize(
+    ("target", "notes", "is_complete"),
+    [(NEW, 0, True), (EXISTING, 1, True), (replace(NEW, uses_append_time=True), 2, False)],
+)
+async def test_outcome_says_if_the_topic_lacks_append_time(
+    restore_to, upload, monkeypatch, target, notes, is_complete
+) -> None:
+    monkeypatch.setattr(restore_steps, "loses_append_time", lambda *_: True)
+    monkeypatch.setattr(restore_steps.AlterConfigOperation, "apply", AsyncMock(side_effect=TIMEOUT))
+    evidence = await (await restore_to(target))._fill(EMPTY)
+    assert (len(evidence.notes), evidence.is_complete, "group" in evidence.done) == (
+        notes,
+        is_complete,
+        False,
+    )
+
+
+@pytest.mark.parametrize(
+    "result",
+    [
+        TIMEOUT,
+        ChangeEvidence("Lost.", False),
+        replace(CONFIRMED, done="In part.", is_complete=False),
+        CONFIRMED,
+    ],
+    ids=["refused", "lost", "partial", "not read back"],
+)
+async def test_offsets_of_a_failed_group_are_saved_privately(
+    restore_to, context, upload, monkeypatch, tmp_path, result
+) -> None:
+    run = await restore_to(NEW, groups={name: {"0": 1} for name in "abcd"})
+    run._context = restore_steps.ApplyContext(context.admin, WaitPolicy(0.01, 0.005), 5, Mock())
+    operation = restore_steps.ResetOffsetsOperation
+    monkeypatch.setattr(operation, "apply", commit := AsyncMock(side_effect=[result, *[CONFIRMED] * 3]))
+    monkeypatch.setattr(
+        operation,
+        "has_taken_effect",
+        AsyncMock(side_effect=lambda _, change: change.group != "a" or result is not CONFIRMED),
+    )
+    monkeypatch.setattr(restore_steps, "Producer", producer := Mock())
+    evidence = await run._fill(EMPTY)
+    (saved,) = tmp_path.glob("restored-offsets-*")
+    assert (evidence.is_complete, "of 3 groups" in evidence.done) == (False, True)
+    assert (saved.name in evidence.notes[0], saved.stat().st_mode & 0o777) == (True, 0o600)
+    # Both the records and the offsets must outlast a failover.
+    assert producer.call_args.kwargs["retry_s"] == commit.call_args.args[0].timeout_s == 30
+
+
+async def test_offsets_that_cannot_be_saved_are_shown(restore_to, monkeypatch) -> None:
+    monkeypatch.setattr(restore_steps, "write_atomically", Mock(side_effect=OSError(28, "Disk full")))
+    assert "orders,0,7" in (await restore_to(NEW))._save_offsets("billing", {("orders", 0): 7})
+
+
+async def test_retention_is_judged_at_the_current_time(monkeypatch) -> None:
+    monkeypatch.setattr(restore_target, "time", Mock(time_ns=lambda: 1_798_000_000_123_456_789))
+    monkeypatch.setattr(restore_target, "check_target", check := Mock())
+    await find_conflicts(RestoreTopic(Path(), backup=Mock()), {})
+    assert check.call_args.args[2] == 1_798_000_000_123
+
+
+def test_large_emptied_topic_is_usable() -> None:
+    ranges = [OffsetRange(1_000 + index, 1_000 + index) for index in range(300)]
+    assert unusable_reason(TopicState(TARGET, {}, ranges), 300) is None

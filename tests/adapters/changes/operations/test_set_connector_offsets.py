@@ -1,11 +1,16 @@
-"""The evidence that a connector has its new offsets."""
+"""The plan to change the offsets of a connector, and the evidence that it has them."""
 
 from __future__ import annotations
 
+from contextlib import nullcontext
+from unittest.mock import AsyncMock
+
 import pytest
 
+from ktui.adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsets
 from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
 from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.common.errors import GuardError, RequestError
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.connectors.offsets import parse_offsets
 from tests.adapters.changes.fake_worker import FakeWorker
@@ -23,3 +28,46 @@ def test_connector_must_still_be_stopped() -> None:
     operation = operation_for(SetConnectorOffsets(FakeWorker(), "sink"))
     found = (None, *(Connector("sink", "sink", state, "w") for state in ("RUNNING", "STOPPED")))
     assert [*map(operation.has_taken_effect, found)] == [False, False, True]
+
+
+@pytest.fixture
+def worker(stage) -> FakeWorker:
+    worker = FakeWorker()
+    worker.reset_for(stage.admin, "STOPPED")
+    return worker
+
+
+@pytest.mark.parametrize("state", ["RUNNING", "UNASSIGNED"])
+async def test_no_other_state_counts_as_stopped(stage, worker, state) -> None:
+    worker.reset_for(stage.admin, state)
+    change = ResetConnectorOffsets(worker, "sink")
+    with pytest.raises(RequestError, match="Stop it first"):
+        await stage.plan(change)
+    assert not operation_for(change).has_taken_effect(await worker.connector("sink"))
+
+
+async def test_plan_lists_only_the_offsets_that_change(stage, worker) -> None:
+    worker.offsets = AsyncMock(return_value=parse_offsets(["a:0=1", "a:1=2"]))
+    plan = await stage.plan(SetConnectorOffsets(worker, "sink", parse_offsets(["a:0=1", "a:1=5", "a:2=6"])))
+    assert [fact for fact in plan.facts if fact.startswith("a:")] == ["a:1   2 → 5", "a:2   none → 6"]
+    assert "a:0=1, a:1=2" in plan.undo
+
+
+@pytest.mark.parametrize(
+    ("targets", "now", "is_outdated"),
+    [
+        (["orders:0=7"], ["orders:0=42", "orders:1=1"], False),
+        (["orders:0=7"], ["orders:0=7"], False),
+        (["orders:0=7"], ["orders:0=43"], True),
+        ([], ["orders:0=42", "orders:1=1"], True),
+        ([], [], False),
+    ],
+)
+async def test_plan_is_outdated_if_it_would_overwrite_an_unseen_offset(
+    stage, worker, targets, now, is_outdated
+) -> None:
+    kind = SetConnectorOffsets if targets else ResetConnectorOffsets
+    plan = await stage.plan(kind(worker, "sink", parse_offsets(targets)))
+    (offsets,) = (each for each in plan._preconditions if each.name == "connector offsets")
+    with pytest.raises(GuardError) if is_outdated else nullcontext():
+        offsets.check(parse_offsets(now))

@@ -68,3 +68,21 @@ async def test_min_isr_warning_follows_the_warnings_about_the_move(admin: FakeAd
     *general, last = (await operator_of().plan(Reassign({("orders", 0): (1, 2)}))).warnings
     assert general
     assert [text for text in (*general, last) if text.startswith("orders: ")] == [last]
+
+
+@pytest.mark.parametrize(
+    ("min_isr", "replicas", "refusals"), [(3, (1, 2), 1), (1, (1, 2), 0), (None, (1,), 0)]
+)
+async def test_only_a_known_loss_of_writes_is_refused(
+    admin, operator_of, min_isr, replicas, refusals
+) -> None:
+    prepare_orders(admin, "3.6", min_isr)
+    assert len((await operator_of().plan(Reassign({("orders", 0): replicas}))).refusals) == refusals
+
+
+async def test_topics_that_lose_replicas_share_a_warning(admin, operator_of) -> None:
+    InMemoryCluster(admin)
+    for name in "abcdef":
+        admin.put(name, ((1, 2),))
+    plan = await operator_of().plan(Reassign({(name, 0): (1,) for name in "abcde"} | {("f", 0): (1, 2, 3)}))
+    assert [text.partition(":")[0] for text in plan.warnings if "acks=all" in text] == ["a, b, c and 2 more"]
