@@ -117,7 +117,8 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         return ("topic", "alter", Positional(change.topic), *_partition_args(change), *override)
 
     def kafka_command_args(self, change: AddPartitions) -> tuple[str, ...]:
-        return ("kafka-topics.sh", "--alter", "--topic", change.topic, *_partition_args(change))
+        args = ("kafka-topics.sh", "--alter", "--topic", change.topic, *_partition_args(change))
+        return () if change.assignment else args  # Its assignment must also list the existing partitions.
 
     async def plan(self, context: PlanContext, change: AddPartitions) -> PlanDraft:
         topic = await require_topic(context.admin, change.topic, change.topic_id)
@@ -213,10 +214,8 @@ async def _replica_warnings(context: PlanContext, topic: TopicDescription) -> tu
 
 def _partition_args(change: AddPartitions) -> tuple[str, ...]:
     """Return the `--partitions` and `--replica-assignment` arguments for the change."""
-    args = ("--partitions", str(change.count))
-    if change.assignment is None:
-        return args
-    return (*args, "--replica-assignment", format_assignment(change.assignment))
+    assignment = ("--replica-assignment", format_assignment(change.assignment)) if change.assignment else ()
+    return ("--partitions", str(change.count), *assignment)
 
 
 async def _send_request(

@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
+
 import pytest
 
 from ktui.adapters.changes.operations.add_partitions import AddPartitions
 from ktui.adapters.changes.registry import operation_for
-from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
-from tests.tui.builders import kraft, topic
+from tests.tui.builders import kraft, partition, topic
 
 
 @pytest.fixture
@@ -46,3 +51,62 @@ async def test_plan_warns_if_a_replica_is_down(admin, executor, broker) -> None:
     admin.put("orders", ((1, broker),))
     plan = await executor.plan(AddPartitions("orders", 5))
     assert any("brokers that are down" in text for text in plan.warnings) is (broker == 9)
+
+
+@pytest.mark.parametrize(("count", "is_valid"), [(0, False), (1, True), (2**31 - 1, True), (2**31, False)])
+def test_count_must_be_a_positive_int32(count, is_valid) -> None:
+    change = AddPartitions("orders", count)
+    with nullcontext() if is_valid else pytest.raises(ConfigError):
+        operation_for(change).check(change)
+
+
+@pytest.mark.parametrize(("count", "is_no_op"), [(299, False), (300, True)])
+async def test_only_the_current_count_is_nothing_to_do(stage, count, is_no_op) -> None:
+    stage.admin.put("orders", ((1,),) * 300)
+    with pytest.raises(RequestError) as caught:
+        await stage.plan(AddPartitions("orders", count))
+    assert isinstance(caught.value, NothingToDoError) is is_no_op
+
+
+async def test_topic_with_mixed_replica_counts_has_no_replication_factor(stage) -> None:
+    stage.admin.put("orders", ((1,), (1, 2)))
+    assert (await stage.plan(AddPartitions("orders", 302, ((1,),) * 300))).impact.replication_factor is None
+
+
+@pytest.mark.parametrize(("assignment", "text"), [(None, None), (((1, 2),), "1:2")])
+async def test_audit_log_has_both_counts_and_the_assignment(stage, assignment, text) -> None:
+    await stage.do(AddPartitions("orders", 3, assignment))
+    assert stage.audited == {"partitions": 3, "before": 2, "assignment": text}
+
+
+async def test_validation_reports_a_rejection(stage) -> None:
+    InMemoryCluster(stage.admin).errors[ApiKey.CREATE_PARTITIONS] = (ErrorCode.POLICY_VIOLATION, "Too many")
+    with pytest.raises(RequestError, match="Too many"):
+        await stage.operator.validate(AddPartitions("orders", 3))
+
+
+@pytest.mark.parametrize(
+    ("count", "doubt"), [(0, "not visible"), (2, "has 2 partitions"), (3, None), (4, None)]
+)
+async def test_lost_request_is_done_once_the_topic_has_enough_partitions(stage, count, doubt) -> None:
+    admin = stage.admin
+    admin.takes_effect, admin.link.breaks = False, {ApiKey.CREATE_PARTITIONS}
+    admin.on_change = lambda: admin.put("orders", ((1,),) * count) if count else admin.topics.clear()
+    with pytest.raises(UnknownOutcomeError, match=doubt) if doubt else nullcontext():
+        assert (await stage.do(AddPartitions("orders", 3))).is_done
+
+
+@pytest.mark.parametrize("is_moving", [False, True])
+@pytest.mark.parametrize(("mode", "effect"), [(Mode.KRAFT, "too many"), (Mode.ZOOKEEPER, "refuses")])
+async def test_effect_of_a_reassignment_depends_on_the_controller(stage, mode, effect, is_moving) -> None:
+    stage.admin.mode = mode
+    stage.set_partitions(partition(0, (1, 2), (1,)))
+    InMemoryCluster(stage.admin, moving={("orders", 0): ((2,), ())} if is_moving else {})
+    assert (effect in await stage.warnings(AddPartitions("orders", 3))) is is_moving
+
+
+async def test_kafka_command_is_omitted_if_it_would_misread_the_assignment(stage) -> None:
+    assert (await stage.plan(AddPartitions("orders", 3))).kafka_command.endswith(
+        "--topic orders --partitions 3"
+    )
+    assert (await stage.plan(AddPartitions("orders", 3, ((1, 2),)))).kafka_command is None
