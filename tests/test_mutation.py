@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.tools.mutation.mutants import TARGETS, affected_lines, changes_code
+from tests.tools.mutation.mutants import TARGETS, affected_lines, changes_code, equates_enum_member
 from tests.tools.mutation.verdict import catching_test
 
 SOURCE = """LIMIT = 1
@@ -57,5 +57,21 @@ def test_each_equivalent_mutant_has_a_reason_and_is_unambiguous() -> None:
     root = Path(__file__).parents[1]
     for each in tomllib.loads((root / "tests/tools/mutation/equivalent.toml").read_text())["mutant"]:
         lines = [f"- {line.strip()}" for line in (root / each["path"]).read_text().splitlines()]
-        assert lines.count(each["change"].strip().splitlines()[0]) <= each.get("lines", 1), each
+        assert lines.count(each["change"].strip().splitlines()[0]) == each.get("lines", 1), each
         assert each["reason"]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "is_equivalent"),
+    [
+        ("a is UNKNOWN", "a == UNKNOWN", True),
+        ("a is UNKNOWN or b is not Mode.KRAFT", "a is UNKNOWN or b != Mode.KRAFT", True),
+        ("a is Mode.KRAFT", "a != Mode.KRAFT", False),
+        ("a is Mode.KRAFT", "a >= Mode.KRAFT", False),
+        ("a == ErrorCode.NONE", "a is ErrorCode.NONE", False),
+        ("a is ALL_HEALTHY", "a == ALL_HEALTHY", False),
+        ("a is Mode.KRAFT.value", "a == Mode.KRAFT.value", False),
+    ],
+)
+def test_only_identity_with_an_enum_member_is_the_same_as_equality(old, new, is_equivalent) -> None:
+    assert equates_enum_member(f"- {old}\n+ {new}") is is_equivalent

@@ -13,7 +13,7 @@ from itertools import islice
 from pathlib import Path
 from typing import Final
 
-from tests.tools.mutation.mutants import sample
+from tests.tools.mutation.mutants import equates_enum_member, sample
 from tests.tools.mutation.workspace import Workspace
 
 ROOT: Final = Path(__file__).parents[3]
@@ -47,7 +47,8 @@ def main() -> None:
     mutants = (
         (number, mutant)
         for number, mutant in enumerate(sample(ROOT, options.seed), 1)
-        if (mutant.path, mutant.change) not in equivalent and (not options.only or number in options.only)
+        if (mutant.path, mutant.change) not in equivalent and not equates_enum_member(mutant.change)
+        if not options.only or number in options.only
     )
     CACHE.mkdir(exist_ok=True)
     results = []

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import difflib
 import random
+import re
 import warnings
 from collections import defaultdict
 from collections.abc import Iterator
@@ -39,6 +40,7 @@ TARGETS: Final = {
     ),
 }
 """Shell patterns, relative to `adapters/`."""
+_ENUM_IDENTITY: Final = re.compile(r" is (not )?(?=(?:UNKNOWN|[A-Z][a-z]\w*\.[A-Z_]+)(?![\w.]))")
 
 
 class Mutant(NamedTuple):
@@ -86,6 +88,18 @@ def changes_code(original: str, mutated: str) -> bool:
         return _without_annotations(mutated) != _without_annotations(original)
     except SyntaxError:
         return False
+
+
+def equates_enum_member(change: str) -> bool:
+    """Return whether a mutant only turns `is Enum.MEMBER` into `==`, which is the same in type-checked code.
+
+    The reverse is a real fault, because a plain error code equals its member of `ErrorCode`.
+    """
+    old, _, new = change.removeprefix("- ").partition("\n+ ")
+    return any(
+        new == f"{old[: found.start()]} {'!=' if found[1] else '=='} {old[found.end() :]}"
+        for found in _ENUM_IDENTITY.finditer(old)
+    )
 
 
 def _without_annotations(source: str) -> str:
