@@ -12,6 +12,7 @@ from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation
+from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.plan import (
     ChangePlan,
     ChangeProgress,
@@ -547,3 +548,33 @@ def test_change_is_not_planned_from_the_broker_list_of_a_stale_broker(monkeypatc
     )
     run_virtual(plan(), monkeypatch)
     assert set(draft.call_args.args[0].identity.brokers) == {1, 3}
+
+
+@pytest.mark.parametrize(("change", "reads"), [(CreateTopic("new"), 1), (DeleteRecords("orders", 5), 0)])
+async def test_only_a_cheap_recheck_shares_the_round_trip_of_the_guards(
+    admin, operator_of, change, reads
+) -> None:
+    async def identify_another_cluster():
+        await asyncio.sleep(0)
+        return await FakeAdmin(cluster_id="other").identity()
+
+    with_groups(admin)
+    plan = await operator_of().plan(change)
+    admin.identity, admin.topic = identify_another_cluster, AsyncMock(wraps=admin.topic)
+    with pytest.raises(GuardError):
+        await operator_of().apply(plan, typed="orders")
+    assert admin.topic.call_count == reads
+
+
+async def test_plan_begins_with_the_reminder_of_an_interrupted_attempt(operator_of) -> None:
+    attempt = LastAttempt(operator_of().state_folder, "create-topic", "cluster-a", "topic", "orders")
+    attempt.save("Interrupted.")
+    assert (await operator_of().plan(CreateTopic("orders"))).warnings[0] == attempt.reminder()
+
+
+async def test_outcome_of_a_reassignment_has_its_rollback_command(admin, operator_of) -> None:
+    with_groups(admin)
+    outcome = await operator_of().apply(
+        await operator_of().plan(Reassign({("orders", 0): (2, 1)})), typed="yes"
+    )
+    assert str(outcome.rollback_path) in outcome.rollback_command

@@ -95,3 +95,25 @@ async def test_new_default_is_not_vouched_for_on_a_broker_that_is_down(admin, op
     admin.put("stranded", ((1, 9),))
     plan = await operator_of().plan(AlterConfig(ALL, {"log.retention.ms": retention}))
     assert [text.partition(":")[0] for text in plan.warnings if "is down" in text] == topics
+
+
+async def test_warning_counts_the_topics_that_it_does_not_name(admin, operator_of) -> None:
+    for name in "abcde":
+        admin.put(name, ((1,),))
+    plan = await operator_of().plan(AlterConfig(ALL, {"log.retention.ms": "5"}))
+    assert any(text.startswith("a, b, c, d, e and 2 more: ") for text in plan.warnings)
+
+
+@pytest.mark.parametrize(("key", "warns"), [("log.retention.bytes", True), ("message.max.bytes", False)])
+async def test_index_of_tiered_storage_is_named_if_it_would_lose_records(
+    admin, operator_of, key, warns
+) -> None:
+    admin.put("__remote_log_metadata", ((1,),))
+    plan = await operator_of().plan(AlterConfig(ALL, {key: "5"}))
+    assert ("every tiered topic" in " ".join(plan.warnings)) is warns
+
+
+async def test_fallback_of_a_deleted_default_is_read_with_its_synonyms(admin, operator_of) -> None:
+    await operator_of().plan(AlterConfig(ALL, deletes=(MIN_ISR,)))
+    reads = (sent for api, sent in admin.link.sent if api is ApiKey.DESCRIBE_CONFIGS)
+    assert [sent.resources[0].resource_name for sent in reads if sent.include_documentation] == ["1"]

@@ -6,6 +6,8 @@ from unittest.mock import Mock
 
 import pytest
 
+from ktui.adapters.changes._quorum.voter_operation import VoterOperation
+from ktui.adapters.changes.connectors.offsets_operation import ConnectorOffsetsOperation
 from ktui.adapters.changes.groups.offsets_operation import OffsetsOperation
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.plan import ChangeStage
@@ -55,3 +57,11 @@ def test_only_a_plan_that_reads_the_snapshot_waits_for_all_metadata() -> None:
 def test_operation_on_group_offsets_must_implement_every_step() -> None:
     steps = {"topics", "keys", "send", "has_taken_effect", "success_message", "refusal_reason"}
     assert steps <= OffsetsOperation.__abstractmethods__
+
+
+@pytest.mark.parametrize(
+    ("base", "steps"),
+    [(VoterOperation, {"_objection"}), (ConnectorOffsetsOperation, {"diff_lines", "offsets_match"})],
+)
+def test_operation_cannot_omit_the_checks_of_its_base_class(base, steps) -> None:
+    assert steps <= base.__abstractmethods__

@@ -20,7 +20,7 @@ from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
-from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.changes.plan import ChangeOutcome, ChangeStage, OutcomeState
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.topic_spec import DeleteTopic
@@ -439,8 +439,18 @@ async def test_throttle_rate_can_be_changed_even_if_the_broker_marks_the_config_
         await stage.run(AlterConfig(broker, {"node.id": "2"}))
 
 
-@pytest.mark.parametrize("name", ["delete-records", "elect-unclean", "cancel-reassignment"])
+@pytest.mark.parametrize("name", ["add-partitions", "delete-records", "elect-unclean", "cancel-reassignment"])
 async def test_server_gives_up_before_the_client_does(stage: Stage, name: str) -> None:
     EXAMPLES[name].prepare(stage.admin)
     await stage.run(EXAMPLES[name].change)
     assert 0.55 < stage.admin.link.changes[0][1].timeout.total_seconds() / stage.operator.timeout_s < 0.8
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+@pytest.mark.parametrize("name", ["add-partitions", "alter-config", "alter-configs"])
+async def test_progress_claims_acceptance_only_after_a_response(stage, name, is_lost) -> None:
+    EXAMPLES[name].prepare(stage.admin)
+    plan, reports = await stage.operator.plan(EXAMPLES[name].change), []
+    stage.admin.link.breaks = {REQUESTS[name]} if is_lost else set()
+    await stage.operator.apply(plan, typed="yes", report=reports.append)
+    assert reports[-1].stage is (ChangeStage.LOST if is_lost else ChangeStage.WAITING)

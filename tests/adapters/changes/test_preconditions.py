@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 import shutil
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 from unittest.mock import AsyncMock
@@ -12,9 +14,11 @@ from unittest.mock import AsyncMock
 import pytest
 
 from ktui.adapters.changes._outdated_plans import as_reviewed
+from ktui.adapters.changes._preconditions import Precondition, safeguard, unchanged, verify_all
 from ktui.adapters.changes.change import ConfirmKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.groups.reset_change import ResetTarget
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.reassign import Reassign
@@ -24,7 +28,7 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
-from ktui.adapters.common.errors import GuardError, NotSupportedError, RequestError
+from ktui.adapters.common.errors import GuardError, NoResponseError, NotSupportedError, RequestError
 from ktui.adapters.connectors.offsets import parse_offsets
 from ktui.adapters.schemas.subjects import SubjectVersion
 from tests.adapters.changes.audit_lines import phases
@@ -296,3 +300,39 @@ async def test_operation_refuses_without_the_executor(name, release, fact, tmp_p
     direct = await refusals(OPERATIONS_BY_NAME[name].plan(context, review.change))
     assert len(direct) == 1
     assert direct == await refusals(review.executor.plan(review.change))
+
+
+@pytest.mark.parametrize("declare", [safeguard, lambda name, read: unchanged(name, 1, read, "Not done")])
+async def test_unreadable_fact_refuses_unless_it_is_advisory(admin, declare) -> None:
+    fact = declare("fact", AsyncMock(side_effect=NoResponseError("timed out")))
+    await replace(fact, is_advisory=True).verify(admin)
+    with pytest.raises(NoResponseError):
+        await fact.verify(admin)
+
+
+async def test_first_refusal_of_a_safeguard_is_raised(admin) -> None:
+    refusals = tuple(GuardRefusal(GuardName.QUORUM, text) for text in ("first", "second"))
+    with pytest.raises(GuardError, match="first"):
+        await safeguard("fact", AsyncMock(return_value=((), refusals))).verify(admin)
+
+
+async def test_each_fact_is_read_once_and_only_namesakes_get_a_task(admin) -> None:
+    reads, caller = [], asyncio.current_task()
+
+    async def read(name, _) -> None:
+        reads.append((name, asyncio.current_task() is caller))
+
+    await verify_all(admin, (Precondition(f"fact {name}", None, partial(read, name)) for name in "babc"))
+    assert reads == [("b", False), ("b", False), ("a", True), ("c", True)]
+
+
+async def test_first_declared_refusal_wins_over_a_faster_one(admin) -> None:
+    async def slow(_) -> None:
+        await asyncio.sleep(0)
+        raise NoResponseError("slow")
+
+    with pytest.raises(NoResponseError, match="slow"):
+        await verify_all(
+            admin,
+            [safeguard("fact", slow), safeguard("fact", AsyncMock(side_effect=NoResponseError("fast")))],
+        )

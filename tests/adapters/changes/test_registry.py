@@ -9,6 +9,8 @@ from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME, operation_for
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.parsing.fields import FieldError, FieldTimeContext, parse_field_value
+from ktui.adapters.polling.scope import LIVE
 from tests.adapters.changes.examples import EXAMPLES
 
 
@@ -33,6 +35,7 @@ def test_registry_can_be_copied_merged_and_patched_like_a_dict(monkeypatch: pyte
 
 SELECTED_FIELDS = {
     "abort-transaction": "topic partition start_offset",
+    "add-partitions": "topic",
     "delete-group": "group",
     "delete-group-offsets": "group topics",
     "delete-groups": "groups",
@@ -40,6 +43,8 @@ SELECTED_FIELDS = {
     "delete-schema": "subject",
     "delete-topic": "name",
     "delete-topics": "topics",
+    "fence-producer": "transactional_id",
+    "unregister-broker": "broker",
 }
 
 
@@ -56,7 +61,15 @@ def test_change_cannot_be_modified_after_it_was_confirmed(name: str) -> None:
 
 
 @pytest.mark.parametrize(
-    "name", ["abort-transaction", "cancel-reassignment", "elect-unclean", "delete-records", "delete-topic"]
+    "name",
+    [
+        "abort-transaction",
+        "cancel-reassignment",
+        "elect-unclean",
+        "reassign",
+        "delete-records",
+        "delete-topic",
+    ],
 )
 async def test_internal_topic_can_be_repaired_but_not_deleted(admin, operator_of, name: str) -> None:
     assert bool(await operator_of().refusals(EXAMPLES[name].internal)) == name.startswith("delete")
@@ -73,9 +86,9 @@ async def test_delete_permission_on_the_cluster_covers_topics_but_not_records(
     assert bool(await operator_of().refusals(EXAMPLES[name].change)) == (name == "delete-records")
 
 
-@pytest.mark.parametrize("name", ["cancel-reassignment", "delete-records"])
+@pytest.mark.parametrize("name", ["alter-configs", "cancel-reassignment", "delete-records"])
 def test_forms_offer_no_flag_that_widens_a_change_or_overrides_a_guard(name: str) -> None:
-    options = ("--all", "--allow-unclean", "--ignore-tiered-storage")
+    options = ("--all", "--allow-unclean", "--ignore-elr", "--ignore-tiered-storage")
     flags = [field for field in OPERATIONS_BY_NAME[name].fields if getattr(field, "option", "") in options]
     assert {(flag.is_flag, flag.is_for_shell) for flag in flags} == {(True, True)}
 
@@ -91,3 +104,48 @@ def test_only_operations_that_implement_validation_offer_it() -> None:
 @pytest.mark.parametrize("name", ["create-topic", "add-partitions", "alter-configs", "delete-quota"])
 def test_dry_run_asks_the_controller_where_it_can_validate(name: str) -> None:
     assert OPERATIONS_BY_NAME[name].supports_validation
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [
+        ("abort-transaction", "orders"),
+        ("delete-group", "billing"),
+        ("delete-group-offsets", "billing"),
+        ("delete-records", "orders"),
+        ("delete-topic", "orders"),
+        ("delete-user", "ann"),
+        ("elect-unclean", "orders"),
+        ("fence-producer", "payer"),
+        ("unregister-broker", "9"),
+    ],
+)
+def test_irreversible_change_is_confirmed_by_typing_its_subject(name, expected) -> None:
+    assert OPERATIONS_BY_NAME[name].confirmation(EXAMPLES[name].change).expected == expected
+
+
+@pytest.mark.parametrize(
+    ("name", "field"),
+    [
+        ("add-partitions", "count"),
+        ("elect-unclean", "topic"),
+        ("finalize-upgrade", "release_version"),
+        ("remove-voter", "controller"),
+    ],
+)
+def test_form_rejects_an_empty_field_that_has_no_default(name, field) -> None:
+    (declared,) = (each for each in OPERATIONS_BY_NAME[name].fields if each.name == field)
+    with pytest.raises(FieldError, match="required"):
+        parse_field_value(declared, "", FieldTimeContext(int))
+
+
+@pytest.mark.parametrize("name", ["reassign", "balance-disks", "finalize-upgrade", "unregister-broker"])
+def test_command_loads_the_cluster_before_a_plan_that_depends_on_it(name) -> None:
+    assert OPERATIONS_BY_NAME[name].read_scope(EXAMPLES[name].change) == LIVE
+
+
+def test_restore_documents_the_permission_of_creating_a_topic() -> None:
+    create, restore = (
+        OPERATIONS_BY_NAME[name].documented_changes[0] for name in ("create-topic", "restore-topic")
+    )
+    assert create.rights[0] in restore.rights

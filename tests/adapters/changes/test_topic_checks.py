@@ -90,3 +90,8 @@ async def test_any_other_topic_id_is_refused_and_named(admin, check, topic_id) -
     await check(admin, "orders", bytes(bytearray(topic_id)))
     with pytest.raises(RequestError, match=topic_id_text(topic_id)):
         await check(admin, "orders", FIRST_ID)
+
+
+async def test_brokers_that_agree_on_a_new_topic_are_not_asked_again() -> None:
+    with pytest.raises(RequestError, match="recreated"):
+        await run_check([NEW, NEW], [OLD, OLD])

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import asyncio
 from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from ktui.adapters.changes._quorum import voter_set
 from ktui.adapters.changes._quorum.voter_set import VoterSet, confirm_live_voters
+from ktui.adapters.cluster.model import Quorum, QuorumReplica
 from ktui.adapters.restarts.majority import MAX_CAUGHT_UP_AGE_S
+from tests.support.virtual_time import run_virtual
 
 
 @pytest.mark.parametrize(("voters", "live", "tolerated"), [(1, 1, 0), (4, 4, 1), (5, 5, 2), (5, 1, -2)])
@@ -41,3 +44,11 @@ async def test_quorum_is_read_until_each_caught_up_voter_has_fetched(
     monkeypatch.setattr(voter_set, "read_quorum", read := AsyncMock(return_value=response))
     state = await confirm_live_voters(Mock(), response)
     assert (state.voter_set.live, read.call_count) == (live, len(read_times))
+
+
+def test_wait_for_a_fetch_neither_floods_the_leader_nor_delays_the_plan(monkeypatch) -> None:
+    voters = tuple(QuorumReplica(node, 5, 0, 0.5, fetch_age_s=0.5) for node in (1, 2))
+    response = Mock(quorum=Quorum(1, 1, 5, voters, ()))
+    monkeypatch.setattr(voter_set, "read_quorum", AsyncMock(side_effect=[response] * 5))
+    state = run_virtual(asyncio.wait_for(confirm_live_voters(Mock(), response), 1), monkeypatch)
+    assert state.voter_set.live == {1, 2}

@@ -207,3 +207,7 @@ def test_totals_of_the_largest_clusters_do_not_overflow() -> None:
 def test_healthy_topic_is_recognized_without_classifying_its_partitions(monkeypatch) -> None:
     monkeypatch.delattr(f"{compute_health.__module__}._health_keys")
     assert compute_health(table(100), 2) is ALL_HEALTHY
+
+
+def test_topics_with_the_same_counts_share_one_object() -> None:
+    assert compute_health(table(3, isr=(1,)), 2) is compute_health(table(3, isr=(1,)), 2)

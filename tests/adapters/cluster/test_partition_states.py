@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster._partition_states import (
+    are_all_ok,
     described_partitions,
     has_problem,
     is_under_replicated,
@@ -18,7 +19,13 @@ from ktui.adapters.cluster._partition_states import (
     summarize_topic,
     under_replicated_flags,
 )
-from ktui.adapters.cluster.model import REASSIGNMENTS, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import (
+    MISSING_LISTENER,
+    REASSIGNMENTS,
+    BrokerState,
+    ClusterSnapshot,
+    ReadFailure,
+)
 from ktui.adapters.cluster.partitions import NOT_LOADED, partitions
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicSettings
@@ -113,3 +120,31 @@ def failed(*subjects: str) -> dict[str, object]:
 )
 def test_unknown_total_is_never_zero_and_hides_no_known_problem(only, fields, expected) -> None:
     assert partition_totals(with_silent_broker(only, **fields)) == expected
+
+
+@pytest.mark.parametrize(
+    "only",
+    [
+        orders(OFFLINE),
+        orders(SHORT, min_isr=1),
+        orders(UNLOADED),
+        orders(OK, moving=(0,)),
+        orders(OK, is_deleting=True),
+    ],
+)
+def test_any_state_but_ok_rules_out_that_all_are_ok(only) -> None:
+    assert (are_all_ok(kraft([orders(OK)])), are_all_ok(kraft([only]))) == (True, False)
+
+
+def test_stalled_partition_rules_out_that_all_are_ok() -> None:
+    assert not are_all_ok(with_silent_broker(orders(WAITING)))
+
+
+@pytest.mark.parametrize(
+    ("leader", "isr", "offline"),
+    [(-1, (1, 2), ()), (2, (2,), ()), (NOT_LOADED, (2,), ()), (-1, (2,), (2,)), (1, (1,), (2,))],
+)
+def test_replica_without_the_listener_is_online_if_the_isr_proves_it(leader, isr, offline) -> None:
+    only = orders(replace(partition(0, (1, 2), isr, leader=leader), offline=(2,)))
+    snapshot = kraft([only], faults=(ReadFailure(MISSING_LISTENER, "broker 2", "", NOW, is_urgent=True),))
+    assert [row.offline for row in described_partitions(only, snapshot)] == [offline]

@@ -7,13 +7,21 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import BrokerState, ControllerProbe, Quorum, QuorumReplica
+from ktui.adapters.cluster.model import (
+    _CUT_OFF,
+    BrokerState,
+    Controller,
+    ControllerProbe,
+    Quorum,
+    QuorumReplica,
+    ReadFailure,
+)
 from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.restarts.judge import assess_stop, combine_verdicts
 from ktui.adapters.restarts.model import MissingEvidence, NodeRole, ReasonKind, UnsafeReason
 from tests.adapters.restarts.verdict_builders import YES, orders, reason_summary, verdict, voters
-from tests.tui.builders import broker, kraft, partition, topic, zookeeper
+from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper
 
 
 @pytest.mark.parametrize(
@@ -240,3 +248,63 @@ def test_safe_to_stop_check_of_several_brokers_lists_each_affected_partition_onc
     snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
     (block,) = combine_verdicts(assess_stop(snapshot, (1, 2))).blocks
     assert block == UnsafeReason(ReasonKind.REFUSES_WRITES, 3, (("orders", (0, 1, 2)),))
+
+
+def test_each_requested_node_gets_exactly_one_verdict() -> None:
+    brokers = (
+        broker(1),
+        broker(2, BrokerState.MISSING),
+        broker(3, BrokerState.MISSING),
+        broker(4, BrokerState.FENCED),
+        broker(200),
+    )
+    found = assess_stop(kraft([], brokers=brokers), (2, 4, 102, 150, 200))
+    assert [(each.id, each.is_away, each.may_stop) for each in found.verdicts] == [
+        (2, True, True),
+        (4, False, True),
+        (200, False, True),
+        (102, False, True),
+        (150, False, False),
+    ]
+    assert (combine_verdicts(found).id, combine_verdicts(found).role) == (2, NodeRole.BROKER)
+
+
+def test_unknown_node_is_blocked_by_the_outage_that_hides_it() -> None:
+    assert reason_summary(verdict(kraft([], quorum=None, has_no_controller=True), 7, nodes=(7,))) == (
+        "block no-majority",
+    )
+
+
+def test_no_margin_is_required_by_default() -> None:
+    assert reason_summary(verdict(kraft([orders((1, 2, 3), (1, 2), 1)]))) == YES
+
+
+def test_only_a_lagging_and_silent_dedicated_voter_is_already_stopped() -> None:
+    probes = tuple(ControllerProbe(node, "c:9093", node < 104) for node in range(101, 107))
+    snapshot = kraft([], quorum=voters(0, 0, 0, 9, 9), controllers=probes, brokers=(broker(1), broker(105)))
+    assert [each.id for each in assess_stop(snapshot, (1, *range(101, 107))).verdicts if each.is_away] == [
+        104
+    ]
+
+
+def test_unresponsive_broker_does_not_wait_for_itself() -> None:
+    found = assess_stop(kraft([]), (1, 3), answering=(1,))
+    assert [reason.waits_for for reason in found.blocks] == [(2,), (2,)]
+
+
+def test_active_controller_of_kraft_is_the_leader_of_the_quorum() -> None:
+    nodes = tuple(QuorumReplica(node, 5, 0, 0) for node in range(3_001, 3_004))
+    found = assess_stop(kraft([], quorum=Quorum(3_002, 1, 5, nodes, ())))
+    assert [each.id for each in found.verdicts if each.is_active] == [3_002]
+
+
+@pytest.mark.parametrize(
+    ("build", "nodes", "may_stop"),
+    [(zookeeper, (2,), True), (zookeeper, (1, 2), False), (kraft, (2,), False)],
+)
+def test_only_a_zookeeper_controller_may_stop_to_reconnect_a_broker(build, nodes, may_stop) -> None:
+    stale = ReadFailure(_CUT_OFF, "broker 3", "stale", NOW + 1)
+    assert (
+        assess_stop(build([], controller=Controller(2, 1, "metadata"), faults=(stale,)), nodes).may_stop
+        is may_stop
+    )

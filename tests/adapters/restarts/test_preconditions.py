@@ -10,6 +10,8 @@ import pytest
 
 from ktui.adapters.cluster.model import (
     _CUT_OFF,
+    HIDDEN_TOPICS,
+    NO_TOPICS_RETURNED,
     NO_ZOOKEEPER,
     BrokerState,
     ClusterSnapshot,
@@ -21,6 +23,7 @@ from ktui.adapters.cluster.model import (
     ReadFailure,
 )
 from ktui.adapters.restarts.judge import assess_stop
+from ktui.adapters.restarts.preconditions import ProbeResults
 from tests.adapters.restarts.verdict_builders import orders, reason_summary, verdict, voters
 from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper
 
@@ -182,3 +185,35 @@ def test_cut_off_brokers_are_an_observed_fault_that_leaves_the_controller_free_t
     assert [each.answer for each in verdicts] == ["no", "yes", "no"]
     assert [reason.waits_for for reason in verdicts[0].blocks] == [(3,)]
     assert verdicts[0].blocks[0].status == "violated"
+
+
+@pytest.mark.parametrize("fields", [{"brokers_loaded": False}, {"is_loaded": False}, {"is_partial": True}])
+def test_incomplete_metadata_blocks_until_it_is_loaded(fields) -> None:
+    (block,) = verdict(kraft(HEALTHY, **fields)).blocks
+    assert (block.unseen, block.is_permanent) == ("metadata", False)
+
+
+@pytest.mark.parametrize(
+    "snapshot",
+    [kraft(HEALTHY, mode=Mode.UNKNOWN, quorum=None), kraft([topic("orders", [partition(0, (), leader=1)])])],
+)
+def test_waiting_does_not_help_if_the_server_never_reports_the_evidence(snapshot) -> None:
+    assert [block.is_permanent for block in verdict(snapshot).blocks] == [True]
+
+
+@pytest.mark.parametrize("evidence", [None, ProbeResults((), ())])
+@pytest.mark.parametrize(
+    ("fault", "blocks"),
+    [
+        (HIDDEN_TOPICS, [("topics", False)]),
+        (NO_TOPICS_RETURNED, [("topics", False)]),
+        (NO_ZOOKEEPER, [("zookeeper", True)]),
+        (("ACLs", "cluster"), []),
+        (("zones", "cluster"), []),
+    ],
+)
+def test_only_a_relevant_failed_read_blocks_whatever_the_probes_found(fault, blocks, evidence) -> None:
+    snapshot = zookeeper([orders((1, 2, 3), (2, 3), 1)], faults=(ReadFailure(*fault, "failed", NOW),))
+    assert [
+        (each.precondition, each.is_so_now) for each in verdict(snapshot, evidence=evidence).blocks
+    ] == blocks

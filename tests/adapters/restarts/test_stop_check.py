@@ -2,27 +2,42 @@
 
 from __future__ import annotations
 
+import asyncio
 from dataclasses import replace
+from itertools import permutations
 from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.cluster.events import TopicState
-from ktui.adapters.cluster.model import BrokerState, Quorum
+from ktui.adapters.cluster.model import BrokerState, Mode, Quorum
+from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AuthorizationError, NoResponseError
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
 from ktui.adapters.polling._shared_addresses import SharedAddress
 from ktui.adapters.restarts import stop_check
-from ktui.adapters.restarts.model import MissingEvidence, ReasonKind, StopAssessment
-from ktui.adapters.restarts.stop_check import StopCheck
+from ktui.adapters.restarts.majority import MAX_CAUGHT_UP_AGE_S
+from ktui.adapters.restarts.model import (
+    MissingEvidence,
+    NodeRole,
+    ReasonKind,
+    StopAssessment,
+    StopVerdict,
+    UnsafeReason,
+)
+from ktui.adapters.restarts.preconditions import ProbeResults
+from ktui.adapters.restarts.stop_check import RECHECK_DELAY_S, StopCheck
 from tests.adapters.client.requests.metadata.responses import P, T
 from tests.adapters.restarts.fake_brokers import FakeBrokers
 from tests.adapters.restarts.stop_check_helpers import HEALTHY_TOPICS, check, snapshot
+from tests.adapters.restarts.verdict_builders import orders
 from tests.support.broker_faults import replica
-from tests.tui.builders import broker, partition, topic
+from tests.support.virtual_time import run_virtual
+from tests.tui.builders import broker, kraft, partition, topic
 
 SHORT = (T("orders", (P(0), P(1, isr=(1, 2)))),)
 
@@ -279,3 +294,119 @@ async def test_node_that_was_checked_only_once_may_not_stop(node, missing) -> No
     now = await check(FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS))).check()
     verdict = stop_check.confirm_verdicts(replace(now, verdicts=()), now).verdict_for(node)
     assert [block.unseen for block in verdict.blocks] == [missing]
+
+
+def healthy_brokers(**fields) -> FakeBrokers:
+    return FakeBrokers(dict.fromkeys((1, 2, 3), HEALTHY_TOPICS), **fields)
+
+
+@pytest.mark.parametrize(("pause_s", "waited_s"), [(0.5, 2), (9, 0)])
+def test_two_polls_are_far_enough_apart_to_expose_a_dead_voter(monkeypatch, pause_s, waited_s) -> None:
+    async def simulated_durations() -> tuple[float, float]:
+        clock, checker = asyncio.get_running_loop().time, check(healthy_brokers())
+        monkeypatch.setattr(stop_check, "time", Mock(time=clock))
+        await checker.check()
+        first = clock()
+        await asyncio.sleep(pause_s)
+        await checker.check()
+        return first, clock() - first - pause_s
+
+    monkeypatch.setattr(stop_check, "RECHECK_DELAY_S", RECHECK_DELAY_S)
+    first, second = run_virtual(simulated_durations(), monkeypatch)
+    assert MAX_CAUGHT_UP_AGE_S < first < MAX_CAUGHT_UP_AGE_S + 1
+    assert second == pytest.approx(waited_s)
+
+
+async def test_check_requires_no_margin_by_default() -> None:
+    known = kraft([orders((1, 2, 3), (1, 2), 1, id=None)])
+    assert (await check(FakeBrokers(dict.fromkeys((1, 2, 3), SHORT)), 1, known=known).check()).may_stop
+
+
+async def test_metadata_is_requested_despite_a_backoff_and_on_the_lane_for_large_responses() -> None:
+    brokers = healthy_brokers()
+    brokers.link = Mock(wraps=brokers.link)
+    await check(brokers).check()
+    first = brokers.link.call_args_list[0]
+    assert (first.args[1], first.kwargs["is_urgent"]) == (Lane.WHOLE, True)
+
+
+@pytest.mark.parametrize(
+    ("mode", "polls_controllers", "detail"),
+    [
+        (Mode.KRAFT, True, "unsupported"),
+        (Mode.MIGRATING, False, "--bootstrap-controller"),
+        (Mode.MIGRATING, True, None),
+    ],
+)
+async def test_refusal_to_describe_the_quorum_replaces_only_the_block_that_it_explains(
+    mode, polls_controllers, detail
+) -> None:
+    brokers = FakeBrokers(dict.fromkeys((1, 2, 3), SHORT), quorum_error=NotSupportedError("unsupported"))
+    known, probes = (
+        replace(snapshot(), mode=mode, quorum=None),
+        Mock(collect=AsyncMock(return_value=ProbeResults((), ()))),
+    )
+    checker = StopCheck(
+        brokers.pool, lambda: known, (1,), timeout_s=5, probes=probes, polls_controllers=polls_controllers
+    )
+    harm, unknown = (await checker.check()).blocks
+    assert (harm.kind, unknown.is_permanent) == (ReasonKind.REFUSES_WRITES, bool(detail))
+    assert detail in unknown.detail if detail else unknown.detail is None
+
+
+async def test_shared_address_explains_only_the_silence_of_its_own_brokers(monkeypatch) -> None:
+    shared = SharedAddress(Address("host", 9092), (1, 3), [1])
+    monkeypatch.setattr(stop_check, "find_shared_addresses", AsyncMock(return_value=[shared]))
+    found = await check(FakeBrokers(dict.fromkeys((1, 3), HEALTHY_TOPICS))).check()
+    explained = [
+        (each.id, block.unseen)
+        for each in found.verdicts
+        for block in each.blocks
+        if block.detail == shared.reason
+    ]
+    assert explained == [(1, MissingEvidence.BROKERS), (2, MissingEvidence.BROKERS)]
+
+
+@pytest.mark.parametrize("isrs", list(permutations(([1, 2], [2, 3], [1, 2, 3]))), ids=str)
+def test_consensus_keeps_the_common_isr_and_the_first_leader(isrs) -> None:
+    tables = [
+        topic("a", [partition(0, [1, 2, 3], isr, leader=leader)]).table
+        for leader, isr in zip((2, 1, 3), isrs, strict=True)
+    ]
+    consensus = stop_check.IsrConsensus()
+    consensus.add(TopicState("a", None, False, table) for table in tables)
+    for leader in (1, 3):
+        known = topic("a", [partition(0, [1, 2, 3], leader=leader)])
+        (row,) = partitions(consensus.apply_to(TopicMap.of([known])).get("a").table)
+        assert (row.leader, row.isr) == (2, (2,))
+
+
+def test_topic_that_matches_the_snapshot_is_not_rebuilt() -> None:
+    known, again, consensus = topic("a"), topic("a"), stop_check.IsrConsensus()
+    consensus.add([TopicState("a", again.id, False, again.table)])
+    assert consensus.apply_to(TopicMap.of([known])).get("a") is known
+
+
+SAFE = StopVerdict(1, NodeRole.BROKER)
+AWAY = replace(SAFE, is_away=True)
+OFFLINE, MOVING = (
+    replace(SAFE, blocks=(UnsafeReason(kind),)) for kind in (ReasonKind.OFFLINE, ReasonKind.MOVING)
+)
+UNCONFIRMED = replace(SAFE, blocks=(UnsafeReason(ReasonKind.UNKNOWN, unseen=MissingEvidence.CONFIRMATION),))
+
+
+@pytest.mark.parametrize(
+    ("before", "now", "expected"),
+    [
+        (replace(SAFE, leaders=1), SAFE, SAFE),
+        (OFFLINE, SAFE, OFFLINE),
+        (OFFLINE, MOVING, MOVING),
+        (AWAY, SAFE, UNCONFIRMED),
+        (AWAY, AWAY, AWAY),
+        (None, AWAY, AWAY),
+        (None, OFFLINE, OFFLINE),
+    ],
+)
+def test_latest_verdict_counts_unless_it_is_an_unconfirmed_yes(before, now, expected) -> None:
+    earlier = StopAssessment((before,) if before else ())
+    assert stop_check.confirm_verdicts(earlier, StopAssessment((now,))).verdicts == (expected,)

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
 from ktui.adapters.changes.operations.abort_transaction import AbortTransaction
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import GuardError
+from ktui.adapters.common.errors import AuthorizationError, GuardError, WrongClusterError
 from tests.adapters.changes.in_memory_transactions import (
     HANGING_PRODUCER,
     CoordinatorState,
@@ -87,3 +89,22 @@ async def test_other_producer_at_the_planned_offset_is_not_aborted(stage: Stage,
     fake.open = {("orders", 0, producer): 12}
     with pytest.raises(GuardError, match="since the plan"):
         await stage.operator.apply(plan, typed="orders")
+
+
+@pytest.mark.parametrize(
+    "error",
+    [AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "denied"), WrongClusterError("another cluster")],
+)
+async def test_denial_or_wrong_cluster_is_not_reported_as_a_lack_of_proof(stage, error) -> None:
+    stage.admin.link.set_handler(ApiKey.DESCRIBE_PRODUCERS, Mock(side_effect=error))
+    with pytest.raises(type(error)):
+        await stage.plan(ABORT)
+
+
+def test_alter_permission_is_not_assumed_to_suffice_before_planning() -> None:
+    assert operation_for(ABORT).required_permissions(ABORT)[-1].text == "ClusterAction on Cluster"
+
+
+async def test_accepted_marker_needs_no_other_proof(stage) -> None:
+    stage.admin.takes_effect = False
+    assert (await stage.do(ABORT)).is_done

@@ -2,18 +2,31 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from unittest.mock import AsyncMock
 
 import pytest
 
+from ktui.adapters.changes._outdated_plans import as_reviewed
+from ktui.adapters.changes.change import YES
+from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.operations import alter_config
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSynonym, ConfigValue
-from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcomeError
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import (
+    ConfigError,
+    ConnectError,
+    GuardError,
+    NoResponseError,
+    RequestError,
+    UnknownOutcomeError,
+)
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
@@ -251,3 +264,281 @@ async def test_plan_names_the_brokers_whose_overrides_could_not_be_checked(
     plan = await operator_of().plan(AlterConfig(ConfigOwner.all_brokers(), {"log.retention.ms": "9"}))
     assert sum("not checked on broker 3," in warning for warning in plan.warnings) == 1
     assert sum("Broker 2 overrides" in warning for warning in plan.warnings) == 1
+
+
+OPERATION = alter_config.AlterConfigOperation()
+ORDERS, GROUP = ConfigOwner.topic("orders"), ConfigOwner.group("billing")
+BROKER, ALL = ConfigOwner.broker(2), ConfigOwner.all_brokers()
+MIN_ISR, INDEX = "min.insync.replicas", "__remote_log_metadata"
+HARMLESS = {
+    "topic": AlterConfig(ORDERS, {"retention.ms": "-1"}),
+    "group": AlterConfig(GROUP, {"consumer.session.timeout.ms": "50000"}),
+    "broker": AlterConfig(BROKER, {"log.retention.bytes": "-1"}),
+    "all": AlterConfig(ALL, {"log.retention.bytes": "-1"}),
+}
+
+
+@pytest.fixture
+def report(monkeypatch):
+    """Return a function that sets a config which every resource reports."""
+    configs = {}
+
+    def report(key, value, source, *, is_read_only=False) -> None:
+        configs[key] = ConfigValue(key, value, ConfigSource(source), value is None, is_read_only)
+
+    monkeypatch.setattr(alter_config, "read_configs", AsyncMock(side_effect=lambda *_, **__: dict(configs)))
+    return report
+
+
+def test_only_a_key_that_is_both_set_and_deleted_is_a_conflict() -> None:
+    OPERATION.check(AlterConfig(ORDERS, {"a": "1"}, ("b",)))
+    with pytest.raises(ConfigError, match=r"delete b\."):
+        OPERATION.check(AlterConfig(ORDERS, dict.fromkeys("abc", "1"), ("c", "b")))
+
+
+@pytest.mark.parametrize(
+    ("sets", "deletes", "own", "kafka"),
+    [
+        ({"a": "1", "b": "x,y"}, (), "set --topic orders a=1 b=x,y", "--add-config a=1,b=[x,y]"),
+        ({}, ("a", "b"), "delete --topic orders a b", "--delete-config a,b"),
+        (
+            {"a": "1"},
+            ("b",),
+            "set --topic orders a=1 --delete-config b",
+            "--add-config a=1 --delete-config b",
+        ),
+    ],
+)
+def test_commands_set_and_delete_the_same_keys(sets, deletes, own, kafka) -> None:
+    change = AlterConfig(ORDERS, sets, deletes)
+    assert " ".join(OPERATION.command_args(change)) == f"config {own}"
+    assert (
+        " ".join(OPERATION.kafka_command_args(change)) == f"kafka-configs.sh --alter --topic orders {kafka}"
+    )
+    assert OPERATION.confirmation(change) == YES
+
+
+@pytest.mark.parametrize("ignores_elr", [False, True])
+async def test_audit_log_records_the_override(stage, ignores_elr) -> None:
+    await stage.do(AlterConfig(ORDERS, deletes=("retention.ms",), ignores_elr=ignores_elr))
+    assert stage.audited.get("ignore_elr", False) is ignores_elr
+
+
+@pytest.mark.parametrize(
+    ("kind", "resource"),
+    [("topic", "topic orders"), ("group", "group billing"), ("broker", "Cluster"), ("all", "Cluster")],
+)
+async def test_denial_names_the_permission_for_the_resource(stage, kind, resource) -> None:
+    InMemoryCluster(stage.admin).errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (
+        ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+        None,
+    )
+    permission = f"AlterConfigs on {resource}"
+    assert permission in await stage.refused(HARMLESS[kind])
+    assert [each.text for each in OPERATION.required_permissions(HARMLESS[kind])] == [permission] * (
+        kind != "group"
+    )
+
+
+@pytest.mark.parametrize(
+    "code", [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.INVALID_CONFIG, ErrorCode.POLICY_VIOLATION]
+)
+async def test_validation_blames_the_value_only_if_kafka_does(stage, code) -> None:
+    InMemoryCluster(stage.admin).refusing["orders"] = code
+    with pytest.raises(RequestError) as caught:
+        await stage.operator.validate(HARMLESS["topic"])
+    assert ("value is invalid" in str(caught.value)) is (code is ErrorCode.INVALID_CONFIG)
+
+
+@pytest.mark.parametrize("kind", HARMLESS)
+async def test_only_the_configs_of_one_broker_are_sent_to_that_broker(stage, kind) -> None:
+    plan = await stage.plan(HARMLESS[kind])
+    assert (plan.receiver == "broker 2") is (kind == "broker")
+    assert plan.receiver.startswith("broker")
+    assert ["type is classic" in text for text in plan.warnings] == [True] * (kind == "group")
+    stage.admin.dead = {2}
+    with pytest.raises(ConnectError) if kind == "broker" else nullcontext():
+        assert (await stage.operator.apply(plan, typed="yes")).is_done
+
+
+@pytest.mark.parametrize("kind", HARMLESS)
+async def test_setting_a_config_does_not_download_the_documentation(stage, kind) -> None:
+    await stage.plan(HARMLESS[kind])
+    assert {
+        sent.include_documentation for api, sent in stage.admin.link.sent if api is ApiKey.DESCRIBE_CONFIGS
+    } == {False}
+
+
+@pytest.mark.parametrize(
+    ("owner", "source", "value", "erases"),
+    [
+        (ORDERS, "topic", 9, True),
+        (ORDERS, "topic", 10, False),
+        (ORDERS, "topic", 1, True),
+        (ORDERS, "topic", None, True),
+        (ORDERS, "default", 10, True),
+        (ORDERS, "default", None, False),
+        (ORDERS, "unknown", 10, True),
+        (ORDERS, None, 10, True),
+        (ALL, "broker-default", 10, True),
+        (ALL, "default", None, True),
+        (BROKER, "broker", 1, False),
+    ],
+)
+async def test_eligible_leaders_are_at_stake_only_if_the_controller_writes_the_min_isr(
+    stage, report, owner, source, value, erases
+) -> None:
+    if source:
+        report(MIN_ISR, "10", source)
+    change = AlterConfig(owner, {MIN_ISR: str(value)}) if value else AlterConfig(owner, deletes=(MIN_ISR,))
+    assert (await stage.plan(change)).change.erases_elr is erases
+    stage.admin.mode = Mode.ZOOKEEPER
+    assert not (await stage.plan(change)).change.erases_elr
+
+
+async def test_plan_is_outdated_if_another_config_makes_the_change_risky(stage) -> None:
+    configs = InMemoryCluster(stage.admin).topics["orders"]
+    configs |= {"cleanup.policy": "compact", "retention.bytes": "-1"}
+    plan = await stage.plan(AlterConfig(ORDERS, {"retention.ms": "5", "retention.bytes": "5"}))
+    configs["cleanup.policy"] = "delete"
+    with pytest.raises(GuardError, match="older than 5ms"):
+        await stage.operator.apply(as_reviewed(plan), typed="yes")
+
+
+@pytest.mark.parametrize(
+    ("owner", "value", "source", "undo"),
+    [
+        (ORDERS, "1", "topic", "set a=1."),
+        (ORDERS, "1", "default", "reset a."),
+        (ORDERS, "1", "unknown", "reset a."),
+        (BROKER, "1", "broker-default", "reset a."),
+        (BROKER, None, "broker", "set a back"),
+    ],
+)
+async def test_undo_restores_an_override_and_removes_a_new_one(
+    stage, report, owner, value, source, undo
+) -> None:
+    report("a", value, source)
+    plan = await stage.plan(AlterConfig(owner, deletes=("a",)))
+    assert plan.undo.startswith(undo)
+    assert ["no override" in text for text in plan.warnings] == [True] * undo.startswith("reset")
+
+
+@pytest.mark.parametrize("owner", [ORDERS, BROKER])
+async def test_unreadable_configs_do_not_block_a_deletion(stage, owner) -> None:
+    stage.admin.link.breaks = {ApiKey.DESCRIBE_CONFIGS}
+    (warning,) = (await stage.plan(AlterConfig(owner, deletes=("a",)))).warnings
+    assert "configs are unknown" in warning
+
+
+@pytest.mark.parametrize(
+    ("owner", "source", "is_new"),
+    [(ORDERS, "default", True), (ORDERS, "topic", False), (BROKER, "static", True)],
+)
+async def test_secret_is_new_unless_the_resource_has_its_own(stage, report, owner, source, is_new) -> None:
+    report("token", None, source)
+    assert bool((await stage.plan(AlterConfig(owner, {"token": "1"}))).change.new_secrets) is is_new
+
+
+@pytest.mark.parametrize(
+    ("before", "key", "is_done"),
+    [
+        ({"sasl.password": "old"}, "sasl.password", True),
+        ({}, "sasl.password", False),
+        ({"a": "old"}, "a", False),
+    ],
+)
+async def test_response_is_proof_only_for_a_secret_that_is_reported_as_set(
+    stage, before, key, is_done
+) -> None:
+    InMemoryCluster(stage.admin, brokers={"2": before})
+    stage.admin.takes_effect = False
+    assert (await stage.do(AlterConfig(BROKER, {key: "new"}))).is_done is is_done
+
+
+@pytest.mark.parametrize(
+    ("key", "source"), [("a", "broker"), ("leader.replication.throttled.rate", "default")]
+)
+async def test_dynamic_config_is_writable_even_if_reported_as_read_only(stage, report, key, source) -> None:
+    report(key, "1", source, is_read_only=True)
+    assert (await stage.plan(AlterConfig(BROKER, {key: "2"}))).facts[0].endswith("→ 2")
+
+
+@pytest.mark.parametrize(
+    ("source", "old"), [("static", "no cluster-wide default"), ("broker-default", "1 (broker-default)")]
+)
+async def test_one_broker_does_not_stand_for_all(stage, report, source, old) -> None:
+    report("a", "1", source)
+    assert (await stage.plan(AlterConfig(ALL, deletes=("a",)))).facts == (
+        f"a   {old} → each broker's own value",
+    )
+
+
+@pytest.mark.parametrize(("default", "warns"), [({}, True), ({"log.retention.bytes": "5"}, False)])
+async def test_larger_default_is_compared_with_the_previous_default_only(
+    stage, report, default, warns, monkeypatch
+) -> None:
+    report("log.retention.bytes", "5", "broker-default" if default else "static")
+    monkeypatch.setattr(alter_config, "_read_each_broker", AsyncMock(return_value={1: {}}))
+    assert (
+        "log.retention.bytes: " in await stage.warnings(AlterConfig(ALL, {"log.retention.bytes": "9"}))
+    ) is warns
+
+
+@pytest.mark.parametrize(
+    ("name", "setting", "is_prompted"),
+    [
+        (INDEX, "retention.ms=5", True),
+        (INDEX, "max.message.bytes=5", False),
+        ("Orders", "retention.ms=5", False),
+        ("orders", "retention.ms=5", False),
+        ("orders", "remote.storage.enable=false", True),
+    ],
+)
+async def test_only_a_risk_to_remote_records_needs_a_prompt(
+    stage, report, name, setting, is_prompted
+) -> None:
+    name, key, value = f"{name}={setting}".split("=")
+    stage.admin.put(name, ((1,),))
+    report(key, "true" if value == "false" else "9", "topic")
+    plan = await stage.plan(AlterConfig(ConfigOwner.topic(name), {key: value}))
+    assert plan.confirmation.is_prompted is is_prompted
+    assert ("every tiered topic" in " ".join(plan.warnings)) is (is_prompted and name == INDEX)
+
+
+@pytest.mark.parametrize(
+    ("tiering", "key", "warns"),
+    [
+        ("true", "log.retention.bytes", True),
+        ("false", "log.retention.bytes", False),
+        ("true", "log.retention.ms", False),
+        ("true", "compression.type", False),
+    ],
+)
+async def test_index_of_tiered_storage_inherits_only_the_size_limit(
+    stage, report, tiering, key, warns
+) -> None:
+    report("remote.log.storage.system.enable", tiering, "static")
+    text = await stage.warnings(AlterConfig(BROKER, {key: "5"}))
+    assert (INDEX in text, "protected" in text) == (warns, False)
+
+
+async def test_override_of_a_topic_concerns_no_other_topic(stage, report) -> None:
+    report("unclean.leader.election.enable", "false", "default")
+    executor = ChangeExecutor(stage.admin, ConnectionConfig(protected_topics=("others",)))
+    (warning,) = (
+        await executor.plan(AlterConfig(ORDERS, {"unclean.leader.election.enable": "true"}))
+    ).warnings
+    assert "can lose acknowledged records" in warning
+
+
+@pytest.mark.parametrize("owner", [BROKER, ALL])
+async def test_brokers_have_no_replication_factor_to_exceed(stage, owner) -> None:
+    stage.admin.topics.clear()
+    assert "replication factor" not in await stage.warnings(AlterConfig(owner, {MIN_ISR: "2"}))
+
+
+async def test_deleted_default_is_kept_by_the_broker_that_overrides_it(stage) -> None:
+    InMemoryCluster(stage.admin, brokers={"": {"a": "1"}, "3": {"a": "2"}})
+    (warning,) = (await stage.plan(AlterConfig(ALL, deletes=("a",)))).warnings
+    assert warning.endswith("config delete --broker 3 a")

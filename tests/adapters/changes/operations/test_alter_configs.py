@@ -2,10 +2,17 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
+
 import pytest
 
+from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operations.alter_config import AlterConfig
-from ktui.adapters.changes.operations.alter_configs import AlterConfigs, build_config_change
+from ktui.adapters.changes.operations.alter_configs import (
+    AlterConfigs,
+    AlterConfigsOperation,
+    build_config_change,
+)
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.connections.codec import ApiKey
@@ -148,3 +155,43 @@ async def test_bulk_config_change_requires_identical_values_and_between_2_and_50
     ):
         with pytest.raises(ConfigError):
             await operator_of().plan(AlterConfigs(invalid))
+
+
+@pytest.mark.parametrize(("count", "is_valid"), [(1, False), (2, True), (3, True), (50, True), (51, False)])
+def test_bulk_change_accepts_only_a_list_that_can_be_reviewed(count, is_valid) -> None:
+    change = AlterConfigs(tuple(AlterConfig(ConfigOwner.topic(str(number)), DAY) for number in range(count)))
+    with nullcontext() if is_valid else pytest.raises(ConfigError):
+        AlterConfigsOperation().check(change)
+
+
+@pytest.mark.parametrize("values", ["12", "21", ""])
+def test_bulk_change_needs_one_value_for_some_topics(values) -> None:
+    topics = tuple(AlterConfig(ConfigOwner.topic(value), {"a": value}) for value in values)
+    with pytest.raises(ConfigError):
+        AlterConfigsOperation().check(AlterConfigs(topics) if topics else build_config_change([], DAY))
+
+
+@pytest.mark.parametrize(
+    ("name", "is_internal", "is_prompted"),
+    [("a", False, False), ("a", True, False), ("__remote_log_metadata", False, True)],
+)
+async def test_one_special_topic_guards_the_whole_change(stage, name, is_internal, is_prompted) -> None:
+    stage.admin.put(name, ((1,),) * 3, is_internal=is_internal)
+    plan = await stage.plan(build_config_change([OWNERS[0], ConfigOwner.topic(name)], {"retention.ms": "5"}))
+    assert [each.guard for each in plan.refusals] == [GuardName.INTERNAL] * is_internal
+    assert (plan.confirmation.is_prompted, plan.impact.partitions) == (is_prompted, 5)
+    assert plan.undo.startswith("ktui config set")
+
+
+def test_bulk_change_needs_the_permission_on_each_topic() -> None:
+    needs = AlterConfigsOperation().required_permissions(build_config_change(OWNERS, DAY))
+    assert [each.text for each in needs] == [f"AlterConfigs on topic {name}" for name in NAMES]
+
+
+async def test_hidden_values_can_be_replaced_but_not_restored(operator_of, cluster) -> None:
+    cluster.sensitive_configs.add("retention.ms")
+    plan = await operator_of().plan(build_config_change(OWNERS, DAY))
+    assert "unknown for orders, payments," in plan.undo
+    assert plan.undo.endswith("config delete --topic refunds retention.ms")
+    outcome = await operator_of().apply(plan, typed="yes")
+    assert (outcome.is_done, outcome.notes) == (True, ())

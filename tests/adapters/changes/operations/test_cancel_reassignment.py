@@ -139,3 +139,10 @@ def test_cancellation_waits_until_the_partition_stops_moving(stage: Stage, clust
     stage.admin.takes_effect = False
     stage.admin.on_change = lambda: asyncio.get_running_loop().call_later(0.01, cluster.moving.clear)
     assert run_virtual(stage.do(FIRST), monkeypatch).is_done
+
+
+async def test_rejection_of_many_partitions_is_a_refusal(stage) -> None:
+    stage.admin.put("orders", ((1, 2),) * 300)
+    moving = {("orders", index): ((3,), (1,)) for index in range(300)}
+    InMemoryCluster(stage.admin, moving=moving, errors={API: (ErrorCode.POLICY_VIOLATION, "Not today")})
+    assert "Not today" in await stage.refused(CancelReassignment({"orders": tuple(range(300))}))

@@ -82,3 +82,21 @@ async def test_group_that_another_client_deletes_first_counts_as_deleted(stage: 
 
     stage.admin.link.set_handler(ApiKey.DELETE_GROUPS, respond)
     assert (await stage.do(DeleteGroup("billing"))).is_done
+
+
+async def test_group_is_not_known_to_be_gone_while_a_broker_is_silent(stage) -> None:
+    stage.admin.on_change = lambda: stage.admin.dead.add(3)
+    assert not (await stage.do(DeleteGroup("billing"))).is_done
+
+
+@pytest.mark.parametrize("code", [ErrorCode.NON_EMPTY_GROUP, ErrorCode.THROTTLING_QUOTA_EXCEEDED])
+async def test_rejection_is_blamed_on_members_only_if_kafka_does(stage, code) -> None:
+    stage.groups.errors[ApiKey.DELETE_GROUPS] = [code]
+    assert ("active members" in await stage.refused(DeleteGroup("billing"))) is (
+        code is ErrorCode.NON_EMPTY_GROUP
+    )
+
+
+async def test_planned_deletion_is_a_value_without_the_state_of_the_group(stage) -> None:
+    planned, expected = (await stage.plan(DeleteGroup("billing"))).change, DeleteGroup("billing", ("orders",))
+    assert (planned, repr(planned)) == (expected, repr(expected))

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
 from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.operations.group_stage import Stage
 
 DELETE = DeleteGroupOffsets("billing", ("orders",))
@@ -32,3 +36,17 @@ async def test_audit_log_keeps_the_offsets_that_a_long_plan_omits(stage: Stage) 
 
 def test_unplanned_deletion_assumes_a_consumer_group() -> None:
     assert operation_for(DELETE).kafka_command_args(DELETE)[0] == "kafka-consumer-groups.sh"
+
+
+async def test_planned_deletion_is_a_value_without_the_state_of_the_group(stage) -> None:
+    planned, expected = (
+        (await stage.plan(DELETE)).change,
+        replace(DELETE, offsets=(("orders", 0, 3), ("orders", 1, 4))),
+    )
+    assert (planned, repr(planned)) == (expected, repr(expected))
+
+
+async def test_rejection_of_every_partition_names_the_consumed_topic(stage) -> None:
+    stage.offsets.update({("orders", index): 7 for index in range(300)})
+    stage.groups.errors[ApiKey.OFFSET_DELETE] = [ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC]
+    assert "consuming orders." in await stage.refused(DELETE)

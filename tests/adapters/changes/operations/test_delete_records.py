@@ -242,3 +242,21 @@ async def test_offline_or_missing_partition_is_refused_before_any_request(
     stage.admin.put("orders", ((1,), (2,)), leaderless=(1,))
     assert reason in await stage.refused(DeleteRecords("orders", 5, partitions=(0, index)))
     assert stage.admin.link.sent == []
+
+
+@pytest.mark.parametrize(("leader", "reason"), [(-1, "no leader"), (0, "cannot reach broker 0")])
+async def test_leader_that_is_lost_after_planning_leaves_the_deletion_incomplete(
+    stage, leader, reason
+) -> None:
+    plan = await stage.plan(DeleteRecords("orders", 5))
+    stage.set_partitions(partition(0, (1,)), partition(1, (0,), leader=leader))
+    stage.admin.dead = {0}
+    outcome = await stage.operator.apply(plan, typed="orders")
+    assert (outcome.state, reason in outcome.sentence) == (OutcomeState.INCOMPLETE, True)
+
+
+async def test_partition_that_the_response_omits_is_unknown(stage) -> None:
+    respond_with(stage, 0)
+    stage.admin.put("orders", ((1,), (1,)))
+    with pytest.raises(UnknownOutcomeError, match=r"omitted.* in partition 1\. .* 1 of 2"):
+        await stage.do(DeleteRecords("orders", 5))

@@ -2,22 +2,27 @@
 
 from __future__ import annotations
 
+import time
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes.operations.delete_topic import backup_parameters
 from ktui.adapters.changes.plan import ChangeStage, OutcomeState
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import ConnectionLostError, RequestError
+from ktui.adapters.common.errors import ConnectionLostError, GuardError, RequestError
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import Stage
 
 DELETE = DeleteTopic("orders")
@@ -77,3 +82,50 @@ async def test_only_the_index_of_tiered_storage_needs_the_override(stage: Stage,
 def test_audit_log_records_that_compaction_was_assumed(is_assumed) -> None:
     change = DeleteTopic("orders", backup=Mock(), assumes_compaction=is_assumed)
     assert backup_parameters([change]).get("assume_compacted", False) is is_assumed
+
+
+@pytest.mark.parametrize("is_assumed", [False, True])
+def test_command_repeats_that_compaction_is_assumed(is_assumed) -> None:
+    change = replace(DELETE, backup_directory=Path("d"), assumes_compaction=is_assumed)
+    assert ("--assume-compacted" in operation_for(change).command_args(change)) is is_assumed
+
+
+@pytest.mark.parametrize(
+    ("release", "age_ms", "is_expected"),
+    [
+        ("3.9", 59_999, True),
+        ("3.9", 60_000, False),
+        ("3.9", -5, True),
+        ("2.8", 60_000, True),
+        ("2.8", 60_001, False),
+        ("2.8", -5, True),
+        ("2.8", -60_001, False),
+    ],
+)
+async def test_new_records_are_expected_within_a_minute_of_the_last(
+    stage, monkeypatch, release, age_ms, is_expected
+) -> None:
+    monkeypatch.setattr(time, "time", lambda: 1_800_000_000)
+    stage.admin.mode, stage.admin.release = Mode.ZOOKEEPER, release
+    cluster = InMemoryCluster(stage.admin, written_ms=1_800_000_000_000 - age_ms)
+    plan = await stage.plan(DELETE)
+    cluster.end += 1
+    with nullcontext() if is_expected else pytest.raises(GuardError, match="received records"):
+        await stage.operator.apply(as_reviewed(plan), typed="orders")
+    if release == "2.8":  # A search from an earlier time would stop at an old record.
+        lookups = (sent for api, sent in stage.admin.link.sent if api is ApiKey.LIST_OFFSETS)
+        assert 1_799_999_940_000 in {sent.topics[0].partitions[0].timestamp for sent in lookups}
+
+
+async def test_truncation_and_empty_new_partitions_are_not_writes(stage) -> None:
+    cluster, plan = InMemoryCluster(stage.admin), await stage.plan(DELETE)
+    stage.admin.put("orders", ((1,),) * 3)
+    cluster.end = 0
+    assert (await stage.operator.apply(as_reviewed(plan), typed="orders")).is_done
+
+
+@pytest.mark.parametrize("configs", [None, {}])
+async def test_plan_says_if_the_overrides_cannot_be_saved(stage, configs) -> None:
+    known = await stage.plan(DELETE)
+    stage.admin.configs["orders"] = configs
+    assert len((await stage.plan(DELETE)).warnings) - len(known.warnings) == (configs is None)

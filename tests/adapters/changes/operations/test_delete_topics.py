@@ -56,3 +56,9 @@ async def test_plan_tells_an_empty_topic_from_an_unreadable_one(
 def test_warning_names_the_shortest_period_that_includes_the_last_write(age_s, words) -> None:
     warnings = write_warnings(TopicImpact(1, 1, last_write_ms=1_000_000_500), 1_000_000.5 + age_s)
     assert re.findall("future|minute|hour|day", "".join(warnings)) == words
+
+
+@pytest.mark.parametrize("has_backup", [False, True])
+async def test_undo_refers_to_the_backups_if_there_are_any(stage, tmp_path, has_backup) -> None:
+    topics = (DeleteTopic(one.name, backup_directory=tmp_path if has_backup else None) for one in BOTH.topics)
+    assert (str(tmp_path) in (await stage.plan(DeleteTopics(tuple(topics)))).undo) is has_backup

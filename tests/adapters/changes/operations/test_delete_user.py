@@ -7,6 +7,7 @@ import pytest
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.operations.delete_user import DeleteUser
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import RequestError
 from tests.adapters.changes.in_memory_users import with_users
 
 
@@ -21,3 +22,12 @@ async def test_plan_says_who_loses_access(admin, mechanisms, principal) -> None:
         not mechanisms,
     )
     assert ("ktui itself" in warnings) == (principal == "User:ann")
+
+
+@pytest.mark.parametrize(
+    ("user", "reason"), [("ann", "no SCRAM-SHA-512 credentials"), ("nobody", "does not exist")]
+)
+async def test_missing_mechanism_is_not_a_missing_user(admin, operator_of, user, reason) -> None:
+    with_users(admin)
+    with pytest.raises(RequestError, match=reason):
+        await operator_of().plan(DeleteUser(user, ("SCRAM-SHA-512",)))

@@ -376,3 +376,16 @@ async def test_outcome_has_the_leader_and_end_offset_of_each_partition(stage: St
     )
     notes = "\n".join((await stage.do(SEEN)).notes)
     assert re.findall(r"on broker (\d).* from offset (\d+)", notes) == [("7", "40"), ("8", "40"), ("2", "10")]
+
+
+async def test_audit_log_names_no_best_candidate_without_its_epoch(stage) -> None:
+    take_offline(stage, 1)
+    await stage.do(SEEN)
+    assert [(each["leader"], each["best_candidate"]) for each in stage.audited["partitions"]] == [(0, None)]
+
+
+async def test_election_of_many_partitions_is_confirmed_by_one_read(stage) -> None:
+    take_offline(stage, 260)
+    stage.admin.topic = read = AsyncMock(wraps=stage.admin.topic)
+    stage.admin.on_change = read.reset_mock
+    assert ((await stage.do(SEEN)).is_done, read.call_count) == (True, 1)

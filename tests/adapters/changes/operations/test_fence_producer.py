@@ -176,3 +176,15 @@ def test_outcome_claims_only_what_the_coordinator_has_shown(fence, is_confirmed,
 
 def test_abort_in_progress_is_explained() -> None:
     assert "is being aborted" in attempts(ABORTING, aborted=ABORTING).evidence().sentences[0]
+
+
+@pytest.mark.parametrize("state", ["CompleteCommit", "PrepareCommit"])
+def test_decided_transaction_is_not_shown_as_open(state) -> None:
+    decided = replace(OPEN, state=state)
+    assert "no open transaction" in list(fence_producer._plan_lines(decided))[-1]
+    assert "never see" not in " ".join(fence_producer._plan_warnings(decided, ()))
+
+
+async def test_plan_warns_that_an_open_transaction_loses_its_records(stage) -> None:
+    InMemoryTransactions(stage.admin)
+    assert "never see" in await stage.warnings(FENCE)

@@ -495,7 +495,7 @@ def test_command_repeats_only_the_options_of_the_user(has_limit, options) -> Non
 async def test_throttle_is_shown_and_needs_more_permissions(operator, throttle) -> None:
     plan = await operator.plan(replace(MOVE, throttle=throttle))
     assert ("--throttle" in plan.kafka_command, "throttled" in plan.request) == (bool(throttle),) * 2
-    assert len(OPERATION.required_permissions(plan.change)) == (4 if throttle else 2)
+    assert len(OPERATION.required_permissions(plan.change)) == (3 if throttle else 1)
 
 
 async def test_plan_shows_the_forecast_of_the_planner(operator) -> None:

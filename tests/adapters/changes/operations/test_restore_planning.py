@@ -190,3 +190,8 @@ async def test_known_cleanup_policy_overrides_any_other_default(
 async def test_only_the_timestamp_type_is_shown_as_temporary(plan_restore) -> None:
     plan = await plan_restore(configs=APPEND | {"flush.ms": "1"})
     assert [TIMESTAMP_TYPE in fact for fact in plan.facts if ", then" in fact] == [True]
+
+
+@pytest.mark.parametrize(("cluster_id", "shown"), [("another", "cluster another"), (None, "cluster (no ID)")])
+async def test_plan_names_the_source_cluster(plan_restore, cluster_id, shown) -> None:
+    assert shown in (await plan_restore({"cluster_id": cluster_id})).facts[0]

@@ -16,6 +16,7 @@ from ktui.adapters.changes.operations.delete_schema import DeleteSchema
 from ktui.adapters.changes.operations.register_schema import RegisterSchema
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
 from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError, ConnectionLostError, RequestError, UnknownOutcomeError
@@ -359,3 +360,10 @@ async def test_soft_deletion_without_a_response_is_never_made_permanent(
     with pytest.raises(UnknownOutcomeError) if for_good else nullcontext():
         assert "no response" in (await operator.apply(plan, typed="orders-value")).notes[0]
     assert [call.kwargs for call in sent.call_args_list] == [{"for_good": False}]
+
+
+@pytest.mark.parametrize("version", [None, 0, 1])
+def test_versions_start_at_one(version) -> None:
+    change = DeleteSchema(Mock(), "orders-value", version)
+    with pytest.raises(ConfigError) if version == 0 else nullcontext():
+        operation_for(change).check(change)

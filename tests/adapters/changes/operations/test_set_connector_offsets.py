@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from contextlib import nullcontext
 from unittest.mock import AsyncMock
 
@@ -71,3 +72,34 @@ async def test_plan_is_outdated_if_it_would_overwrite_an_unseen_offset(
     (offsets,) = (each for each in plan._preconditions if each.name == "connector offsets")
     with pytest.raises(GuardError) if is_outdated else nullcontext():
         offsets.check(parse_offsets(now))
+
+
+@pytest.mark.parametrize("has_file", [False, True])
+def test_typed_offsets_are_added_to_those_of_the_file(worker, tmp_path, has_file) -> None:
+    saved, path = (
+        SetConnectorOffsets(worker, "sink", tuple(parse_offsets(["a:0=1"]))),
+        tmp_path / "offsets.json",
+    )
+    path.write_text(json.dumps({"offsets": [each.document for each in saved.offsets]}))
+    values = {
+        "worker": worker,
+        "connector": "sink",
+        "file": str(path) if has_file else None,
+        "typed": ["a:1=2"],
+    }
+    assert [each.partition_text for each in operation_for(saved).build_change(values).offsets] == [
+        "a:0"
+    ] * has_file + ["a:1"]
+
+
+def test_web_view_can_tell_which_field_names_a_local_file(worker) -> None:
+    fields = operation_for(SetConnectorOffsets(worker, "sink")).fields
+    assert [(each.is_file, each.is_many) for each in fields[1:]] == [(True, False), (False, True)]
+
+
+@pytest.mark.parametrize(
+    "message", ["The offsets were reset.", "If it manages offsets externally, reset those too."]
+)
+async def test_outcome_passes_on_that_offsets_may_be_stored_elsewhere(stage, worker, message) -> None:
+    worker.send = AsyncMock(return_value={"message": message})
+    assert bool((await stage.do(ResetConnectorOffsets(worker, "sink"))).notes) is ("externally" in message)

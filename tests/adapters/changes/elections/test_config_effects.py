@@ -1,0 +1,156 @@
+"""The partitions that a new min ISR or unclean elections would affect. Broker 0 is a valid leader."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from unittest.mock import AsyncMock, Mock
+
+import pytest
+
+from ktui.adapters.changes.elections._config_effects import (
+    check_min_isr_write,
+    rejected_write_warnings,
+    unclean_election_warnings,
+)
+from ktui.adapters.changes.operations.alter_config import AlterConfig, AlterConfigOperation
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.common.errors import NoResponseError
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.tui.builders import partition
+
+MIN_ISR = "min.insync.replicas"
+ALL = ConfigOwner.all_brokers()
+TIMEOUT = NoResponseError("timed out")
+
+
+@pytest.fixture
+def put(admin):
+    """Return a function that creates the topic `a`, with one partition on the brokers 0 to 2."""
+
+    def put(leader, isr, eligible=(), last_known=()) -> ConfigOwner:
+        admin.put("a", ())
+        admin.topics["a"] = replace(
+            admin.topics["a"], partitions=(partition(0, (0, 1, 2), isr, leader=leader),)
+        )
+        rows[0] |= {"leader_id": leader, "eligible_leader_replicas": eligible, "last_known_elr": last_known}
+        return ConfigOwner.topic("a")
+
+    rows = [{"partition_index": 0}]
+    response = {"topics": [{"name": "a", "partitions": rows}], "next_cursor": None}
+    InMemoryCluster(admin, {"a": {MIN_ISR: "1"}})
+    admin.link.set_handler(ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda _: response)
+    return put
+
+
+@pytest.mark.parametrize(
+    ("leader", "isr", "min_isr", "rejects"),
+    [
+        (0, (0,), 2, True),
+        (1, (1,), 2, True),
+        (0, (0, 1), 2, False),
+        (0, (0, 1), 1, False),
+        (-1, (0,), 2, False),
+        (0, (0, 1, 2), 4, False),
+        (1, (0, 1, 2), 4, False),
+    ],
+)
+async def test_only_an_online_partition_that_lacks_replicas_starts_to_reject_writes(
+    admin, put, leader, isr, min_isr, rejects
+) -> None:
+    warnings = await rejected_write_warnings(admin, put(leader, isr), min_isr)
+    assert ["a-0 will reject" in text for text in warnings] == [True] * rejects
+
+
+@pytest.mark.parametrize(
+    ("configs", "rejects"),
+    [
+        ({MIN_ISR: Mock(source=ConfigSource.TOPIC)}, False),
+        ({MIN_ISR: Mock(source=ConfigSource.DEFAULT)}, True),
+        ({MIN_ISR: Mock(source=ConfigSource.UNKNOWN)}, True),
+        (TIMEOUT, True),
+    ],
+)
+async def test_only_a_known_override_shields_a_topic_from_the_default(
+    admin, put, monkeypatch, configs, rejects
+) -> None:
+    put(0, (0,))
+    monkeypatch.setattr(type(admin.client), "configs_of_topics", AsyncMock(return_value={"a": configs}))
+    monkeypatch.setattr(type(admin.client), "_topic_names", listing := AsyncMock(return_value=["a"]))
+    assert bool(await rejected_write_warnings(admin, ALL, 2)) is rejects
+    listing.assert_called_once_with(
+        only_degraded=True
+    )  # Describing every topic would be slow on a large cluster.
+
+
+@pytest.mark.parametrize(("leader", "isr"), [(-1, (0,)), (-1, (0, 1, 2)), (0, (0,)), (1, (1,))])
+async def test_unclean_elections_concern_only_offline_partitions(admin, put, leader, isr) -> None:
+    warnings = await unclean_election_warnings(admin, put(leader, isr))
+    assert ["a-0" in text for text in warnings] == [True] * (leader == -1)
+
+
+async def test_unreadable_metadata_is_not_taken_for_a_healthy_cluster(admin) -> None:
+    admin.describe_topics = admin.link.versions = AsyncMock(side_effect=TIMEOUT)
+    warnings = (*await unclean_election_warnings(admin, ALL), *await rejected_write_warnings(admin, ALL, 2))
+    assert ["unknown" in text for text in warnings] == [True, True]
+    _, (refusal,) = await check_min_isr_write(admin, ALL, is_overridden=False)
+    assert "timed out" in refusal.sentence
+
+
+@pytest.mark.parametrize(
+    ("owner", "value", "is_checked"),
+    [
+        (ALL, "2", True),
+        (ALL, "3", True),
+        (ALL, "1", False),
+        (ALL, "x", False),
+        (ConfigOwner.broker(1), "2", False),
+    ],
+)
+async def test_isrs_are_checked_only_if_a_leader_alone_is_too_few(
+    admin, operator_of, owner, value, is_checked
+) -> None:
+    admin.describe_topics = AsyncMock(side_effect=TIMEOUT)
+    plan = await operator_of().plan(AlterConfig(owner, {MIN_ISR: value}))
+    assert ("current ISRs" in " ".join(plan.warnings)) is is_checked
+
+
+@pytest.mark.parametrize("leader", [-1, 0, 1])
+async def test_eligible_replica_is_a_warning_while_there_is_a_leader(admin, put, leader) -> None:
+    warnings, refusals = await check_min_isr_write(admin, put(leader, (), [2], [1]), is_overridden=False)
+    assert ("a-0 on broker 2" in " ".join(warnings)) is (leader != -1)
+    assert ["start broker 2," in each.sentence for each in refusals] == [True] * (leader == -1)
+
+
+@pytest.mark.parametrize("leader", [-1, 0, 1])
+async def test_unreadable_eligibility_refuses_only_for_an_offline_partition(admin, put, leader) -> None:
+    admin.link.breaks = {ApiKey.DESCRIBE_TOPIC_PARTITIONS}
+    warnings, refusals = await check_min_isr_write(admin, put(leader, ()), is_overridden=False)
+    assert (len(warnings), len(refusals)) == (1, leader == -1)
+
+
+async def test_advice_names_only_the_brokers_that_offline_partitions_need(admin, put) -> None:
+    rows = [
+        {
+            "partition_index": index,
+            "leader_id": leader,
+            "eligible_leader_replicas": [index + 5],
+            "last_known_elr": [],
+        }
+        for index, leader in enumerate((-1, 0, 1))
+    ]
+    response = {"topics": [{"name": "a", "partitions": rows}], "next_cursor": None}
+    admin.link.set_handler(ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda _: response)
+    _, (refusal,) = await check_min_isr_write(admin, put(-1, ()), is_overridden=False)
+    assert "start broker 5," in refusal.sentence
+
+
+async def test_release_without_eligible_leaders_has_none_to_lose(admin, put) -> None:
+    admin.release = "3.6"
+    assert await check_min_isr_write(admin, put(-1, ()), is_overridden=False) == ((), ())
+
+
+async def test_other_configs_pass_the_recheck_during_an_outage(admin, put) -> None:
+    await AlterConfigOperation().recheck(admin, AlterConfig(put(-1, (), [2]), {"retention.ms": "-1"}))
+    assert admin.link.sent == []
