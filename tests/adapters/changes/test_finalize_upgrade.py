@@ -19,6 +19,7 @@ from ktui.adapters.upgrades.levels import ELR_VERSION, FeatureUpdate, parse_rele
 from ktui.adapters.upgrades.route import Step
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_features import InMemoryFeatures
+from tests.support.decoded import decoded
 
 
 @pytest.fixture
@@ -108,7 +109,7 @@ async def test_finalizing_an_upgrade_is_refused_if_the_target_release_is_too_new
 
 @pytest.mark.parametrize("feature", ["a.version", ELR_VERSION, "group.version"])
 def test_only_enabling_eligible_leaders_limits_the_undo(feature) -> None:
-    change = FinalizeUpgrade("4.1", updates=(FeatureUpdate(feature, 0, 1),))
+    change = FinalizeUpgrade("4.1", updates=(FeatureUpdate(decoded(feature), 0, 1),))
     undo = finalize_upgrade._undo_text(change, " ".join)
     assert undo.endswith(f"downgrade --feature {feature}=0")
     assert ("min.insync.replicas" in undo) is (feature == ELR_VERSION)

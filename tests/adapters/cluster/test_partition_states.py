@@ -29,6 +29,7 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.cluster.partitions import NOT_LOADED, partitions
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicSettings
+from tests.support.decoded import decoded
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 OK, SHORT, OFFLINE = partition(0, (1, 3)), partition(0, (1, 3, 4), (1, 3)), partition(0, (1, 3), ())
@@ -102,7 +103,7 @@ def test_replicas_on_missing_brokers_are_offline_if_the_source_reports_offline_r
 
 
 def failed(*subjects: str) -> dict[str, object]:
-    return {"faults": tuple(ReadFailure(what, "broker 1", "timed out", NOW) for what in subjects)}
+    return {"faults": tuple(ReadFailure(decoded(what), "broker 1", "timed out", NOW) for what in subjects)}
 
 
 @pytest.mark.parametrize(

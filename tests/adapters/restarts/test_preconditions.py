@@ -25,6 +25,7 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.restarts.judge import assess_stop
 from ktui.adapters.restarts.preconditions import ProbeResults
 from tests.adapters.restarts.verdict_builders import orders, reason_summary, verdict, voters
+from tests.support.decoded import decoded
 from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper
 
 HEALTHY = [orders((1, 2, 3), (1, 2, 3), 2)]
@@ -114,7 +115,7 @@ def test_broker_is_not_safe_to_stop_if_metadata_has_empty_replica_lists() -> Non
 
 
 def test_broker_with_an_out_of_sync_replica_is_not_safe_to_stop_if_reassignments_are_unknown() -> None:
-    unread = ReadFailure("reassignments", "cluster", "timed out", NOW)
+    unread = ReadFailure(decoded("reassignments"), "cluster", "timed out", NOW)
     snapshot = kraft([orders((2, 3, 1), (2, 3), 1)], faults=(unread,))
     assert not verdict(snapshot).may_stop
     assert verdict(snapshot).unverified == ("reassignments",)

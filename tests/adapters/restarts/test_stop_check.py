@@ -410,3 +410,10 @@ UNCONFIRMED = replace(SAFE, blocks=(UnsafeReason(ReasonKind.UNKNOWN, unseen=Miss
 def test_latest_verdict_counts_unless_it_is_an_unconfirmed_yes(before, now, expected) -> None:
     earlier = StopAssessment((before,) if before else ())
     assert stop_check.confirm_verdicts(earlier, StopAssessment((now,))).verdicts == (expected,)
+
+
+async def test_quorum_request_outlasts_the_start_of_an_election_but_not_the_general_timeout() -> None:
+    brokers = healthy_brokers()
+    brokers.bootstrap_link = Mock(wraps=brokers.bootstrap_link)
+    await check(brokers).check()
+    assert MAX_CAUGHT_UP_AGE_S < brokers.bootstrap_link.call_args.kwargs["timeout_s"] < 5

@@ -18,6 +18,7 @@ from tests.adapters.changes.in_memory_transactions import (
     InMemoryTransactions,
 )
 from tests.adapters.changes.operations.group_stage import Stage
+from tests.support.decoded import decoded
 
 ABORT = AbortTransaction("orders", 0, 12)
 
@@ -50,7 +51,7 @@ async def test_plan_reports_what_the_coordinator_knows_of_the_producer(stage: St
 async def test_plan_says_whether_offsets_or_records_are_discarded(stage: Stage, fake, name) -> None:
     stage.admin.put(name, ((1,),))
     fake.open = {(name, 0, HANGING_PRODUCER): 12}
-    assert ("ktui tail" in await stage.warnings(replace(ABORT, topic=name))) != name.startswith("__")
+    assert ("ktui tail" in await stage.warnings(replace(ABORT, topic=decoded(name)))) != name.startswith("__")
 
 
 @pytest.mark.parametrize(("start", "count"), [(13, 27), (45, 0)])

@@ -30,6 +30,7 @@ from ktui.adapters.common.errors import (
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
+from tests.support.decoded import decoded
 
 
 @pytest.mark.parametrize(
@@ -498,7 +499,7 @@ async def test_larger_default_is_compared_with_the_previous_default_only(
 async def test_only_a_risk_to_remote_records_needs_a_prompt(
     stage, report, name, setting, is_prompted
 ) -> None:
-    name, key, value = f"{name}={setting}".split("=")
+    name, (key, value) = decoded(name), setting.split("=")
     stage.admin.put(name, ((1,),))
     report(key, "true" if value == "false" else "9", "topic")
     plan = await stage.plan(AlterConfig(ConfigOwner.topic(name), {key: value}))

@@ -24,6 +24,7 @@ from ktui.adapters.common.errors import ConnectionLostError, GuardError, Request
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import Stage
+from tests.support.decoded import decoded
 
 DELETE = DeleteTopic("orders")
 
@@ -69,7 +70,7 @@ async def test_queued_deletion_is_known_even_without_a_response(stage: Stage, er
 
 @pytest.mark.parametrize("name", ["Orders", "__remote_log_metadata", "orders"])
 async def test_only_the_index_of_tiered_storage_needs_the_override(stage: Stage, name) -> None:
-    stage.admin.put(name, ((1,),))
+    stage.admin.put(name := decoded(name), ((1,),))
     assert (
         bool((await stage.plan(DeleteTopic(name))).refusals)
         == bool(remote_metadata_warnings(name))

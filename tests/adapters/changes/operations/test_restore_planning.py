@@ -17,6 +17,7 @@ from ktui.adapters.common.errors import AuthorizationError, ConfigError, NoRespo
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import MEMBER
 from tests.support.backups import stored, write_backup
+from tests.support.decoded import decoded
 
 FOREVER = {"retention.ms": "-1"}
 APPEND, CREATE = {TIMESTAMP_TYPE: "LogAppendTime"}, {TIMESTAMP_TYPE: "CreateTime"}
@@ -188,7 +189,7 @@ async def test_known_cleanup_policy_overrides_any_other_default(
 
 
 async def test_only_the_timestamp_type_is_shown_as_temporary(plan_restore) -> None:
-    plan = await plan_restore(configs=APPEND | {"flush.ms": "1"})
+    plan = await plan_restore(configs={decoded(TIMESTAMP_TYPE): "LogAppendTime", "flush.ms": "1"})
     assert [TIMESTAMP_TYPE in fact for fact in plan.facts if ", then" in fact] == [True]
 
 

@@ -15,6 +15,7 @@ from ktui.adapters.common.errors import GuardError, RequestError
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.connectors.offsets import parse_offsets
 from tests.adapters.changes.fake_worker import FakeWorker
+from tests.support.decoded import decoded
 
 
 @pytest.mark.parametrize(
@@ -27,14 +28,14 @@ async def test_every_partition_must_match(offsets: list[str], is_applied: bool) 
 
 def test_connector_must_still_be_stopped() -> None:
     operation = operation_for(SetConnectorOffsets(FakeWorker(), "sink"))
-    found = (None, *(Connector("sink", "sink", state, "w") for state in ("RUNNING", "STOPPED")))
+    found = (None, *(Connector("sink", "sink", decoded(state), "w") for state in ("RUNNING", "STOPPED")))
     assert [*map(operation.has_taken_effect, found)] == [False, False, True]
 
 
 @pytest.fixture
 def worker(stage) -> FakeWorker:
     worker = FakeWorker()
-    worker.reset_for(stage.admin, "STOPPED")
+    worker.reset_for(stage.admin, decoded("STOPPED"))
     return worker
 
 

@@ -6,6 +6,7 @@ import pytest
 
 from ktui.adapters.changes.operations.stop_connector import StopConnectorOperation
 from ktui.adapters.connectors.model import Connector, ConnectorTask
+from tests.support.decoded import decoded
 
 
 @pytest.mark.parametrize(
@@ -19,5 +20,7 @@ from ktui.adapters.connectors.model import Connector, ConnectorTask
     ],
 )
 def test_connector_has_stopped_once_its_tasks_are_gone(state, tasks, has_stopped) -> None:
-    found = state and Connector("sink", "sink", state, "w", (ConnectorTask(0, "RUNNING", "w"),) * tasks)
+    found = state and Connector(
+        "sink", "sink", decoded(state), "w", (ConnectorTask(0, "RUNNING", "w"),) * tasks
+    )
     assert StopConnectorOperation().has_taken_effect(found) is has_stopped
