@@ -9,6 +9,8 @@ from typing import Final
 from ktui.adapters.sandbox.spec import NodeStatus
 from tests.support.outages.ground_truth import ClusterTruth
 
+RESIDUAL_RATE: Final = 1.0
+"""The records in flight at a fault are committed when the ISR shrinks, and stay in the mean for up to a minute."""
 RATE_TOLERANCE: Final = 0.15
 _STATE: Final = (
     "up|caught up|leader|responding|no leader|waiting"
@@ -79,11 +81,12 @@ def _blame(truth: ClusterTruth, screen: str) -> Iterator[str]:
 def throughput(truth: ClusterTruth, screen: str) -> Iterator[str]:
     """Check the rate in the title bar. A partition that accepts writes is readable, so a bound must cover it."""
     written = sum(writer.rate() for writer in truth.writers)
+    tolerance = RATE_TOLERANCE * written or RESIDUAL_RATE
     shown = re.search(r"(≥ ?)?([\d.]+) msg/s", screen.partition("\n")[0])
     if shown is None:
         if written or truth.running(truth.brokers) == {node.id for node in truth.brokers}:
             yield f"throughput is unknown, really {written}"
-    elif abs(float(shown[2]) - written) > RATE_TOLERANCE * written or (shown[1] and not truth.faults):
+    elif abs(float(shown[2]) - written) > tolerance or (shown[1] and not truth.faults):
         yield f"throughput: shown {shown[0]}, really {written}"
 
 
