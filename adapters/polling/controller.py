@@ -344,9 +344,10 @@ class ControllerPoller(Poller):
         )
 
     def _starts_without_leader(self) -> bool:
-        """Return whether every controller says that it is not the leader, and a command cannot wait any longer."""
+        """Return whether every running controller denies being the leader, and a command cannot wait any longer."""
         errors = [self._errors.get(address) for address in self._configured]
-        codes = {error.code if isinstance(error, RequestError) else None for error in errors}
+        running = (error for error in errors if error is None or error.kind is not FailureKind.REFUSED)
+        codes = {error.code if isinstance(error, RequestError) else None for error in running}
         is_due = time.monotonic() - self._started_at > self.state.target.timeout_s * _ELECTION_WAIT_FRACTION
         return is_due and self._last is None and codes == {ErrorCode.NOT_LEADER_OR_FOLLOWER}
 

@@ -401,12 +401,14 @@ async def test_leader_without_a_majority_is_believed_only_until_another_has_a_ne
 
 
 @pytest.mark.parametrize(
-    ("refusing", "timeout_s", "is_reported"), [(3, 0.01, True), (2, 0.01, False), (3, 3600, False)]
+    ("refusing", "dead", "timeout_s", "is_reported"),
+    [(3, 0, 0.01, True), (2, 0, 0.01, False), (3, 0, 3600, False), (2, 1, 0.01, True), (0, 3, 0.01, False)],
 )
 async def test_missing_leader_is_reported_within_the_timeout_if_every_voter_denies_leading(
     quorum_nodes: QuorumNodes,
     monkeypatch: pytest.MonkeyPatch,
     refusing: int,
+    dead: int,
     timeout_s: float,
     is_reported: bool,
 ) -> None:
@@ -418,6 +420,10 @@ async def test_missing_leader_is_reported_within_the_timeout_if_every_voter_deni
     quorum_nodes.responses = dict.fromkeys(
         [*ADDRESSES.values()][:refusing], RequestError(6, "NOT_LEADER_OR_FOLLOWER")
     )
+    for address in [*ADDRESSES.values()][refusing : refusing + dead]:
+        quorum_nodes.responses[address] = ConnectError(
+            str(address), ConnectStep.CONNECT, "", FailureKind.REFUSED
+        )
     shared, _ = state(timeout_s=timeout_s)
     poller = ControllerPoller(shared)
     for _ in range(2):
