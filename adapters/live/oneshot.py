@@ -143,7 +143,9 @@ class OpenCluster:
     async def _confirmed_snapshot(self) -> ClusterSnapshot:
         """Return `snapshot`, compared among brokers now. When following changes, a poller would do that only later."""
         self._needs_confirmation = True
-        return await self.snapshot()
+        snapshot, listeners = await self.snapshot(), self._cluster.poll._missing_listeners
+        await listeners.poll()  # Until then, a broker that lacks ktui's listener looks stopped.
+        return self._with_newest_faults(snapshot, {listeners.what})
 
     async def _poll_again(self) -> ClusterSnapshot:
         """Replace the topics and brokers that a stale broker has reported, once the pool avoids that broker."""

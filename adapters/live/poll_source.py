@@ -174,7 +174,8 @@ class PollSource:
         self._cross_checks: list[Poller] = []
         self._zookeeper_witness = ZooKeeperWitnessPoller(self.state, self._snapshot)
         self._add_cross_check(SharedAddressPoller(self.state))
-        self._add_cross_check(MissingListenerPoller(self.state, self._snapshot))
+        self._missing_listeners = MissingListenerPoller(self.state, self._snapshot)
+        self._add_cross_check(self._missing_listeners)
 
     def _hurry_after_stale_view(self) -> None:
         for poller in (self.brokers, self.controller, self.topics):

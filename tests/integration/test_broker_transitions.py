@@ -55,6 +55,7 @@ def test_broker_without_the_listener_is_named_and_stays_in_sync(
         assert status["controller"] is not None
         assert "EXTERNAL" in json.dumps(status["faults"])
         assert "__consumer_offsets" not in cluster.real.ktui_at(external, "doctor").stdout
+        assert cluster.real.ktui_at(external, "broker", "safe-to-stop", "2").returncode != 0
         described = json.loads(cluster.real.ktui_at(external, "topic", "describe", "orders", "--json").stdout)
         assert not any(row["offline_replicas"] for row in described["topics"][0]["partitions"])
         if ensemble := cluster.sandbox.zookeeper:
