@@ -230,7 +230,9 @@ def test_broker_fenced_event_is_printed_before_the_resulting_leader_and_isr_chan
             lines = reader.wait(lambda lines: sum(line["kind"] == SHRANK for line in lines) > share, 120)[
                 start:
             ]
-    cause = next(number for number, line in enumerate(lines) if line["kind"] == EventKind.BROKER_FENCED)
+    # If the controller stalls for seconds, polling takes over and reports that the broker left.
+    departures = (EventKind.BROKER_FENCED, EventKind.BROKER_LEFT)
+    cause = next(number for number, line in enumerate(lines) if line["kind"] in departures)
     caused = [number for number, line in enumerate(lines) if line["kind"] in (SHRANK, EventKind.LEADER_MOVED)]
     report(f"{big.name}: changes told behind their cause", f"{len(caused):,}")
     assert lines[cause]["broker"] == FENCED_FOR_EVENTS
