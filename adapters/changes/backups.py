@@ -123,7 +123,7 @@ async def _take_backup(context: ApplyContext, change: DeleteTopic, options: Back
             raise AdapterError(
                 f"{counted(sum(result.trailer.records), 'record')} saved, but the brokers returned nothing at "
                 f"{counted(result._unexplained_offsets, 'offset')}. A log segment may be damaged or slow to load. "
-                f"The backup was kept in {result.path}. If compaction removed them, run `ktui topic delete` "
+                f"The backup was kept in {result.path}. If compaction is the cause, run `ktui topic delete` "
                 "with --backup and --assume-compacted."
             )
         return result

@@ -290,7 +290,7 @@ def describe_broker_outage(
     """Describe a broker that is not up, such as `left at 18:39:44` or `has been fenced since 18:39:44`."""
     is_missing = broker.state is BrokerState.MISSING
     if is_missing and broker.id in hung_brokers(_faults):
-        return "is missing, may be hung"
+        return "is missing and may be hung"
     verb = "left" if is_missing else f"has been {BROKER_STATE_LABELS[broker.state]}"
     if broker.since is None:
         return f"is {BROKER_STATE_LABELS[broker.state]}"

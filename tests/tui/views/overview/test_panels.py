@@ -577,4 +577,4 @@ def test_event_panel_does_not_report_a_trickle_as_having_become_active() -> None
 
 def test_health_panel_does_not_say_that_a_hung_broker_left() -> None:
     snapshot = replace(without_broker_2(small()), faults=(ReadFailure(HUNG, "broker 2", "silent", 0),))
-    assert "missing, may be hung" in plain(health_panel(facts(snapshot), 76).title)
+    assert "missing and may be hung" in plain(health_panel(facts(snapshot), 76).title)
