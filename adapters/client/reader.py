@@ -171,7 +171,7 @@ class Fetcher:
         """Fetch from these offsets with one request per leader, and return a record set or an error for each."""
 
         async def send(
-            link: Link, led: Mapping[str, Sequence[int]], wait_ms: int = 0
+            link: Link, led: Mapping[str, Sequence[int]]
         ) -> dict[TopicPartition, RecordSet | AdapterError]:
             wanted = {
                 (topic, index): Probe(offsets[topic, index], partition_bytes)
@@ -183,14 +183,15 @@ class Fetcher:
                 partial(self._probe, link),
                 partial(local_topic_partitions, link),
             )
-            options = FetchOptions(wait_ms, total_bytes, self._read_committed)
-            data, parts = await self._fetch_within_quota(link, options, wanted)
-            sets = await self._verifier.verify(replica, offsets, (data, parts))
-            for key in wanted.keys() & parts.keys() - sets.keys():
-                sets[key] = _partition_error(key, parts[key].error, offsets[key])
-            is_empty = not any(part.end > part.start for part in parts.values())
-            if is_empty and not wait_ms and any(map(_expects_records, sets.values())):
-                return await send(link, led, _REMOTE_WAIT_MS)
+            for wait_ms in (0, _REMOTE_WAIT_MS):
+                options = FetchOptions(wait_ms, total_bytes, self._read_committed)
+                data, parts = await self._fetch_within_quota(link, options, wanted)
+                sets = await self._verifier.verify(replica, offsets, (data, parts))
+                for key in wanted.keys() & parts.keys() - sets.keys():
+                    sets[key] = _partition_error(key, parts[key].error, offsets[key])
+                has_records = any(part.end > part.start for part in parts.values())
+                if has_records or not any(map(_expects_records, sets.values())):
+                    break
             return sets
 
         return await self._client.on_leaders(ApiKey.FETCH, offsets, send, self.leaders, retry=self._retry)

@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 import random
 from collections import defaultdict
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from math import inf
-from typing import Final
+from typing import Final, TypeVar
 
 from ktui.adapters.client._tiering import NOTHING_LOCAL, local_start_offsets
 from ktui.adapters.client.client import KafkaClient, LinkPool
@@ -20,6 +20,8 @@ from ktui.adapters.common.steps import Steps, run_steps, step_chunks
 from ktui.adapters.groups._batch_times import BatchTimesCache
 from ktui.adapters.groups._record_search import POSTPONED, FirstRecord, FirstRecords, RecordSearch
 from ktui.adapters.groups.model import PartitionOffset
+
+T = TypeVar("T")
 
 ROUND_S: Final = 30.0
 ROUND_BYTES: Final = 12_000_000
@@ -75,13 +77,31 @@ class AutomaticRecords:
             missing = await run_steps(search.use_cache(positions))
             with suppress(TimeoutError):
                 async with asyncio.timeout(_MAX_READ_S):
-                    if missing and allowance.available():
-                        starts = await self._local_starts(topics, missing)
-                        local, remote = await run_steps(_avoid_tiered_storage(missing, starts))
-                        is_complete = await search.run(local)
+                    is_complete = await self._search(search, topics, missing, allowance, remote)
         if missing and not is_complete:
             self._postponed_at = asyncio.get_running_loop().time()
         return await run_steps(_results(positions, search.found, remote, is_complete=is_complete))
+
+    async def _search(
+        self,
+        search: RecordSearch,
+        topics: TopicMap,
+        missing: Mapping[TopicPartition, Collection[int]],
+        allowance: _LeaderAllowance,
+        remote: dict[PartitionOffset, int],
+    ) -> bool:
+        """Search a chunk of partitions at a time, and return False if cut short. Adds to `remote`.
+
+        The order is random, so that a small allowance does not always go to the same groups.
+        """
+        for keys in step_chunks(_shuffled(missing)):
+            if not allowance.available():
+                return False
+            starts = await self._local_starts(topics, keys)
+            positions = (PartitionOffset(*key, offset) for key in keys for offset in _shuffled(missing[key]))
+            if not await search.run(await run_steps(_avoid_tiered_storage(positions, starts, remote))):
+                return False
+        return True
 
     async def _local_starts(
         self, topics: TopicMap, partitions: Collection[TopicPartition]
@@ -90,27 +110,32 @@ class AutomaticRecords:
         return await local_start_offsets(self._client, by_name, partitions)
 
 
-def _avoid_tiered_storage(
-    missing: Mapping[TopicPartition, Collection[int]], starts: Mapping[TopicPartition, int | AdapterError]
-) -> Steps[tuple[list[PartitionOffset], dict[PartitionOffset, int]]]:
-    """Return the positions to fetch, and the local start offset that stands in for each remote position.
+def _shuffled(items: Iterable[T]) -> Iterator[T]:
+    """Yield the items in random order. Unlike `random.shuffle`, this does no work for those not yet taken."""
+    left = list(items)
+    while left:
+        index = random.randrange(len(left))
+        left[index], left[-1] = left[-1], left[index]
+        yield left.pop()
 
-    The order is random, so that a small allowance does not always go to the same groups.
-    """
+
+def _avoid_tiered_storage(
+    positions: Iterable[PartitionOffset],
+    starts: Mapping[TopicPartition, int | AdapterError],
+    remote: dict[PartitionOffset, int],
+) -> Steps[list[PartitionOffset]]:
+    """Return the positions to fetch. `remote` gets the local start offset that stands in for each remote one."""
     local: list[PartitionOffset] = []
-    remote: dict[PartitionOffset, int] = {}
-    for chunk in step_chunks(PartitionOffset(*key, at) for key, offsets in missing.items() for at in offsets):
+    for chunk in step_chunks(positions):
         for position in chunk:
             if isinstance(start := starts.get(position[:2], 0), AdapterError):
                 raise start
             if position.offset < start:
                 remote[position] = start
             if start != NOTHING_LOCAL:
-                local.insert(
-                    random.randint(0, len(local)), position._replace(offset=max(position.offset, start))
-                )
+                local.append(position._replace(offset=max(position.offset, start)))
         yield
-    return local, remote
+    return local
 
 
 def _results(

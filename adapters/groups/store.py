@@ -128,6 +128,8 @@ class GroupStore:
         self._writers += 1
         try:
             async with self._lock:
+                # Freed objects are subtracted from the count of new ones, so the old rows must outlive the block.
+                _replaced = self.view
                 with freeze_allocations(least=_GC_FREEZE_THRESHOLD):
                     result = await run_steps(coalesce_steps(steps))
                     self._deferred_writes = self._deferred_writes + 1 if self._writers > 1 else 0
