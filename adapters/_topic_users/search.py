@@ -87,6 +87,10 @@ class UserSearch:
 
     def result(self, topic: str) -> TopicUsers:
         """Return the users of one of the topics that were found so far."""
+        return TopicUsers(self.users_of(topic), self.gaps())
+
+    def users_of(self, topic: str) -> tuple[TopicUser, ...]:
+        """Return `result` without the gaps, which all topics share."""
         users = _merge(self._find_users(topic))
         is_owned = any(user.role is Role.OWNER for user in users)
         is_kafkas = topic in KAFKA_TOPICS
@@ -94,7 +98,7 @@ class UserSearch:
             # A copy keeps the name of the source's topic, and is not internal to anything here.
             is_copy = any(user.kind is UserKind.MIRROR_MAKER and user.role is Role.PRODUCER for user in users)
             users = users if is_copy else _merge((*users, self._confirm(guess)))
-        return TopicUsers(users, self.gaps())
+        return users
 
     def _find_users(self, topic: str) -> Iterator[TopicUser]:
         yield from group_users(topic, self.groups, self._sources.topic_names or ())

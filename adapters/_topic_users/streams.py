@@ -34,7 +34,7 @@ def application_of(topic: str, groups: Collection[str]) -> str | None:
     >>> application_of("word-count-totals-changelog", {"word", "word-count"}), application_of("word-x", {"word"})
     ('word-count', None)
     """
-    owner = guess_owner(topic)
+    owner = guess_owner(topic) if groups else None
     if owner is None or owner.kind is not UserKind.STREAMS:
         return None
     parts = topic.split("-")
@@ -87,8 +87,8 @@ def _from_topology(topic: str, group: GroupListing, topology: Topology) -> Topic
 
 def _classic_owner(topic: str, scan: GroupScan) -> TopicUser | None:
     """Return the application without a topology that the topic is named after, or None."""
-    name, guess = application_of(topic, scan.listings), guess_owner(topic)
-    if name is None or guess is None or name in scan.topologies:
+    name = application_of(topic, scan.listings)
+    if name is None or name in scan.topologies or (guess := guess_owner(topic)) is None:
         return None
     user = replace(guess, name=name, is_running=_is_running(scan.listings[name]))
     report = scan.reports.get(name) or scan.others.get(name)

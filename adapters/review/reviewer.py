@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters._topic_users.model import Check
+from ktui.adapters._topic_users.model import Check, TopicUsers
 from ktui.adapters._topic_users.search import UserSearch
 from ktui.adapters._topic_users.sources import UserSources
 from ktui.adapters.client.client import KafkaClient, LinkPool
@@ -164,9 +164,10 @@ class TopicReviewer:
         await run_steps(self._add_other_users(search))
 
     def _add_other_users(self, search: UserSearch) -> Steps[None]:
+        gaps = search.gaps()
         for chunk in step_chunks(list(self._topics.values())):
             for facts in chunk:
-                facts.others = search.result(facts.name)
+                facts.others = TopicUsers(search.users_of(facts.name), gaps)
             yield
 
     def _compare_end_offsets(
