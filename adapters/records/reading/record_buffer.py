@@ -15,6 +15,8 @@ from ktui.adapters.records.tail_snapshot import RecordWindow
 _CHUNK_RECORDS: Final = 256
 _MIN_CHUNKS: Final = 32
 """The minimum number of chunks in a full buffer, so that each eviction drops only a small part."""
+_MIN_LAZY_RECORDS: Final = 8
+"""A lazy batch is about ten objects, which costs more than the few records that a slow topic delivers at a time."""
 _MAX_QUEUED_BYTES: Final = 4 << 20
 
 
@@ -70,7 +72,7 @@ class RecordBuffer:
 
     async def take(self, records: Sequence[Record]) -> None:
         """Append records, truncating long values and evicting the oldest chunks if the buffer is full."""
-        if isinstance(records, LazyRecords | MixedRecords):
+        if isinstance(records, LazyRecords | MixedRecords) and len(records) >= _MIN_LAZY_RECORDS:
             size, longest = records.size()
             is_short = self._max_value_bytes is None or longest <= self._max_value_bytes
             if is_short and size * _MIN_CHUNKS <= self._max_bytes:

@@ -2,9 +2,10 @@ from __future__ import annotations
 
 import asyncio
 import random
+import tracemalloc
 
 from ktui.adapters.records.filters.parser import parse_filter
-from ktui.adapters.records.lazy_records import LazyRecords
+from ktui.adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords, RecordsSize
 from ktui.adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
 from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
 from ktui.adapters.records.record import Record, TimestampType
@@ -30,6 +31,22 @@ async def test_full_record_buffer_drops_its_oldest_records_and_reports_how_many(
     assert offsets == list(range(20_000 - len(offsets), 20_000))
     assert window.first == 20_000 - len(offsets)
     assert window.get(19_999) == record(19_999, size=99)
+
+
+async def test_buffer_stays_within_its_memory_limit_when_records_arrive_one_at_a_time() -> None:
+    limit = 1 << 20
+    buffer = RecordBuffer(limit, None)
+    tracemalloc.start()
+    try:
+        for one in map(record, range(3_000)):
+            origin = BatchOrigin("t", 0, TimestampType.CREATE)
+            await buffer.take(MixedRecords([origin], [one], RecordsSize(one.kept_bytes(), 10)))
+            buffer.window()
+        used, _ = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert buffer.dropped
+    assert used < limit
 
 
 async def test_lazily_decoded_records_are_buffered_like_eagerly_decoded_records() -> None:
