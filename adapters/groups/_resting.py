@@ -26,7 +26,8 @@ class RestingGroups:
     def observe(self, name: str, before: CommittedOffsets, after: CommittedOffsets) -> None:
         """Start a group's rest if two consecutive polls returned the same offsets on idle topics, or else end it."""
         self._rests.pop(name, None)
-        if after and before == after:
+        # One busy topic settles it, which usually saves comparing all offsets of a large group.
+        if after and self.is_topic_idle(next(iter(after))[0]) and before == after:
             topics = frozenset(topic for topic, _ in after)
             if all(map(self.is_topic_idle, topics)):
                 self._rests[name] = time.monotonic() + _REST_S, topics
