@@ -76,10 +76,14 @@ class KeyTest:
         if self._size is not None:
             self._fits |= len(key) == self._size
             return self.condition.holds(record)
-        if typed is not None and key in (typed.typed, typed._printed_bytes):
+        if typed is not None and (
+            key == typed._printed_bytes or (key == typed.typed and not self._is_avro_by_file(record))
+        ):
             return True
         if typed is None and self._field is None:
-            return self.holds_when_decoded(record) or self.condition.holds(record)
+            return self.holds_when_decoded(record) or (
+                self.condition.holds(record) and not self._is_avro_by_file(record)
+            )
         if self._fits and typed and self._cannot_match(key) and not _has_id_header(record):
             return False
         reading = self._keys.read(record)
@@ -92,6 +96,11 @@ class KeyTest:
         if key[:PREFIX] not in self._needles and has_schema_prefix(key) and not _has_id_header(record):
             self._learn_needles(typed, key[:PREFIX], reading._inner or reading)
         return typed.matches(key, reading)
+
+    def _is_avro_by_file(self, record: c.RecordContents) -> bool:
+        """Return whether a schema file decodes the key. Its bytes are then text only by chance: 24 is stored as "0"."""
+        reading = self._keys.read(record) if self._keys._has_file else None
+        return reading is not None and reading.form is TextForm.AVRO and not reading.note
 
     def holds_when_decoded(self, record: c.RecordContents) -> bool:
         """Return whether a search for text matches the decoded key. Raises `EvaluationPendingError`."""

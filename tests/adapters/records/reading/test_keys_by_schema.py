@@ -119,11 +119,23 @@ async def test_key_filter_matches_keys_decoded_with_their_registry_schema(
 
 
 @pytest.mark.parametrize("codec", [0, 4])
-@pytest.mark.parametrize(("text", "offsets"), [("key=c42", [0]), ("key^=c4", [0, 1]), ("!key=c42", [1])])
+@pytest.mark.parametrize(
+    ("schema", "text", "offsets"),
+    [
+        ("string", "key=c42", [0]),
+        ("string", "key^=c4", [0, 1]),
+        ("string", "!key=c42", [1]),
+        ("long", "key=0", [0]),
+        ("long", "key^=0", [0]),
+        ("long", "key!=0", [1]),
+        ("long", "key=24", [1]),
+    ],
+)
 async def test_key_filter_matches_keys_decoded_with_a_schema_file(
-    tmp_path: Path, text: str, offsets: list[int], codec: int
+    tmp_path: Path, schema: str, text: str, offsets: list[int], codec: int
 ) -> None:
-    (tmp_path / "key.avsc").write_text('"string"')
+    keys = ("c42", "c4") if schema == "string" else (0, 24)  # Avro stores 24 as the character "0".
+    (tmp_path / "key.avsc").write_text(f'"{schema}"')
     files = (SchemaFile("t", str(tmp_path / "key.avsc"), part=RecordPart.KEY),)
     run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
     run.spec = TailSpec(
@@ -134,8 +146,7 @@ async def test_key_filter_matches_keys_decoded_with_a_schema_file(
     )
     assert run.filter.exact_key is None
     data = b"".join(
-        batch([SampleRecord(n, 1, avro("string", key), b"v", [])], codec=codec)
-        for n, key in enumerate(("c42", "c4"))
+        batch([SampleRecord(n, 1, avro(schema, key), b"v", [])], codec=codec) for n, key in enumerate(keys)
     )
     for step in scan(job(data), run):
         if step.missing is not None:
