@@ -144,3 +144,12 @@ def test_lag_diagnosis_summarizes_the_groups_state_if_no_cause_is_found(
     facts: GroupFacts, expected: str
 ) -> None:
     assert no_cause_message(facts).startswith(expected)
+
+
+@pytest.mark.parametrize(
+    ("key", "text"),
+    [((1000).to_bytes(8), "1000"), (b"customer", "customer"), (b"\0\0\0\0\1\4ab", "0x0000000001046162")],
+)
+def test_lag_explanations_show_keys_in_a_form_that_tail_finds(key: bytes, text: str) -> None:
+    finding = Finding(LagCause.STUCK_RECORD, StuckRecordEvidence(1, "a"), "orders", 0, 1, key)
+    assert f"(key {text})" in explain_finding(finding, NOW)

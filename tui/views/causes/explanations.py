@@ -10,6 +10,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.formats import and_more, counted, first_few
 from ktui.adapters.common.masking import Masks
+from ktui.adapters.common.schema_ids import has_schema_prefix
 from ktui.adapters.groups.causes.facts import GroupFacts, OpenTransaction
 from ktui.adapters.groups.causes.finding import (
     BeyondEndEvidence,
@@ -27,6 +28,7 @@ from ktui.adapters.groups.causes.finding import (
 )
 from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
 from ktui.adapters.groups.causes.stalls import has_paused, is_off_by_one
+from ktui.adapters.records.decoding.formats import is_text, read_scalar
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.text._subscriptions import subscription_terms
 from ktui.tui.text.formats import age, number, rate
@@ -292,7 +294,11 @@ def _explain_throughput(observed: ThroughputEvidence, finding: Finding) -> str:
 
 def _format_key(key: bytes) -> str:
     """Decode a record key for display, and truncate it if it is too long."""
-    text = safe(key[: _MAX_KEY_LENGTH + 1].decode("utf-8", "backslashreplace"))
+    # Without a sample, a key that starts like a schema ID cannot be told from a large Long.
+    if not has_schema_prefix(key) and (scalar := read_scalar(key)):
+        return scalar.text
+    start = key[: _MAX_KEY_LENGTH + 1]
+    text = safe(start.decode("utf-8", "backslashreplace")) if is_text(key) else f"0x{start.hex()}"
     return text if len(text) <= _MAX_KEY_LENGTH else f"{text[:_MAX_KEY_LENGTH]}…"
 
 
