@@ -90,6 +90,18 @@ class KeyPlacement:
             return None
         return f"{evidence}, but the default ({DEFAULT_PARTITIONER}) is partition {chosen}. {self._consequence()}"
 
+    def _text_key_warning(self) -> str:
+        """Return a warning against writing a text key if most sampled keys are binary, or else an empty string."""
+        from ktui.adapters.records.decoding.formats import is_text
+
+        keys = self.samples or {}
+        if 2 * sum(map(is_text, keys)) >= len(keys):
+            return ""
+        return (
+            f"The keys of {self.topic.name} are binary, but this key is text, so consumers may fail to deserialize "
+            "it. To write a binary key, resend a record or use `ktui produce --json`."
+        )
+
     def _partition(self, partitioner: str, key: bytes) -> int:
         return partition_for_key(partitioner, key, len(self.topic.partitions))
 

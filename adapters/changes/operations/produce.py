@@ -21,7 +21,12 @@ from ktui.adapters.changes.change import (
 from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
 from ktui.adapters.changes.key_placement import AUTO, KeyPlacement, sample_key_placement
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, UNKNOWN, best_effort
+from ktui.adapters.changes.optional_reads import (
+    BEST_EFFORT_TIMEOUT_S,
+    UNKNOWN,
+    best_effort,
+    optional_reads_timeout,
+)
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft, TopicImpact
 from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
@@ -184,6 +189,10 @@ class Produce(Change):
     """Whether the topic may be the index of tiered storage."""
     _writer: Awaitable[TopicWriter] | None = field(compare=False, default=None, kw_only=True)
     """The writer, if `starting_writer` has requested its producer ID ahead of time."""
+    _typed_key: bytes | None = field(compare=False, default=None, kw_only=True, repr=False)
+    """The key of every record, if the user typed it and no schema encodes it."""
+    _key_warning: str = field(compare=False, default="", kw_only=True)
+    """Set by planning if `_typed_key` does not have the format of the topic's keys."""
 
 
 class ProduceOperation(Operation[Produce]):
@@ -228,6 +237,8 @@ class ProduceOperation(Operation[Produce]):
         if partitioner == AUTO:
             partitioner = None if placement is None else placement.resolve(AUTO)
         key_warnings = () if placement is None else tuple(placement.warnings(change.partitioner))
+        if key_warning := await _check_key_format(context, change, topic, placement):
+            change, key_warnings = replace(change, _key_warning=key_warning), (key_warning, *key_warnings)
         leaderless = len(topic.leaderless)
         warning = (
             f"{leaderless} of {counted(len(topic.partitions), 'partition')} {'is' if leaderless == 1 else 'are'} "
@@ -333,6 +344,22 @@ async def _sample_keys(
         return None
     within_s = context.target.timeout_s if is_auto else BEST_EFFORT_TIMEOUT_S
     return await sample_key_placement(context.admin, topic, is_compacted=is_compacted, within_s=within_s)
+
+
+async def _check_key_format(
+    context: PlanContext, change: Produce, topic: TopicDescription, placement: KeyPlacement | None
+) -> str:
+    """Return a warning if the typed key is text and the topic's keys are binary, or else an empty string.
+
+    Only a number is worth an extra sample, because ktui displays Long keys as numbers.
+    """
+    if not change._typed_key or not change._typed_key.removeprefix(b"-").isdigit():
+        return ""
+    with optional_reads_timeout(0):  # A hung broker must not delay the write by the whole --timeout.
+        placement = placement or await sample_key_placement(
+            context.admin, topic, is_compacted=None, within_s=BEST_EFFORT_TIMEOUT_S
+        )
+    return placement._text_key_warning()
 
 
 async def _write_records(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None:

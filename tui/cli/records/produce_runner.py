@@ -173,6 +173,7 @@ async def produce_lines(
             partitioner=partitioner,
             partitions_by_key=_partitions_by_key(lines),
             ignores_tiered_storage=ignores_tiered_storage,
+            _typed_key=None if lines.encoders and lines.encoders.key else lines.key,
         )
         if isinstance(lines, JsonLineParser):
             change = replace(change, warn=lines.warn)

@@ -38,13 +38,17 @@ class SingleRecord:
         yield self.record
 
 
+class _TextKeyError(ConfigError):
+    """The record has a text key, but the topic's keys are binary."""
+
+
 class ProduceForm(FormScreen):
     """A form that produces one record to a topic."""
 
     def __init__(self, state: ConsoleState, topic: str, *, key: str = "") -> None:
         self._state = state
         self._topic = topic
-        self._accepts_plain_text = False
+        self._accepts_plain_text = self._accepts_text_key = False
         self.sentence = ""
         """The confirmation message with the record's partition and offset, set after a successful send."""
         topic_state = state.newest.topics.get(topic)
@@ -72,8 +76,11 @@ class ProduceForm(FormScreen):
             if warning := await self._schema_warning(record):
                 return FormOutcome(False, safe(warning))
             change = Produce(self._topic, SingleRecord(record), origin="the console")
+            if not (self._accepts_text_key or self._schema_file(RecordPart.KEY)):
+                change = replace(change, _typed_key=record.key)
             await run_on_feed(self._state.feed, lambda cluster: write(cluster, change))
         except (AdapterError, ValueError) as error:
+            self._accepts_text_key |= isinstance(error, _TextKeyError)
             return FormOutcome(False, safe(str(error)))
         self.sentence = new_record.produce_confirmation(self._topic, change.tally)
         return FormOutcome(True)
@@ -121,6 +128,8 @@ async def write(cluster: LiveCluster, change: Produce) -> None:
         change = replace(change, partitions_by_key=record.key is not None and record.partition is None)
     plan = await cluster.operator.plan(change)
     assert isinstance(plan.change, Produce)
+    if plan.change._key_warning and not plan.refusals:
+        raise _TextKeyError(f"{plan.change._key_warning} Send again to write it anyway.")
     placement = None if plan.refusals else plan.change.placement
     if record is not None and placement is not None and (conflict := placement.conflict(record)):
         raise ConfigError(f"Enter a partition and send again. {conflict}")

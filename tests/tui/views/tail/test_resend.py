@@ -17,6 +17,7 @@ from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.tui.dialogs.records import produce_form
 from ktui.tui.views.resend import form
 from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.in_memory_dead_letters import InMemoryDeadLetters
 from tests.adapters.changes.keyed_records import KEYS, fill, java
 from tests.tui.group_builders import view
 from tests.tui.scripted_tail import Tails, record
@@ -225,3 +226,26 @@ async def test_resend_with_a_new_key_asks_for_a_partition_if_the_topic_does_not_
         await ui.until(lambda: cluster.operator.apply.called)
     (plan,) = cluster.operator.apply.call_args.args
     assert plan.change.records.record == NewRecord(PAID.value, key, PAID.headers, partition, number=0)
+
+
+@pytest.mark.usefixtures("sent")
+async def test_new_record_with_a_text_key_among_long_keys_must_be_sent_twice(
+    tails: Tails, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    admin, write = FakeAdmin(), produce_form.write
+    logs = InMemoryDeadLetters(admin)
+    logs.make("orders", 1)
+    logs.put(("orders", 0), (7).to_bytes(8), b"v")
+    operator = ChangeExecutor(admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path))
+    monkeypatch.setattr(produce_form, "write", lambda _, change: write(Mock(operator=operator), change))
+    async with tail_of(tails) as ui:
+        await publish_tail(ui, tails.last, [PAID])
+        await ui.press("P")
+        await ui.until(lambda: "newer records" in ui.text)
+        await ui.press("ctrl+n")
+        await ui.until(lambda: "Produce a record" in ui.text)
+        await ui.press("end", "ctrl+u", "7", "tab", "tab", "v", "ctrl+s")
+        await ui.until(lambda: "are binary" in ui.text)
+        await ui.press("ctrl+s")
+        await ui.until(lambda: "Produce a record" not in ui.text)
+    assert [each.key for each in admin.writer_made.stored] == [b"7"]
