@@ -158,6 +158,8 @@ def _consumer_lines(topic: Topic, context: TopicDetailContext, width: int, heigh
         return ((TextRun(f"   {message}", Tone.MUTED),),)
     max_rows = height - 1
     shown = consumers if len(consumers) <= max_rows else consumers[: max_rows - 1]
+    if not shown:
+        return ((TextRun(f"   {counted(len(consumers), 'consumer group')}", Tone.MUTED),),)
     rows = (_consumer_row(consumer, topic, context.groups) for consumer in shown)
     omitted = len(consumers) - len(shown)
     more: Sequence[Line] = (

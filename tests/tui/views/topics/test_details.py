@@ -84,3 +84,7 @@ def test_details_panel_shows_which_connectors_write_to_the_topic() -> None:
     around = replace(CONTEXT, connectors=ConnectorsSnapshot((source, failed, sink)))
     lines = [line.strip() for line in texts(topic("orders", 3), 80, 20, around) if "Written" in line]
     assert lines == ["Written by connector from-erp, which has failed", "Written by connector from-db"]
+
+
+def test_details_panel_counts_the_groups_if_it_has_no_room_for_their_table() -> None:
+    assert texts(topic("orders", 3), 80, 4)[1].strip() == "5 consumer groups"
