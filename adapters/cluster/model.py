@@ -420,6 +420,15 @@ class ClusterSnapshot:
         return next((fault for fault in found if fault.is_authentication), None)
 
     @property
+    def _has_bootstrap_failed(self) -> bool:
+        """Return whether ZooKeeper lists live brokers, but ktui has never got past the bootstrap servers."""
+        return (
+            self.sources == ("zookeeper",)
+            and self.is_unanswered
+            and any(broker.state is BrokerState.UP for broker in self.brokers)
+        )
+
+    @property
     def is_metadata_frozen(self) -> bool:
         """Return whether there is no controller or no ZooKeeper, so that no leader or ISR can change."""
         return self.has_no_controller or (

@@ -139,6 +139,8 @@ def _broker_title(text: str) -> Callable[[Problem], str]:
 def _unreachable_title(problem: Problem) -> str:
     if problem.next is SuggestedAction.AUTHENTICATE:
         return "ktui cannot authenticate"
+    if problem.may_be_running:
+        return "no bootstrap server is responding"
     advertised = problem.about.advertised
     return "no broker is responding" if advertised is None else f"cannot reach advertised {safe(advertised)}"
 
@@ -361,6 +363,8 @@ def _describe_start(problem: Problem) -> str:
     """Say what to start: the problem's own node, or whatever must be running before it."""
     if problem.blocked_by is not None and problem.failure is not None:
         return "check ZooKeeper first"
+    if problem.kind is ProblemKind.CLUSTER_UNREACHABLE and problem.may_be_running:
+        return "pass a reachable broker to -b"
     if problem.may_be_network:
         return "check the network and brokers"  # a dropped VPN looks the same as hosts that are down
     if problem.blocked_by is not None:

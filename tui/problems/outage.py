@@ -224,6 +224,13 @@ def _broker_outage(snapshot: ClusterSnapshot, problem: Problem) -> OutageSummary
             ("producing and consuming from this machine",),
             (f"{check}, or connect through a host in the cluster's network with --via ssh:HOST", check),
         )
+    if problem.may_be_running:
+        return OutageSummary(
+            "No bootstrap server is responding.",
+            ("unknown: ZooKeeper still lists live brokers",),
+            ("ktui's own requests",),
+            (next_step(problem).words,),
+        )
     if problem.may_be_network:
         blocked = "all requests from this machine"
         return OutageSummary(

@@ -113,10 +113,11 @@ def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         ProblemSubject(),
         Severity.RED,
         since,
-        effect,
+        ProblemImpact() if snapshot._has_bootstrap_failed else effect,
         SuggestedAction.START,
         reason,
         failure=kind,
+        may_be_running=snapshot._has_bootstrap_failed,
     )
 
 

@@ -94,7 +94,7 @@ def broker_health(snapshot: ClusterSnapshot, broker: Broker, problems: Sequence[
 
 def _observed_health(snapshot: ClusterSnapshot, broker: Broker) -> NodeHealth:
     """Return what ktui's own connections show about a broker that the cluster lists as active."""
-    if snapshot.authentication_fault is not None:
+    if snapshot.authentication_fault is not None or snapshot._has_bootstrap_failed:
         return NodeHealth(NodeCondition.UNKNOWN)
     if snapshot.listener_fault is not None:
         return NodeHealth(NodeCondition.UNREACHABLE)

@@ -136,6 +136,8 @@ def _broker_lines(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Ite
     up = count_brokers_up(snapshot, problems) + len(brokers_in(snapshot, NodeCondition.UNREACHABLE))
     if snapshot.authentication_fault is not None:
         yield "Brokers     unknown, because ktui cannot authenticate"
+    elif snapshot._has_bootstrap_failed:
+        yield "Brokers     unknown, because no bootstrap server is responding"
     elif snapshot.is_unanswered and not snapshot.brokers:
         yield "Brokers     none responding, and none registered"
     elif snapshot.is_unanswered:

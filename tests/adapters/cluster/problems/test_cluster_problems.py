@@ -17,6 +17,7 @@ from ktui.adapters.cluster.model import (
     ReadFailure,
 )
 from ktui.adapters.cluster.partitions import build_table
+from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import ProblemImpact, ProblemKind, Severity
@@ -187,6 +188,21 @@ def test_health_of_an_unresponsive_broker_is_unknown_even_if_metadata_lists_the_
 def test_nearly_full_disk_of_an_unregistered_broker_is_not_reported():
     sizes = DiskSizes(1, {}, {9: (LogDirUsage("/a", None, 100, 3),)})
     assert detect(replace(snapshot(topic("well")), sizes=sizes)).problems == ()
+
+
+def test_dead_bootstrap_server_is_no_evidence_against_the_brokers_that_zookeeper_lists():
+    refusal = ReadFailure(*NO_BROKER, "connection refused", since=42.0, blocks=True)
+
+    def with_missing(*missing: int) -> ClusterSnapshot:
+        return replace(
+            snapshot(topic("orders", 3), missing=missing), faults=(refusal,), sources=("zookeeper",)
+        )
+
+    seen = with_missing(3)
+    problem = detect(seen).by_key["cluster-unreachable"]
+    assert (problem.effect.offline, problem.may_be_running) == (0, True)
+    assert broker_health(seen, seen.brokers[0]).condition is NodeCondition.UNKNOWN
+    assert detect(with_missing(1, 2, 3)).by_key["cluster-unreachable"].effect.offline == 3
 
 
 def test_unreachable_cluster_counts_as_one_problem_instead_of_one_per_missing_broker():
