@@ -47,8 +47,14 @@ class KnownClients:
     connectors: ConnectorsSnapshot = CONNECT_NOT_CONFIGURED
 
 
-def affected_client_lines(problem: Problem, damage: PartitionImpact, users: KnownClients) -> Iterator[Line]:
-    """Yield lines that say which clients a problem affects, or would affect after one more failure."""
+def affected_client_lines(
+    problem: Problem, damage: PartitionImpact, users: KnownClients, *, is_hung: bool = False
+) -> Iterator[Line]:
+    """Yield lines that say which clients a problem affects, or would affect after one more failure.
+
+    Metadata cannot show that no client is affected. If the problem's broker `is_hung`, clients keep waiting for it
+    even after its partitions have new leaders.
+    """
     about = problem.about
     stopped, at_risk = _affected_topics(problem, damage)
     if about.group is not None:
@@ -61,11 +67,15 @@ def affected_client_lines(problem: Problem, damage: PartitionImpact, users: Know
             short_name(name, about.waiting_groups, MAX_NAME_WIDTH, cut_start) for name in about.waiting_groups
         ]
         yield _affects_line(join_with_conjunction([*names, f"{more:,} more"] if more > 0 else names, "and"))
-    elif stopped:
-        yield _affects_line(_describe_clients(problem, stopped, users.readers))
-    elif at_risk:
-        clients = _describe_clients(problem, at_risk, users.readers)
-        yield _affects_line(f"no clients yet. One more failure would block {clients}")
+    else:
+        affected = [_describe_clients(problem, stopped, users.readers)] if stopped else []
+        if is_hung:
+            affected.append(f"clients still waiting for broker {about.broker}, until their requests time out")
+        if affected:
+            yield _affects_line(", and ".join(affected))
+        elif at_risk:
+            clients = _describe_clients(problem, at_risk, users.readers)
+            yield (TextRun("At risk  ", Tone.TITLE), TextRun(f"one more failure would block {clients}"))
 
 
 def _affects_line(text: str) -> Line:

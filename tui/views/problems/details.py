@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui.adapters.cluster._misreported_brokers import brokers_without_listener
+from ktui.adapters.cluster._misreported_brokers import brokers_without_listener, hung_brokers
 from ktui.adapters.cluster.leaderless import has_electable_replica
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common.formats import counted
@@ -66,7 +66,8 @@ def detail_lines(
             impact.append(
                 (TextRun(safe(problem.reason), Tone.MUTED if problem.start_first is None else Tone.WARN),)
             )
-    for line in (*impact, *affected_client_lines(problem, damage, users)):
+    is_hung = problem.about.broker is not None and problem.about.broker in hung_brokers(snapshot.faults)
+    for line in (*impact, *affected_client_lines(problem, damage, users, is_hung=is_hung)):
         yield from _wrap_and_indent(line, text_width)
     if caused := [other for other in problems.problems if other.explained_by == problem.key]:
         yield ()

@@ -85,13 +85,22 @@ def test_broker_outage_details_name_the_affected_topics_and_their_consumer_group
     assert result.endswith("(consumed by billing and reports)")
 
 
-def test_topic_at_min_isr_is_reported_as_affecting_no_clients_yet() -> None:
+def test_hung_broker_affects_more_than_the_clients_of_its_offline_topics() -> None:
+    topics = without_broker_2(kraft([topic("scratch", [partition(0, [2])])])).topics
+    problem = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=2), Severity.RED)
+    damage = run_steps_sync(ImpactScanner(2).find(topics))
+
+    (result,) = map(plain, affected_client_lines(problem, damage, KnownClients(), is_hung=True))
+
+    assert "producers to scratch" in result
+    assert "waiting for broker 2" in result
+
+
+def test_topic_at_min_isr_puts_its_clients_at_risk() -> None:
     (result,) = affected_lines(
         ProblemSubject(topic="orders"), ProblemKind.UNDER_REPLICATED, ProblemImpact(one_from_refusing=1)
     )
-    assert result.startswith(
-        "Affects  no clients yet. One more failure would block its producers (consumed by"
-    )
+    assert result.startswith("At risk  one more failure would block its producers (consumed by")
 
 
 def test_problem_details_show_the_partition_and_offset_where_a_group_is_stuck() -> None:

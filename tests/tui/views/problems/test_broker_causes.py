@@ -5,7 +5,9 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, Controller, Mode, ReadFailure
+import pytest
+
+from ktui.adapters.cluster.model import _CUT_OFF, HUNG, BrokerState, Controller, Mode, ReadFailure
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.cli.cluster.status_text import status_lines
@@ -40,9 +42,21 @@ async def test_details_of_an_isolated_broker_include_the_partitions_that_it_lead
     async with console(network(lambda *link: 1 in link)) as ui:
         await ui.press("5")
         assert "4 partitions under min ISR" in ui.text
-        assert "no clients yet" not in ui.text
+        assert "At risk" not in ui.text
         await ui.press("2")
         assert "by the controller: yes   by its peers: no" in ui.text
+
+
+@pytest.mark.parametrize("is_hung", [True, False])
+async def test_hung_broker_affects_clients_although_its_partitions_are_writable(is_hung: bool) -> None:
+    faults = (ReadFailure(HUNG, "broker 3", "it may be hung", NOW),) if is_hung else ()
+    async with console(
+        cluster(with_isr("orders", (1, 2)), states={3: BrokerState.MISSING}, faults=faults)
+    ) as ui:
+        await ui.press("5")
+        assert ("At risk" in ui.text) is not is_hung
+        assert ("Affects" in ui.text) is is_hung
+        assert ("waiting for broker 3" in ui.text) is is_hung
 
 
 async def test_overview_and_broker_table_name_an_isolated_broker() -> None:
