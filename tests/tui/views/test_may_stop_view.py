@@ -25,6 +25,7 @@ from ktui.tui.views.may_stop import poller
 from ktui.tui.views.may_stop.details import affected_partition_lines
 from ktui.tui.views.may_stop.rows import summarize_stop_impact
 from ktui.widgets.text.cells import plain
+from tests.support import broker_faults
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2, zookeeper
 from tests.tui.harness import SMALL, Console, console
 from tests.tui.views.may_stop_stubs import Brokers, quorum_of
@@ -65,6 +66,24 @@ def with_broker_2_back(snapshot: ClusterSnapshot, came_at: float) -> ClusterSnap
     healthy = small()
     brokers = tuple(replace(each, since=came_at) if each.id == 2 else each for each in healthy.brokers)
     return replace(healthy, brokers=brokers, revision=snapshot.revision + 1)
+
+
+@pytest.mark.parametrize(
+    ("isr", "advice"), [((1, 2), "Broker 3 is out of sync"), ((1,), "No restart explains")]
+)
+async def test_controlled_shutdown_can_explain_only_one_broker_leaving_the_isrs(
+    brokers: Brokers, isr: tuple[int, ...], advice: str
+) -> None:
+    def cluster(in_sync: tuple[int, ...]) -> ClusterSnapshot:
+        return broker_faults.cluster(
+            *(broker_faults.with_isr(name, in_sync) for name in ("orders", "payments"))
+        )
+
+    async with opened(cluster((1, 2, 3))) as ui:
+        await ui.until(lambda: "Next: broker" in ui.text)
+        await poll_again(ui, cluster(isr))
+        await ui.until(lambda: advice in ui.text)
+        assert "Next: broker" not in ui.text
 
 
 async def test_safe_to_stop_check_opens_on_the_selected_broker(brokers: Brokers) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
 
 from ktui.adapters.common.formats import counted
-from ktui.adapters.problems.model import Problem
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.adapters.restarts.rolling_restart import NodeRestart, RestartAdvice, RestartStage, RollingRestart
 from ktui.tui.problems.descriptions import problem_title
 from ktui.tui.text.formats import age, ids, number
@@ -40,6 +40,13 @@ def _advice_points(
     """Yield the symbol, tone and text of each piece of advice for the current state of a rolling restart."""
     next_turn = restart.next
     match restart.advice:
+        case RestartAdvice.TROUBLE if (broker := _possibly_stopping_broker(restart, problems)) is not None:
+            yield (
+                "▲",
+                Tone.WARN,
+                f"Broker {broker} is out of sync, which is expected only if it is shutting down. "
+                "Do not stop another node.",
+            )
         case RestartAdvice.TROUBLE:
             yield (
                 "✕",
@@ -73,6 +80,19 @@ def _advice_points(
             Tone.BAD,
             f"Nodes {ids(turn.node.id for turn in down)} are down at the same time. Do not stop any other node.",
         )
+
+
+def _possibly_stopping_broker(restart: RollingRestart, problems: Mapping[str, Problem]) -> int | None:
+    """Return the pending broker whose controlled shutdown would explain the only new problem, or None.
+
+    Such a broker leaves the ISRs while Kafka still lists it as active.
+    """
+    key, *others = restart.troubles
+    problem = problems.get(key)
+    if others or problem is None or problem.kind is not ProblemKind.BROKER_CATCHING_UP:
+        return None
+    is_pending = any(turn.node.id == problem.about.broker for turn in restart.in_stages(RestartStage.TO_GO))
+    return problem.about.broker if is_pending and problem.severity is Severity.AMBER else None
 
 
 def _follow_up_hint(turn: NodeRestart, keys: Mapping[str, str]) -> str:
