@@ -49,9 +49,7 @@ def no_problems_message(
         rest = f"{partitions}, {replication}." if snapshot.topics else "The cluster has no topics yet."
         return f"No problems found so far. Unknown: {missing}. {rest}"
     if (non_preferred := health.not_preferred_leader) and not health.without_replicas:
-        description = counted(
-            non_preferred, "partition has a non-preferred leader", "partitions have non-preferred leaders"
-        )
+        description = counted(non_preferred, "non-preferred leader")
         advice = "" if elect_key is None else f" Press {elect_key} to elect."
-        return f"All in sync, but {description}.{advice}"
+        return f"All in sync, with {description}.{advice}"
     return f"No problems found: {summary}"

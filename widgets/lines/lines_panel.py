@@ -12,10 +12,17 @@ from textual.strip import Strip
 
 from ktui.widgets.tables.regions import line_regions
 from ktui.widgets.text._names_in_text import shorten_names
-from ktui.widgets.text.cells import Line
-from ktui.widgets.text.fitting import wrap_line
+from ktui.widgets.text.cells import Line, TextRun
+from ktui.widgets.text.fitting import cell_width, wrap_line
 from ktui.widgets.text.painting import line_strip
 from ktui.widgets.text.tones import ToneStyles, tone_css
+
+
+def _trim_rule(line: Line, width: int) -> Line:
+    """Shorten a heading's closing rule to `width`, so that it does not end in an ellipsis beside a scrollbar."""
+    if not line or line[-1].text.strip("─") or (excess := cell_width(line) - width) <= 0:
+        return line
+    return (*line[:-1], TextRun(line[-1].text[:-excess], line[-1].tone))
 
 
 class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
@@ -145,7 +152,8 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
         if old and old[0] == content:
             return old[1]
         is_sentence = any(" " in run.text for run in content)
-        strip = line_strip(shorten_names(content, width) if is_sentence else content, width, self._tones)
+        line = _trim_rule(content, width)
+        strip = line_strip(shorten_names(line, width) if is_sentence else line, width, self._tones)
         self._painted[y] = (content, strip)
         return strip
 

@@ -117,10 +117,7 @@ def test_summary_of_a_healthy_cluster_gives_the_number_of_topics_and_partitions(
     assert no_problems_text(small()) == "No problems found: 5 topics, 30 partitions, all in sync."
     assert no_problems_text(kraft([])) == "No problems found: the cluster has no topics yet."
     strayed = kraft([topic("a", [partition(0, [2, 1], leader=1), partition(1, [1, 2])])])
-    assert (
-        no_problems_text(strayed)
-        == "All in sync, but 1 partition has a non-preferred leader. Press E to elect."
-    )
+    assert no_problems_text(strayed) == "All in sync, with 1 non-preferred leader. Press E to elect."
     assert no_problems_text(kraft([], is_loaded=False)) == "Topics have not been loaded yet."
 
 

@@ -95,3 +95,10 @@ async def test_text_panel_grows_to_fit_lines_added_while_a_layout_is_pending() -
         panel.show(numbered(3))
         await pilot.pause()
         assert panel.size.height == 3
+
+
+async def test_rule_of_a_heading_makes_room_for_the_scrollbar() -> None:
+    panel = LinesPanel([line("─ title ", TextRun("─" * 32, Tone.RULE)), *numbered(100)])
+    async with WidgetApp(panel).run_test(size=SIZE) as pilot:
+        await pilot.pause()
+        assert shown_lines(panel)[0] == "─ title " + "─" * 31

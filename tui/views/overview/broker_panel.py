@@ -143,6 +143,7 @@ def _broker_line(
     if (
         broker.state is not BrokerState.UP
         and snapshot.knows_topics
+        and share.in_sync < share.replicas  # Frozen metadata still lists a dead broker as in sync.
         and health.condition is not NodeCondition.NO_LISTENER
     ):
         state = (*state, TextRun(f"   {share.replicas - share.in_sync:,} out of sync", Tone.WARN))
