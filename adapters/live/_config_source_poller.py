@@ -95,9 +95,10 @@ class ConfigSourcePoller(Poller):
         return False if reader.suspects_outage and not self._policy.allows() else None
 
     def with_outage(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
-        """Add a fault if a command could not read a migrating cluster's discovered ensemble. This sends nothing."""
+        """Add a fault if a command has reason to think that the discovered ensemble is down. This sends nothing."""
         reader = self._readers.current
-        relies_on_discovery = snapshot.mode is Mode.MIGRATING and self.state.target.zookeeper is None
+        has_zookeeper = snapshot.mode in (Mode.ZOOKEEPER, Mode.MIGRATING)
+        relies_on_discovery = has_zookeeper and self.state.target.zookeeper is None
         if not relies_on_discovery or reader is None or not reader.suspects_outage:
             return snapshot
         reason, kind = _outage_reason(reader), FailureKind.ZOOKEEPER_SUSPECTED

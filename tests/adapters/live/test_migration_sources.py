@@ -88,7 +88,13 @@ async def test_lost_zookeeper_hides_the_controller_without_advice_to_pass_it_aga
 
 @pytest.mark.parametrize(
     ("mode", "suspects_outage", "is_unknown"),
-    [(Mode.MIGRATING, True, True), (Mode.MIGRATING, False, False), (Mode.KRAFT, True, False)],
+    [
+        (Mode.ZOOKEEPER, True, True),
+        (Mode.ZOOKEEPER, False, False),
+        (Mode.MIGRATING, True, True),
+        (Mode.MIGRATING, False, False),
+        (Mode.KRAFT, True, False),
+    ],
 )
 def test_command_reports_a_lost_discovered_ensemble_as_unknown(mode, suspects_outage, is_unknown) -> None:
     readers = Mock(current=SimpleNamespace(suspects_outage=suspects_outage, discovered=None))
