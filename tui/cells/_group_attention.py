@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from functools import lru_cache
 
 from ktui.adapters.groups.health import has_members, is_recently_active
-from ktui.adapters.groups.model import GroupDetail, LagStatus
+from ktui.adapters.groups.model import EMPTY_STATES, GroupDetail, LagStatus
 from ktui.adapters.problems.model import Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.group_cells import state_cell
@@ -37,12 +37,16 @@ def has_just_stopped(detail: GroupDetail) -> bool:
     return is_recently_active(detail) and not has_members(detail) and is_behind(detail)
 
 
-def attention_rank(detail: GroupDetail | None, problem_tone: Tone | None) -> int:
-    """Rank groups with a problem first, then those that run or just did, those not yet read, and the rest."""
+def attention_rank(detail: GroupDetail | None, problem_tone: Tone | None, state: str | None = None) -> int:
+    """Rank groups with a problem first, then those that run or just did, unread ones with members, and the rest.
+
+    An unread group is judged by its listed `state`. If reading it lowered its rank, a screen that polls its visible
+    rows would replace them over and over.
+    """
     if problem_tone is not None:
         return 0 if problem_tone is Tone.BAD else 1
     if detail is None:
-        return 3
+        return 4 if state is None or state in EMPTY_STATES else 3
     return 2 if is_running(detail) or is_recently_active(detail) else 4
 
 

@@ -321,3 +321,17 @@ def test_exports_and_filters_keep_the_released_state_names(status: LagStatus, ex
     row = group_row(listed("idle", "Empty"), idle, view(), 0, problems=NOT_CHECKED)
     assert cell_value(row.cells[1], COLUMNS[1]) == exported
     assert exported in displayed_states(row.cells[1])
+
+
+@pytest.mark.parametrize("state", ["Empty", None])
+async def test_abandoned_groups_stay_on_screen_once_they_are_read(state: str | None) -> None:
+    abandoned = [replace(listed(f"old-{number:03}"), state=state) for number in range(200)]
+    groups = view(*abandoned, listed("running"), details={})
+    lagging = part(0, 3, 10, member=None, behind_s=60.0)
+    details = {group.name: detail(group.name, lagging, members=()) for group in abandoned[:50]}
+    async with console(small()) as ui:
+        await ui.press("6")
+        await publish_groups(ui, replace(groups, details=details))
+        await ui.until(lambda: "old-" in ui.lines[5])
+        assert ui.lines[5].split()[0] in details
+        assert "running" in ui.lines[4]

@@ -163,7 +163,7 @@ class GroupListView(DetailedTableView):
         """Reorder groups by the attention that they need. By time lag alone, abandoned ones would come first."""
         details, tones = self.state.groups.details, problem_tones(self.state.problems)
         return sorted_in_steps(
-            groups, lambda group: attention_rank(details.get(group.name), tones.get(group.name))
+            groups, lambda group: attention_rank(details.get(group.name), tones.get(group.name), group.state)
         )
 
     def _blocked_first(self, groups: Sequence[GroupListing]) -> Steps[Sequence[GroupListing]]:
