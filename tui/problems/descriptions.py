@@ -364,7 +364,7 @@ def _describe_start(problem: Problem) -> str:
     if problem.blocked_by is not None and problem.failure is not None:
         return "check ZooKeeper first"
     if problem.kind is ProblemKind.CLUSTER_UNREACHABLE and problem.may_be_running:
-        return "pass a reachable broker to -b"
+        return "check -b, network and brokers"  # the bootstrap servers may be all the brokers
     if problem.may_be_network:
         return "check the network and brokers"  # a dropped VPN looks the same as hosts that are down
     if problem.blocked_by is not None:

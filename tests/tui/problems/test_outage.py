@@ -120,3 +120,9 @@ def test_outage_summary_reports_no_lost_quorum_if_tls_to_the_controller_fails(re
     probe = ControllerProbe(101, "c:1", True, reason=reason)
     working = outage_lines(replace(leaderless(), faults=(fault,), controllers=(probe,)))[1]
     assert ("no quorum leader" in working) is (reason is None)
+
+
+def test_failed_bootstrap_does_not_imply_that_another_broker_is_reachable() -> None:
+    timeout = ReadFailure(*NO_BROKER, "timed out", NOW, blocks=True, kind=FailureKind.TIMEOUT)
+    *_, advice = outage_lines(replace(zookeeper([]), faults=(timeout,), sources=("zookeeper",)))
+    assert all(suspect in advice for suspect in ("-b", "network", "brokers"))
