@@ -120,7 +120,7 @@ def test_controller_killed_during_a_zookeeper_outage_is_no_longer_shown_as_the_c
         controller = json.loads(run(state, "status", "--json", *address).stdout)["controller"]["id"]
         sandbox.inject_fault(FaultAction.KILL, "zookeeper-1")
         sandbox.inject_fault(FaultAction.KILL, f"broker-{controller}")
-        console.wait_for(f"{TOPIC} is offline", SERVER_PATIENCE_S)
+        console.wait_for(f"{TOPIC} is partly offline", SERVER_PATIENCE_S)
         console.wait_for("check ZooKeeper", SERVER_PATIENCE_S)
         assert "◆" not in console.screen()
     status = json.loads(run(state, "status", "--json", *address).stdout)

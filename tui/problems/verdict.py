@@ -31,6 +31,7 @@ NOT_YET: Final = "○"
 LOCAL: Final = TimeFormatter()
 MAX_TITLE_WIDTH: Final = 40
 """The width to which the header shortens the worst problem's title, unless it has space to spare."""
+_PARTLY_OFFLINE: Final = " is partly offline"
 _NAME: Final = "{name}"
 _NAME_AND_VERB: Final = re.compile(r"^{name}\S* (is|has a|has) |( on)? {name}")
 
@@ -58,7 +59,8 @@ def health_verdict(
         more = len(problems.counted_problems) - 1
         worst, others = _with_cluster_counts(worst, snapshot), f" (+{number(more)} more)" if more else ""
         brief = partial(_brief_headline, worst, others, snapshot.topics, times, now)
-        text = headline(worst, times, now, title_width) + others
+        is_partial = _is_partly_offline(worst, snapshot.topics)
+        text = headline(worst, times, now, title_width, _is_partial=is_partial) + others
         if ELLIPSIS in text and (worst.about.topic or worst.effect.topic):
             text = brief(title_width + len(others))
         return HealthIndicator(text, SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity], brief)
@@ -88,7 +90,8 @@ def _brief_headline(
         ),
         effect=replace(effect, topic=effect.topic and _NAME),
     )
-    fact, has_name = _NAME_AND_VERB.subn("", headline(anonymous, times, now))
+    is_partial = _is_partly_offline(problem, topics)
+    fact, has_name = _NAME_AND_VERB.subn("", headline(anonymous, times, now, _is_partial=is_partial))
     if text_width(fact) > width:
         fact = re.sub(r" partitions? (is|are)| since .*", "", fact)
     name = safe(about.group or about.connector or about.topic or effect.topic or "")
@@ -123,7 +126,28 @@ def _with_cluster_counts(problem: Problem, snapshot: ClusterSnapshot) -> Problem
     return replace(problem, effect=whole)
 
 
-def headline(problem: Problem, times: TimeFormatter, now: float, most: int = MAX_TITLE_WIDTH) -> str:
+def _offline_topic(problem: Problem) -> str | None:
+    """Return the topic that a problem's headline calls offline, if any."""
+    if problem.kind is ProblemKind.PARTITIONS_OFFLINE:
+        return problem.about.topic
+    return problem.effect.topic if problem.about.broker is not None and problem.effect.offline else None
+
+
+def _is_partly_offline(problem: Problem, topics: TopicMap) -> bool:
+    """Return whether the headline names a topic of which only some partitions are offline."""
+    name = _offline_topic(problem)
+    topic = None if name is None else topics.get(name)
+    return topic is not None and 0 < topic.health.offline < topic.partition_count
+
+
+def headline(
+    problem: Problem,
+    times: TimeFormatter,
+    now: float,
+    most: int = MAX_TITLE_WIDTH,
+    *,
+    _is_partial: bool = False,
+) -> str:
     """Return a problem's headline: its impact if it blocks clients, or else its title.
 
     Examples are `audit is offline` and `broker 3 is missing`. Names are shortened to fit in `most` cells.
@@ -138,6 +162,8 @@ def headline(problem: Problem, times: TimeFormatter, now: float, most: int = MAX
             if effect.count
             else f"{problem_title(problem)}{since}"
         )
+    if _is_partial and (topic := _offline_topic(problem)):
+        return cut_start(safe(topic), most - len(_PARTLY_OFFLINE)) + _PARTLY_OFFLINE
     if problem.about.broker is None or not (effect.offline or effect.refuse_writes):
         return fit_problem_title(problem, most)
     blocked, singular, plural = (

@@ -120,7 +120,8 @@ def header(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iterator
     if not truth.has_majority():
         return
     shown = re.search(
-        r"(?:(\d+) partitions?|(\S+)) (?:is|are) (offline|under min ISR)", screen.partition("\n")[0]
+        r"(?:(\d+) partitions?|(\S+)) (?:is|are) (?:partly )?(offline|under min ISR)",
+        screen.partition("\n")[0],
     )
     blocked = [each for each in partitions if each.health == state]
     if shown is None or _STATES[shown[3]] != state:

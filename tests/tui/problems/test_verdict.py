@@ -134,3 +134,12 @@ def test_the_header_counts_the_offline_partitions_of_all_missing_brokers():
     ]
     header = verdict_for(kraft(topics, brokers=(*GONE, broker(3, BrokerState.MISSING))))
     assert header.words.startswith("3 partitions")
+
+
+@pytest.mark.parametrize("state", [BrokerState.UP, BrokerState.MISSING])
+def test_header_says_partly_offline_if_another_partition_has_a_leader(state: BrokerState) -> None:
+    audit = topic("audit", [partition(0, [2], [2], leader=-1), partition(1, [1, 3])])
+    verdict = verdict_for(kraft([audit], brokers=(broker(1), broker(2, state), broker(3))))
+    assert verdict.words == "audit is partly offline"
+    assert verdict.shorten is not None
+    assert (verdict.shorten(21), verdict.shorten(18)) == ("partly offline: audit", "1 offline")
