@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
+from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.common.formats import counted
 from ktui.adapters.timeline.entries import EntryValue, TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup
@@ -108,7 +109,7 @@ def describe_entry(entry: TimelineEntry) -> str:
     """Describe the event in a timeline entry, without naming its subject."""
     kind, detail = entry.kind, safe(entry.detail or "")
     if kind in _BROKER_VERBS:
-        return _append_detail(_BROKER_VERBS[kind], detail)
+        return _append_detail(_entry_verb(entry), detail)
     if kind in LEADER_KINDS:
         label = _LEADER_LABELS.get(kind, "leader")
         return _append_detail(f"{label} {_format_transition(entry)}", detail)
@@ -280,7 +281,14 @@ def _broker_verb(group: EventGroup, head: TimelineEntry) -> str:
         return _BROKER_VERBS[EventKind.BROKER_RESTARTED]
     if head.kind is EventKind.BROKER_FENCED and EventKind.BROKER_LEFT in group.counts:
         return _BROKER_VERBS[EventKind.BROKER_LEFT]
-    return _BROKER_VERBS[head.kind]
+    return _entry_verb(head)
+
+
+def _entry_verb(entry: TimelineEntry) -> str:
+    """Return the verb for one broker event."""
+    if entry.kind is EventKind.BROKER_RESTARTED and entry.stamp.source is SourceName.ZOOKEEPER:
+        return "re-registered"  # A broker whose session has only expired gets a new epoch too.
+    return _BROKER_VERBS[entry.kind]
 
 
 def counted_changes(counts: Mapping[EventKind, int]) -> Iterator[tuple[EventKind, str]]:

@@ -188,3 +188,10 @@ def test_outage_shows_no_recovery_time_if_the_broker_returns_before_any_isr_chan
         "",
         "",
     )
+
+
+@pytest.mark.parametrize(
+    ("source", "verb"), [(SourceName.ZOOKEEPER, "re-registered"), (SourceName.METADATA_LOG, "restarted")]
+)
+def test_a_new_broker_epoch_proves_a_restart_only_in_kraft_mode(source: SourceName, verb: str) -> None:
+    assert describe_entry(TimelineEntry(EventKind.BROKER_RESTARTED, Stamp(source, 0.0), broker=2)) == verb
