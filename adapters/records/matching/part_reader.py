@@ -27,9 +27,9 @@ from ktui.adapters.records.matching.advice import describe_data, suggest_format
 from ktui.adapters.records.record import Record, TimestampType
 
 KEYS_AS_BYTES: Final = (
-    "Some keys use a schema and were compared as bytes. Use --schema-registry to decode them. For numeric "
-    "keys, specify the format, e.g. key:int64=5."
+    "Some keys use a schema and were compared as bytes. Use --schema-registry to decode them."
 )
+_KEYS_MAY_BE_NUMBERS: Final = "For numeric keys, specify the format, e.g. key:int64=5."
 _MAX_DIAGNOSED: Final = 100
 """The number of undecodable records that are examined for the reason."""
 _HEAD: Final = slice(24)
@@ -186,6 +186,8 @@ class PartReader:
         ):
             self._may_lack_registry = False
             self._report(KEYS_AS_BYTES)
+            if len(data) in _INTEGER_FORMS and not has_header:
+                self._report(_KEYS_MAY_BE_NUMBERS)
         elif has_schema or (foreign_framing(data) if inner else not (is_text(data) or has_stray_bytes(data))):
             self._count_undecodable(data, has_schema=has_schema)
 

@@ -10,10 +10,13 @@ import pytest
 
 from ktui.adapters.client.batches.compiled_reader import has_schema_keys
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.compat._filter_decoders import KeyTextReader
+from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.matching.part_reader import PartReader
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.partitioning.partitioners import partition_for_key
 from ktui.adapters.records.reading.context import TailContext
@@ -26,6 +29,7 @@ from ktui.adapters.records.reading.undecodable import (
     NO_REGISTRY,
     CachingJsonReader,
 )
+from ktui.adapters.records.record import Record, TimestampType
 from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
@@ -156,7 +160,22 @@ async def test_key_filter_matches_keys_decoded_with_a_schema_file(
 
 
 async def test_key_filter_warns_about_schema_encoded_keys_if_no_registry_is_configured() -> None:
-    assert await found("key=c42", None) == ([3], (KEYS_AS_BYTES,))
+    offsets, (warning, hint) = await found("key=c42", None)
+    assert (offsets, warning) == ([3], KEYS_AS_BYTES)
+    assert "key:int64" in hint  # One of the keys is a number.
+
+
+@pytest.mark.parametrize(
+    ("key", "has_hint"), [(framed(1, avro("string", "c42")), False), ((1 << 40).to_bytes(8, "big"), True)]
+)
+def test_numeric_format_is_suggested_only_for_a_key_with_the_size_of_a_number(
+    key: bytes, has_hint: bool
+) -> None:
+    notes: list[str] = []
+    reader = PartReader("t", RecordPart.KEY, DataFormat.TEXT, CommandReader(), None, _report=notes.append)
+    reader.read(Record("t", 0, 0, -1, TimestampType.NONE, key, None))
+    assert KEYS_AS_BYTES in notes
+    assert any("key:int64" in note for note in notes) is has_hint
 
 
 async def test_field_filter_warns_about_values_that_are_not_json() -> None:
