@@ -32,6 +32,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
     AdvertisedAddressError,
+    AllAddressesFailedError,
     AuthenticationError,
     ClusterMismatchError,
     ConnectError,
@@ -637,7 +638,8 @@ class AnyLink:
             self._choice.mark_failed(self._lane, endpoint)
             if failure.step is ConnectStep.SASL:  # A login does not count against the timeout.
                 deadline = _deadline(self._timeout_s)
-        endpoint = await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
+            first_failure = failure
+        endpoint = await self._choose_after(first_failure, deadline)
         try:
             return await send(endpoint, deadline)
         except NotSupportedError as error:
@@ -645,6 +647,16 @@ class AnyLink:
             raise NoResponseError(str(error)) from None
         except (ConnectError, NoResponseError):
             self._choice.mark_failed(self._lane, endpoint)
+            raise
+
+    async def _choose_after(self, failure: ConnectError, deadline: float) -> Endpoint:
+        """Choose another endpoint. Raises `failure` if it has left the others no time to connect."""
+        is_spent = deadline <= _deadline(0)
+        try:
+            return await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
+        except AllAddressesFailedError as error:
+            if is_spent and all(each.kind is FailureKind.TIMEOUT for each in error.failures):
+                raise failure from None
             raise
 
 
