@@ -186,6 +186,8 @@ def test_connector_list_succeeds_while_one_of_two_connect_workers_hangs(
     connect: WithConnect, console: Terminal
 ) -> None:
     """The tasks of a dead worker stay unassigned while the other workers wait for it."""
+    # The second worker may get only this connector, and a failed task would hide "worker gone".
+    connect.real.done("connector", "edit", FAILING_SINK, TEXT, *connect.at)
     console.wait_for(row(SOURCE, "running"))
     two = Sandbox(replace(connect.spec, connect_workers=2))
     two.up()
