@@ -264,7 +264,7 @@ class Problem:
     may_be_running: bool = False
     """Whether a node to start appears to be hung or already starting, so that it should be checked instead."""
     _first_may_be_running: bool = False
-    """Whether that is true of a broker in `start_first`."""
+    """Whether that is true of the node in `blocked_by` or, without one, of a broker in `start_first`."""
     key: str = field(init=False)
     """The problem's stable identifier, which stays the same if the problem resolves and recurs."""
 

@@ -367,13 +367,13 @@ def _describe_start(problem: Problem) -> str:
         return "check -b, network and brokers"  # the bootstrap servers may be all the brokers
     if problem.may_be_network:
         return "check the network and brokers"  # a dropped VPN looks the same as hosts that are down
+    verb = "check" if problem._first_may_be_running else "start"
     if problem.blocked_by is not None:
         is_quorum = problem.blocked_by is ProblemKind.NO_CONTROLLER
-        return "restore quorum first" if is_quorum else "start ZooKeeper first"
+        return "restore quorum first" if is_quorum else f"{verb} ZooKeeper first"
     if first := [*map(str, problem.start_first or ())]:
         if problem.kind is ProblemKind.NO_CONTROLLER:
             return f"{_start_verb(problem)} broker {', then broker '.join(first)}"
-        verb = "check" if problem._first_may_be_running else "start"
         return f"{verb} {plural(len(first), 'broker')} {join_with_conjunction(first, 'and')} first"
     return f"{_start_verb(problem)} {_component_to_start(problem)}"
 

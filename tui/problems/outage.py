@@ -89,7 +89,7 @@ def _summarize(snapshot: ClusterSnapshot, times: TimeFormatter) -> OutageSummary
         if problem.next is SuggestedAction.CHECK_NETWORK:
             continue  # Only ktui is affected.
         if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE and not snapshot.brokers_loaded:
-            return _discovery_outage()
+            return _discovery_outage(next_step(problem).words)
         if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE:
             return _controller_outage(_NO_ZOOKEEPER, problem, times, snapshot)
         if problem.kind is ProblemKind.NO_CONTROLLER:
@@ -132,16 +132,13 @@ def _controller_outage(
     )
 
 
-def _discovery_outage() -> OutageSummary:
+def _discovery_outage(step: str) -> OutageSummary:
     """Build the summary for the case where ZooKeeper is down and the broker addresses therefore cannot be looked up."""
     return OutageSummary(
         _NO_ZOOKEEPER,
         ("unknown: the broker addresses are stored in ZooKeeper",),
         _BLOCKED_WITHOUT_CONTROLLER,
-        (
-            "start ZooKeeper, or run ktui with -b HOST:PORT to connect to a broker directly",
-            "start ZooKeeper",
-        ),
+        (f"{step}, or run ktui with -b HOST:PORT to connect to a broker directly", step),
     )
 
 

@@ -25,6 +25,8 @@ from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down
 from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
 from ktui.adapters.cluster.problems.stalls import count_stalled
+from ktui.adapters.common._text_only_failures import reports_refusal
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
@@ -91,7 +93,18 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         )
     else:
         effect = ProblemImpact(stalled=count_stalled(snapshot))
-        yield Problem(kind, about, Severity.RED, since, effect, SuggestedAction.START, reason)
+        # Only a refused connection shows that ZooKeeper is stopped. Older recordings have just the text.
+        is_stopped = reports_refusal(reason) if fault.kind is None else fault.kind is FailureKind.REFUSED
+        yield Problem(
+            kind,
+            about,
+            Severity.RED,
+            since,
+            effect,
+            SuggestedAction.START,
+            reason,
+            may_be_running=not is_stopped,
+        )
 
 
 def _zookeeper_outage_keys(snapshot: ClusterSnapshot) -> tuple[str, ...]:

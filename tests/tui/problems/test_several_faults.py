@@ -351,3 +351,22 @@ def test_duration_of_a_broker_hang_is_a_lower_bound_if_the_broker_has_never_resp
     brokers = (up(1), up(2), replace(up(3), version=version, silent_since=START))
     hang = problems(replace(cluster(1, 2, 3).reducer.snapshot, brokers=brokers)).worst
     assert (hang.since, hang.is_at_least) == (START, is_at_least)
+
+
+@pytest.mark.parametrize(
+    ("kind", "verb"), [(FailureKind.REFUSED, "start"), (FailureKind.OTHER, "check"), (None, "check")]
+)
+def test_advice_is_to_start_zookeeper_only_if_it_refuses_connections(
+    kind: FailureKind | None, verb: str
+) -> None:
+    snapshot = without_zookeeper(1)
+    faults = (
+        replace(fault, reason="its data is stale", kind=kind)
+        if (fault.what, fault.where) == NO_ZOOKEEPER
+        else fault
+        for fault in snapshot.faults
+    )
+    found = problems(replace(snapshot, faults=tuple(faults)))
+    assert found.has_red
+    assert shell_step(found.by_key["zookeeper-unreachable"]) == f"{verb} ZooKeeper"
+    assert shell_step(found.by_key["broker-missing:3"]) == f"{verb} ZooKeeper first"
