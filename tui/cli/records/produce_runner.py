@@ -173,7 +173,7 @@ async def produce_lines(
             partitioner=partitioner,
             partitions_by_key=_partitions_by_key(lines),
             ignores_tiered_storage=ignores_tiered_storage,
-            _typed_key=None if lines.encoders and lines.encoders.key else lines.key,
+            _typed_key=_key_to_check(lines),
         )
         if isinstance(lines, JsonLineParser):
             change = replace(change, warn=lines.warn)
@@ -210,6 +210,12 @@ async def _preload_if_distant() -> None:
 
     import_module("ktui.adapters.changes.executor")
     load_producer_codecs()
+
+
+def _key_to_check(lines: LineParser) -> bytes | None:
+    """Return the key to compare with the topic's keys. That costs fetches, which a script's loop would repeat."""
+    is_encoded = lines.encoders and lines.encoders.key
+    return lines.key if sys.stderr.isatty() and not is_encoded else None
 
 
 def _partitions_by_key(lines: LineParser) -> bool:
