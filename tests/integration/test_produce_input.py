@@ -7,6 +7,7 @@ import signal
 import subprocess
 import termios
 import tty
+from base64 import b64encode
 from pathlib import Path
 from random import Random
 
@@ -165,3 +166,17 @@ def test_repeated_key_matches_any_of_the_keys(topic: OwnTopic) -> None:
     topic.produce(b"a:1\nb:2\nc:3\n", "--key-separator", ":")
     command, env = topic.command("tail", topic.topic, "--key", "a", "--key", "c", "--fields", "value")
     assert sorted(subprocess.check_output(command, env=env, timeout=WITHIN_S).split()) == [b"1", b"3"]
+
+
+def test_text_key_among_long_keys_gets_a_warning_only_on_a_terminal(topic: OwnTopic) -> None:
+    keys = (b64encode(number.to_bytes(8)).decode() for number in range(1_000, 1_040))
+    topic.produce(
+        "\n".join(json.dumps({"key": {"base64": key}, "value": "v"}) for key in keys).encode(), "--json"
+    )
+    assert "are binary" not in topic.produce(b"piped\n", "--key", "1007").stderr
+    with start(topic, "produce", topic.topic, "--key", "1007") as terminal:
+        terminal.wait_for("are binary", WITHIN_S)
+        paste(terminal, "typed\n")
+        terminal.type("\x04")
+        assert terminal.wait_exit(WITHIN_S) == 0
+    assert [stored.value for stored in topic.read() if stored.key == b"1007"] == [b"piped", b"typed"]
