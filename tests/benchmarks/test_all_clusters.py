@@ -135,7 +135,7 @@ def test_monitoring_twenty_clusters_stays_within_the_cpu_and_memory_limits(
         time.sleep(SETTLED_S)
         share, resident = reference_core_share(terminal.pid, MEASURED_S), resident_mb(terminal.pid)
         screen = terminal.screen()
-    report("twenty clusters: all are told with their groups", f"{took_s:.1f} s")
+    report("twenty clusters: all are listed with their groups", f"{took_s:.1f} s")
     report(
         "twenty clusters: CPU",
         f"{share:.1f} % of a reference core",

@@ -49,7 +49,7 @@ class Big:
 
     cluster: BigCluster
     name: str
-    is_told_only: bool
+    is_only_reported: bool
     """The limits apply from 20 partitions per topic. Figures for smaller topics are only reported."""
 
     @property
@@ -75,9 +75,11 @@ def big(request: pytest.FixtureRequest) -> Iterator[Big]:
     with BigCluster(topics, partitions) as cluster:
         client = Librdkafka(cluster.bootstrap_servers)
         wait_until(
-            lambda: len(client.metadata(60).partitions) == cluster.partitions, 120, "all partitions are told"
+            lambda: len(client.metadata(60).partitions) == cluster.partitions,
+            120,
+            "all partitions are listed",
         )
-        yield Big(cluster, f"{topics:,} x {partitions}", is_told_only=partitions < 20)
+        yield Big(cluster, f"{topics:,} x {partitions}", is_only_reported=partitions < 20)
 
 
 def test_first_full_partition_table_appears_within_twice_the_time_of_a_metadata_listing(
@@ -104,7 +106,7 @@ def test_first_full_partition_table_appears_within_twice_the_time_of_a_metadata_
     report(f"{big.name}: as a ratio of the listing", f"{connected / listing:.2f}", f"< {LISTING_RATIO:.0f}")
     report(f"{big.name}: process start to first paint", f"{statistics.median(to_paint):.2f} s")
     report(f"{big.name}: process start to full table", f"{statistics.median(from_start):.2f} s")
-    if big.is_told_only:
+    if big.is_only_reported:
         return
     assert connected < LISTING_RATIO * listing
 
@@ -133,7 +135,7 @@ def test_console_stays_within_the_limits_for_keypress_latency_and_resource_usage
         " / ".join(f"{1000 * value:.0f}" for value in _spread(pages)) + " ms",
     )
     report(f"{big.name}: resident", f"{resident:.0f} MB", f"< {RESIDENT_MB:.0f} MB")
-    if big.is_told_only:
+    if big.is_only_reported:
         return
     assert share < CORE_PERCENT
     assert max(answers) < KEY_S
@@ -172,7 +174,7 @@ def test_metadata_refreshes_do_not_block_the_ui_event_loop(big: Big, report: Rep
         report(f"{big.name}: loop late, {name}, p99 / max", milliseconds(own), limit)
         report("    with what the whole machine was late", milliseconds(seen))
         worst.append(own)
-    if big.is_told_only:
+    if big.is_only_reported:
         return
     assert max(p99 for p99, _ in worst) < LAG_P99_S
     assert max(most for _, most in worst) < LAG_MOST_S

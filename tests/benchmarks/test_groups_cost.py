@@ -46,8 +46,8 @@ async def test_polling_a_thousand_groups_stays_within_the_cpu_and_traffic_limits
     running.cancel()
     gc.unfreeze()
     report(
-        f"{GROUPS:,} groups of {PARTITIONS} partitions, out of sight",
-        f"{share:.2f} % of a usual core, {traffic / 1000:.1f} kB/s",
+        f"{GROUPS:,} groups of {PARTITIONS} partitions, hidden",
+        f"{share:.2f} % of a reference core, {traffic / 1000:.1f} kB/s",
         f"< {CORE_PERCENT:g} % (target {TARGET_PERCENT:g}), < {BYTES_PER_S // 1000} kB/s",
     )
     assert share < CORE_PERCENT

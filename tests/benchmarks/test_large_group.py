@@ -75,8 +75,8 @@ async def test_polling_a_large_group_that_is_on_screen_does_not_block_the_event_
     longest_ms = 1_000 * typical_core_seconds(pieces.longest_s)
     share = 100 * typical_core_seconds(pieces.whole_s) / (POLLS * GROUPS_INTERVAL_S)
     report(
-        f"a group with {partitions:,} late partitions in sight",
-        f"longest piece {longest_ms:.0f} ms, {share:.1f} % of a usual core",
+        f"a visible group with {partitions:,} lagging partitions",
+        f"longest step {longest_ms:.0f} ms, {share:.1f} % of a reference core",
         f"< {MOST_MS} ms"
         + (f", < {CORE_PERCENT:g} % (target {TARGET_PERCENT:g})" if partitions == USUAL else ""),
     )

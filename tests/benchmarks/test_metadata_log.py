@@ -60,7 +60,7 @@ class Big:
 
     cluster: BigCluster
     name: str
-    is_told_only: bool
+    is_only_reported: bool
 
     @property
     def arguments(self) -> tuple[str, ...]:
@@ -88,14 +88,14 @@ def big(request: pytest.FixtureRequest, report: Report) -> Iterator[Big]:
     started = time.monotonic()
     with BigCluster(topics, partitions, session_timeout_s=SESSION_S) as cluster:
         report(f"{name}: the cluster is made in", f"{time.monotonic() - started:.0f} s")
-        yield Big(cluster, name, is_told_only=(topics, partitions) != LIMITED)
+        yield Big(cluster, name, is_only_reported=(topics, partitions) != LIMITED)
 
 
 def test_all_partitions_load_from_the_metadata_log_within_the_time_and_memory_limits(
     big: Big, report: Report
 ) -> None:
     listings, connected, whole, residents = [], [], [], []
-    for _ in range(1 if big.is_told_only else RUNS):
+    for _ in range(1 if big.is_only_reported else RUNS):
         listing = time_listing(big.cluster.bootstrap_servers)
         listings.append(listing.seconds)
         with Terminal(ktui(*big.arguments)) as terminal:
@@ -112,7 +112,7 @@ def test_all_partitions_load_from_the_metadata_log_within_the_time_and_memory_li
     report(f"{big.name}: as a ratio of the listing", f"{took / listed:.2f}", f"< {LISTING_RATIO}")
     report(f"{big.name}: process start to all rows", f"{statistics.median(whole):.2f} s")
     report(f"{big.name}: resident", f"{resident:.0f} MB", f"< {RESIDENT_MB:.0f} MB")
-    if big.is_told_only:
+    if big.is_only_reported:
         return
     assert took < CONNECT_S
     assert took < LISTING_RATIO * listed
@@ -157,7 +157,7 @@ def test_console_stays_responsive_while_one_of_thirty_brokers_dies(
         f"{spread} ms",
         f"< {1000 * KEY_S:.0f} ms",
     )
-    if not big.is_told_only:
+    if not big.is_only_reported:
         assert worst < LAG_MOST_S
         assert max(answers) < KEY_S
 
@@ -173,7 +173,7 @@ def test_partition_changes_are_reflected_within_a_second_after_a_broker_is_fence
         with _silent(big.cluster, DEAD):
             wait_until(lambda: storm.fenced_at is not None, 90, "the broker is fenced")
             wait_until(lambda: storm.applied_at is not None, 30, "all of it is applied")
-            wait_until(lambda: storm.line() is not None, 5, "it is one story")
+            wait_until(lambda: storm.line() is not None, 5, "the events form one group")
         wait_until(lambda: storm.is_back(), 60, "the broker is up again")
     assert storm.applied_at is not None
     assert storm.fenced_at is not None
@@ -181,7 +181,7 @@ def test_partition_changes_are_reflected_within_a_second_after_a_broker_is_fence
     report(f"{big.name}: partitions that changed at once", f"{storm.partitions:,}")
     report(f"{big.name}: applied after the commit of the fence", f"{took:.2f} s", f"< {APPLIED_S:.0f} s")
     report(f"{big.name}: folded line", str(storm.line()))
-    if not big.is_told_only:
+    if not big.is_only_reported:
         assert took < APPLIED_S
 
 
@@ -223,7 +223,7 @@ def test_broker_fenced_event_is_printed_before_the_resulting_leader_and_isr_chan
             big.cluster.create_topic(f"probe-{time.monotonic_ns()}", 1)
             return becomes_true(lambda: reader.documents, 2.0)
 
-        wait_until(reports_events, 120, "it tells of a topic")
+        wait_until(reports_events, 120, "a topic event is printed")
         start = len(reader.documents)
         share = 0.9 * 3 * big.cluster.partitions / 30
         with _silent(big.cluster, FENCED_FOR_EVENTS):
@@ -234,7 +234,7 @@ def test_broker_fenced_event_is_printed_before_the_resulting_leader_and_isr_chan
     departures = (EventKind.BROKER_FENCED, EventKind.BROKER_LEFT)
     cause = next(number for number, line in enumerate(lines) if line["kind"] in departures)
     caused = [number for number, line in enumerate(lines) if line["kind"] in (SHRANK, EventKind.LEADER_MOVED)]
-    report(f"{big.name}: changes told behind their cause", f"{len(caused):,}")
+    report(f"{big.name}: changes printed after their cause", f"{len(caused):,}")
     assert lines[cause]["broker"] == FENCED_FOR_EVENTS
     assert cause < min(caused)
     assert {lines[number]["cause"]["seq"] for number in caused} == {lines[cause]["seq"]}

@@ -45,12 +45,12 @@ class Stopwatch:
 
 
 @pytest.mark.parametrize(
-    ("topics", "each", "is_told_only"),
+    ("topics", "each", "is_only_reported"),
     [(10_000, 100, False), (50_000, 20, True), (333_333, 3, True)],
     ids=["10000x100", "50000x20", "333333x3"],
 )
 def test_burst_of_metadata_log_changes_is_applied_within_a_second(
-    topics: int, each: int, is_told_only: bool, report: Report
+    topics: int, each: int, is_only_reported: bool, report: Report
 ) -> None:
     made = LogStorm(topics, each)
     state, storm, changes = list(made.state()), list(made.storm()), made.changes
@@ -96,5 +96,5 @@ def test_burst_of_metadata_log_changes_is_applied_within_a_second(
         report(f"{name}: storm of {changes:,}, {what}", f"{cpu:.2f} CPU s, {wall:.2f} s")
     report(f"{name}: storm, all of it", f"{whole_cpu:.2f} CPU s", f"< {LIMIT_S:.0f} s")
     report(f"{name}: folded", summarize_event_group(story))
-    if not is_told_only:
+    if not is_only_reported:
         assert whole_cpu < LIMIT_S

@@ -135,7 +135,7 @@ def test_metrics_scrape_is_within_the_time_limits_while_metrics_are_being_rebuil
         for name in (topic.name for topic in snapshot.topics)
     }
     state = ClusterState(snapshot, groups=view(*map(listed, details), details=details))
-    what, began = f"{len(keys):,} made-up partitions, {'each' if each else 'sums'}", time.process_time()
+    what, began = f"{len(keys):,} simulated partitions, {'each' if each else 'sums'}", time.process_time()
     page, is_over = build_metrics_page(state, ranges, 0.0, each_partition=each), threading.Event()
     packed = compress_page(page, "large")
     lines = sum(text.count(b"\n") for samples in page.values() for _, text in samples)

@@ -120,18 +120,18 @@ async def test_problem_list_updates_promptly_when_a_broker_and_all_groups_and_co
     ]  # fmt: skip
     for what, pieces in (("first load", at_first), ("all changes", later)):
         report(
-            f"{NAME}, {what}: the longest piece of the loop",
+            f"{NAME}, {what}: the longest step of the loop",
             f"{1000 * pieces.longest_s:.0f} ms",
             f"< {1000 * PIECE_S:.0f} ms",
         )
         report("    where", pieces.where)
     report(
         f"{NAME}, all changes: the brokers' answer is read",
-        f"{typical_core_seconds(read_s):.2f} s of a usual core",
+        f"{typical_core_seconds(read_s):.2f} s of a reference core",
     )
     report(
         f"{NAME}, all changes: all is known",
-        f"{typical_core_seconds(took_s):.2f} s of a usual core",
+        f"{typical_core_seconds(took_s):.2f} s of a reference core",
         f"< {UP_TO_DATE_S} s",
     )
     assert max(at_first.longest_s, later.longest_s) < PIECE_S
@@ -160,7 +160,7 @@ async def test_problem_checks_use_little_cpu_while_a_broker_stays_down(report: R
         share = 100 * typical_core_seconds(watched.judging_s) / (time.monotonic() - began)
     report(
         f"{NAME}, a broker is down, nothing changes: what is wrong",
-        f"{share:.2f} % of a usual core",
+        f"{share:.2f} % of a reference core",
         f"< {CORE_PERCENT:.0f} %",
     )
     assert share < CORE_PERCENT
@@ -186,7 +186,7 @@ async def test_no_screen_blocks_the_event_loop_when_a_broker_dies(report: Report
                         ui.feed.on_picture(cluster_state)
                         await asyncio.sleep(1.0)
     report(
-        f"{NAME}, a broker dies: the longest piece of the screen",
+        f"{NAME}, a broker dies: the longest step of the screen",
         f"{1000 * longest.longest_s:.0f} ms",
         f"< {1000 * PIECE_S:.0f} ms",
     )

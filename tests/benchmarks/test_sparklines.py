@@ -80,7 +80,7 @@ def test_first_chart_opens_within_the_time_limit(report: Report) -> None:
     report(
         "key to the first chart, import included",
         f"{min(took) * 1000:.0f} to {max(took) * 1000:.0f} ms, {statistics.median(worked) * 1000:.0f} ms of a core",
-        f"< {CHART_FIRST_S * 1000:.0f} ms" + (" (machine busy: time told only)" if is_busy else ""),
+        f"< {CHART_FIRST_S * 1000:.0f} ms" + (" (machine busy: only reported)" if is_busy else ""),
     )
     assert statistics.median(worked) < CHART_FIRST_S
     assert is_busy or statistics.median(took) < CHART_FIRST_S

@@ -40,7 +40,9 @@ def big(brokers: str) -> Iterator[BigCluster]:
     with BigCluster(TOPICS, 20, are_reachable=brokers == "reachable") as cluster:
         client = Librdkafka(cluster.bootstrap_servers)
         wait_until(
-            lambda: len(client.metadata(60).partitions) == cluster.partitions, 120, "all partitions are told"
+            lambda: len(client.metadata(60).partitions) == cluster.partitions,
+            120,
+            "all partitions are listed",
         )
         yield cluster
 

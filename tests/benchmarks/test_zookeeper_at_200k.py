@@ -151,7 +151,7 @@ async def test_burst_of_znode_changes_is_fully_reported_without_slowing_other_zo
         assert_exact(observed, epoch)
     assert threading.active_count() <= threads + 1
     report(f"{WRITES:,} changes, written within", f"{took:.2f} s", f"{STORM_S} s")
-    report("    the last one is told after it was written", f"{1000 * after:.0f} ms")
+    report("    the last one is reported after it was written", f"{1000 * after:.0f} ms")
     report("    a get of somebody else meanwhile, median / p99 / max", spread(waits))
     assert took < 1.1 * STORM_S
     assert quantile(waits, 0.99) < PING_S
