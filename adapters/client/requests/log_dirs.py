@@ -69,11 +69,26 @@ async def describe_log_dirs(link: Link, partitions: Mapping[str, Sequence[int]] 
         data = await link.request(
             api, version, codec.encode({"topics": topics}), is_flexible=codec.is_flexible
         )
-        return await run_steps(decode_log_dirs(data, version))
+        if version < _FIRST_WITH_ERROR:
+            return await run_steps(decode_log_dirs(data, version))
+        log_dirs = await run_steps(_decode(data, version))
+    # This is not remembered as a denial, because some servers list only directories with a requested replica.
+    return _require_directory(log_dirs)
 
 
 def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
     """Incrementally decode a DescribeLogDirs response of version 1 to 5."""
+    return _require_directory((yield from _decode(data, version)))
+
+
+def _require_directory(log_dirs: LogDirs) -> LogDirs:
+    if not log_dirs.directories:
+        # A broker always has a directory. Before version 3, an empty list means a missing permission.
+        raise error_for_code(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_PERMISSION)
+    return log_dirs
+
+
+def _decode(data: bytes, version: int) -> Steps[LogDirs]:
     with decoding(ApiKey.DESCRIBE_LOG_DIRS.title):
         pace = StepTimer()
         wire = WireReader(data, is_flexible=version >= _FIRST_FLEXIBLE)
@@ -91,9 +106,6 @@ def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
         wire.tags()
         wire.end_response()
     raise_for_code(code, needs=_PERMISSION, asked=ApiKey.DESCRIBE_LOG_DIRS.title)
-    if not directories:
-        # A broker always has a directory. Before version 3, an empty list means a missing permission.
-        raise error_for_code(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_PERMISSION)
     return LogDirs(tuple(directories), sizes, len(data), future, occupied)
 
 

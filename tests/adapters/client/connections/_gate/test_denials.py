@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
+from contextlib import nullcontext
 from functools import partial
 from typing import Any, Final
 
@@ -20,11 +21,13 @@ from ktui.adapters.client.requests.describe_producers import describe_producers
 from ktui.adapters.client.requests.fetch import fetch_topics
 from ktui.adapters.client.requests.fetch_wire import FetchOptions, PartitionFetch, TopicFetch
 from ktui.adapters.client.requests.list_offsets import list_offsets
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.metadata._named import read_named_metadata
 from ktui.adapters.client.requests.offsets import wire
 from ktui.adapters.client.requests.offsets._denied_topics import request_offsets
 from ktui.adapters.client.requests.topic_settings import fetch_config_values
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.groups.model import GroupType
 from ktui.adapters.groups.requests.describe_groups import describe_groups
 from ktui.adapters.groups.requests.group_offsets import fetch_offsets, hidden_topics
@@ -108,3 +111,14 @@ def test_controllers_denial_does_not_apply_to_brokers_and_a_success_ends_it() ->
     denials(controller).record({})
     with automatic():
         assert not denials(controller).covers_all
+
+
+@pytest.mark.parametrize(("version", "code", "is_denied"), [(2, 0, True), (4, 31, True), (4, 0, False)])
+async def test_empty_list_of_log_dirs_is_remembered_only_if_it_is_a_denial(version, code, is_denied) -> None:
+    link = scripted(ApiKey.DESCRIBE_LOG_DIRS, version, {"error_code": code}, {"results": [{"log_dir": "/a"}]})
+    link._gate = RequestGate()
+    with automatic():
+        with pytest.raises(AuthorizationError):
+            await describe_log_dirs(link, {})
+        with pytest.raises(AuthorizationError) if is_denied else nullcontext():
+            assert (await describe_log_dirs(link)).directories
