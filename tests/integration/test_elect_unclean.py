@@ -153,7 +153,7 @@ def test_unclean_election_plan_predicts_the_number_of_records_that_are_actually_
         healed.inject_fault(FaultAction.RESTART, "broker-2")
         for topic in topics:
             wait_for_state(console, topic, isr={2, 3})
-        with pytest.raises(GuardError, match="now has a leader"):
+        with pytest.raises(GuardError, match="has regained a leader"):
             apply_in_console(console, outdated)
     assert [real.bounds(topic)[1] for topic in topics] == [10, 10, 40]
     for topic in topics:
