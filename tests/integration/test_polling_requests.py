@@ -15,7 +15,8 @@ from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 
-IDLE_S = 8.0
+IDLE_S = 24.0
+"""Long enough that the last requests of the start-up, about ten, do not decide the result."""
 MAX_REQUESTS_PER_S = 9.0
 MAX_BYTES_PER_S = 20_000.0
 
