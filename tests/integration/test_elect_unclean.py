@@ -179,7 +179,7 @@ def test_unclean_election_plan_warns_if_kafka_will_elect_the_replica_with_the_sh
         healed.inject_fault(FaultAction.RESTART, "broker-2")
         plan = plan_in_console(console, topic, lambda forecast: end_offsets(forecast) == {2: 10, 1: 20})
 
-        with pytest.raises(GuardError, match="different live replicas"):
+        with pytest.raises(GuardError, match="changed its live replicas"):
             apply_in_console(console, first)
         assert any("broker 1 has 10 more offsets than broker 2" in warning for warning in plan.warnings)
         assert (forecast_of(plan)["leader"], forecast_of(plan)["records_lost"]) == (2, 20)
