@@ -453,6 +453,11 @@ class ClusterSnapshot:
         return any(fault.what == _ZOOKEEPER_ROUTE for fault in self.faults)
 
     @property
+    def _may_brokers_lack_zookeeper(self) -> bool:
+        """Return whether ktui is cut off from ZooKeeper, and no broker has confirmed that it works."""
+        return any(fault.what == _ZOOKEEPER_ROUTE and fault.is_urgent for fault in self.faults)
+
+    @property
     def listener_fault(self) -> ReadFailure | None:
         """Return the failure reported when only the bootstrap address responds, or None if there is none."""
         found = (fault for fault in self.faults if (fault.what, fault.where) == UNREACHABLE_LISTENERS)

@@ -249,7 +249,7 @@ def _mark_if_zookeeper_suspected(snapshot: ClusterSnapshot, problem: Problem) ->
         SuggestedAction.CHECK_CONTROLLER_ACCESS,
         SuggestedAction.ADD_LISTENER,
     )
-    if not is_stopped or not _is_zookeeper_suspected(snapshot):
+    if not is_stopped or not (snapshot._may_brokers_lack_zookeeper or _is_zookeeper_suspected(snapshot)):
         return problem
     return replace(
         problem, blocked_by=ProblemKind.ZOOKEEPER_UNREACHABLE, failure=FailureKind.ZOOKEEPER_SUSPECTED

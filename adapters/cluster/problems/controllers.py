@@ -10,7 +10,6 @@ from typing import Final
 from ktui.adapters.cluster._misreported_brokers import hung_brokers
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import (
-    _ZOOKEEPER_ROUTE,
     _ZOOKEEPER_SERVER,
     ZOOKEEPER_NOT_RESPONDING,
     BrokerState,
@@ -81,7 +80,6 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     since = fault.since if SourceName.ZOOKEEPER in snapshot.sources else None
     reason = fault.reason.removeprefix(ZOOKEEPER_NOT_RESPONDING).removeprefix(_RECORDED_PREFIX)
     if snapshot._only_ktui_lacks_zookeeper:
-        is_working = not any(each.what == _ZOOKEEPER_ROUTE and each.is_urgent for each in snapshot.faults)
         yield Problem(
             kind,
             about,
@@ -89,7 +87,7 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             since,
             next=SuggestedAction.CHECK_NETWORK,
             reason=reason,
-            may_be_running=is_working,
+            may_be_running=not snapshot._may_brokers_lack_zookeeper,
         )
     else:
         effect = ProblemImpact(stalled=count_stalled(snapshot))

@@ -15,6 +15,7 @@ from ktui.adapters.cluster.events import (
     SourceState,
 )
 from ktui.adapters.cluster.model import (
+    _ZOOKEEPER_ROUTE,
     NO_BROKER,
     NO_ZOOKEEPER,
     Broker,
@@ -198,6 +199,22 @@ def test_advice_is_to_check_zookeeper_first_if_a_zookeeper_outage_is_suspected(
     assert text(next_step_line(newer, snapshot, str, 120, found.problems)).startswith(f"Next: {steps}")
     assert shell_step(newer) == own_step
     assert ("ZooKeeper" in found.not_known) is (kind is FailureKind.ZOOKEEPER_SUSPECTED)
+
+
+@pytest.mark.parametrize(
+    ("is_unconfirmed", "steps"), [(True, "check ZooKeeper, then start broker 3,"), (False, "start broker 3,")]
+)
+def test_advice_is_to_check_an_unreachable_zookeeper_first_unless_a_broker_reaches_it(
+    is_unconfirmed, steps
+) -> None:
+    faults = (
+        ReadFailure(*NO_ZOOKEEPER, "connection refused", START),
+        ReadFailure(_ZOOKEEPER_ROUTE, "this machine", "no route", START, is_urgent=is_unconfirmed),
+    )
+    snapshot = replace(cluster(1, mode=Mode.ZOOKEEPER).reducer.snapshot, faults=faults)
+    found = problems(snapshot)
+    line = next_step_line(found.by_key["broker-missing:3"], snapshot, str, 120, found.problems)
+    assert text(line).startswith(f"Next: {steps}")
 
 
 def test_hung_broker_is_shown_as_not_responding_but_status_still_exits_0() -> None:
