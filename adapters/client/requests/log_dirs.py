@@ -65,30 +65,16 @@ async def describe_log_dirs(link: Link, partitions: Mapping[str, Sequence[int]] 
     topics = None
     if partitions is not None:
         topics = [{"topic": name, "partitions": list(indexes)} for name, indexes in partitions.items()]
-    with unless_denied(link, api):
+    # Some servers list no directory if no replica is requested. That looks like a denial, so it is kept apart.
+    with unless_denied(link, api, name="no replicas" if topics == [] else ""):
         data = await link.request(
             api, version, codec.encode({"topics": topics}), is_flexible=codec.is_flexible
         )
-        if version < _FIRST_WITH_ERROR:
-            return await run_steps(decode_log_dirs(data, version))
-        log_dirs = await run_steps(_decode(data, version))
-    # This is not remembered as a denial, because some servers list only directories with a requested replica.
-    return _require_directory(log_dirs)
+        return await run_steps(decode_log_dirs(data, version))
 
 
 def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
     """Incrementally decode a DescribeLogDirs response of version 1 to 5."""
-    return _require_directory((yield from _decode(data, version)))
-
-
-def _require_directory(log_dirs: LogDirs) -> LogDirs:
-    if not log_dirs.directories:
-        # A broker always has a directory. Before version 3, an empty list means a missing permission.
-        raise error_for_code(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_PERMISSION)
-    return log_dirs
-
-
-def _decode(data: bytes, version: int) -> Steps[LogDirs]:
     with decoding(ApiKey.DESCRIBE_LOG_DIRS.title):
         pace = StepTimer()
         wire = WireReader(data, is_flexible=version >= _FIRST_FLEXIBLE)
@@ -106,6 +92,9 @@ def _decode(data: bytes, version: int) -> Steps[LogDirs]:
         wire.tags()
         wire.end_response()
     raise_for_code(code, needs=_PERMISSION, asked=ApiKey.DESCRIBE_LOG_DIRS.title)
+    if not directories:
+        # A broker always has a directory. Before version 3, an empty list means a missing permission.
+        raise error_for_code(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_PERMISSION)
     return LogDirs(tuple(directories), sizes, len(data), future, occupied)
 
 

@@ -113,12 +113,17 @@ def test_controllers_denial_does_not_apply_to_brokers_and_a_success_ends_it() ->
         assert not denials(controller).covers_all
 
 
-@pytest.mark.parametrize(("version", "code", "is_denied"), [(2, 0, True), (4, 31, True), (4, 0, False)])
-async def test_empty_list_of_log_dirs_is_remembered_only_if_it_is_a_denial(version, code, is_denied) -> None:
-    link = scripted(ApiKey.DESCRIBE_LOG_DIRS, version, {"error_code": code}, {"results": [{"log_dir": "/a"}]})
+@pytest.mark.parametrize("version", [2, 4])
+@pytest.mark.parametrize(
+    ("first", "second", "is_denied"), [(None, None, True), ({}, {}, True), ({}, None, False)]
+)
+async def test_empty_list_of_log_dirs_for_no_replicas_does_not_block_a_full_listing(
+    version, first, second, is_denied
+) -> None:
+    link = scripted(ApiKey.DESCRIBE_LOG_DIRS, version, {}, {"results": [{"log_dir": "/a"}]})
     link._gate = RequestGate()
     with automatic():
         with pytest.raises(AuthorizationError):
-            await describe_log_dirs(link, {})
+            await describe_log_dirs(link, first)
         with pytest.raises(AuthorizationError) if is_denied else nullcontext():
-            assert (await describe_log_dirs(link)).directories
+            assert (await describe_log_dirs(link, second)).directories
