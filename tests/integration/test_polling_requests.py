@@ -16,7 +16,8 @@ from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 
 IDLE_S = 24.0
-"""Long enough that the last requests of the start-up, about ten, do not decide the result."""
+"""Long enough to average the response time probes, whose intervals are random."""
+STARTUP_REQUESTS = 100
 MAX_REQUESTS_PER_S = 9.0
 MAX_BYTES_PER_S = 20_000.0
 
@@ -44,6 +45,7 @@ def test_idle_console_sends_only_a_few_small_requests_per_second(cluster: Sandbo
         live.wait(lambda snapshot: len(snapshot.topics) > 0 and is_fully_loaded(snapshot))
         rates = live.feed.cluster.poll.rates
         wait_until(lambda: rates.knows_what_moves, SERVER_PATIENCE_S, "the first questions are over")
+        wait_until(lambda: _traffic(live)[0] > STARTUP_REQUESTS, SERVER_PATIENCE_S, "the start-up is over")
         requests, size, at = _traffic(live)
         time.sleep(IDLE_S)
         more_requests, more_bytes, later = _traffic(live)
