@@ -48,7 +48,7 @@ class Usage(NamedTuple):
 
 
 MAX_GROWTH: Final = Usage(memory_mb=3, threads=1, sockets=2, state_kb=100, requests_per_s=2)
-"""Of the last quarter over the highest earlier one. The saved events are far below their size limit, and still grow."""
+"""From the third quarter of the run to the fourth. The saved events are far below their size limit, and still grow."""
 
 
 class Session:
@@ -161,6 +161,6 @@ def test_resource_usage_of_a_console_and_a_watcher_levels_off(tmp_path: Path, re
         for resource, limit in MAX_GROWTH._asdict().items():
             quarters = quarter_medians([getattr(each, resource) for each in session.samples])
             report(f"{name}, {resource} by quarter", " / ".join(f"{each:g}" for each in quarters))
-            if quarters[3] - max(quarters[:3]) > limit:
+            if quarters[3] - quarters[2] > limit:
                 growing.append((name, resource))
     assert not growing
