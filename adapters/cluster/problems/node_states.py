@@ -80,29 +80,44 @@ class NodeHealth(NamedTuple):
 
 def broker_health(snapshot: ClusterSnapshot, broker: Broker, problems: Sequence[Problem] = ()) -> NodeHealth:
     """Return the state of a broker. Pass the `problems` to display it, since they place the blame for broken links."""
-    if broker.id in brokers_without_listener(snapshot.faults):
-        return NodeHealth(NodeCondition.NO_LISTENER)
-    if broker.state is not BrokerState.UP:
-        return NodeHealth(NodeCondition(broker.state), broker.since)
-    health = _observed_health(snapshot, broker)
-    lost_peers = {each.about.broker: each.about.peers for each in problems if each.about.peers}
-    if health.condition is NodeCondition.CUT_OFF and snapshot.controller is not None:
-        is_victim = broker.id in lost_peers.get(snapshot.controller.id, ())
-        return health._replace(condition=NodeCondition.STALE) if is_victim else health
-    return NodeHealth(NodeCondition.ISOLATED) if health.is_up and broker.id in lost_peers else health
+    return _BrokerStates(snapshot, problems).of(broker)
 
 
-def _observed_health(snapshot: ClusterSnapshot, broker: Broker) -> NodeHealth:
-    """Return what ktui's own connections show about a broker that the cluster lists as active."""
-    if snapshot.authentication_fault is not None or snapshot._has_bootstrap_failed:
-        return NodeHealth(NodeCondition.UNKNOWN)
-    if snapshot.listener_fault is not None:
-        return NodeHealth(NodeCondition.UNREACHABLE)
-    if snapshot.is_unanswered or broker.silent_since is not None:
-        return NodeHealth(NodeCondition.NOT_RESPONDING, broker.silent_since)
-    if (since := _cut_off_since(snapshot, broker.id)) is not None:
-        return NodeHealth(NodeCondition.CUT_OFF, since)
-    return NodeHealth(NodeCondition.UP, broker.since)
+class _BrokerStates:
+    """Reads the cluster-wide facts once for all brokers. In an outage, there are several faults per broker to scan."""
+
+    def __init__(self, snapshot: ClusterSnapshot, problems: Sequence[Problem] = ()) -> None:
+        self._snapshot = snapshot
+        self._without_listener = brokers_without_listener(snapshot.faults)
+        self._lost_peers = {each.about.broker: each.about.peers for each in problems if each.about.peers}
+        self._is_unknown = snapshot.authentication_fault is not None or snapshot._has_bootstrap_failed
+        self._is_unreachable = snapshot.listener_fault is not None
+        self._is_unanswered = snapshot.is_unanswered
+
+    def of(self, broker: Broker) -> NodeHealth:
+        if broker.id in self._without_listener:
+            return NodeHealth(NodeCondition.NO_LISTENER)
+        if broker.state is not BrokerState.UP:
+            return NodeHealth(NodeCondition(broker.state), broker.since)
+        health, controller = self._observed(broker), self._snapshot.controller
+        if health.condition is NodeCondition.CUT_OFF and controller is not None:
+            is_victim = broker.id in self._lost_peers.get(controller.id, ())
+            return health._replace(condition=NodeCondition.STALE) if is_victim else health
+        return (
+            NodeHealth(NodeCondition.ISOLATED) if health.is_up and broker.id in self._lost_peers else health
+        )
+
+    def _observed(self, broker: Broker) -> NodeHealth:
+        """Return what ktui's own connections show about a broker that the cluster lists as active."""
+        if self._is_unknown:
+            return NodeHealth(NodeCondition.UNKNOWN)
+        if self._is_unreachable:
+            return NodeHealth(NodeCondition.UNREACHABLE)
+        if self._is_unanswered or broker.silent_since is not None:
+            return NodeHealth(NodeCondition.NOT_RESPONDING, broker.silent_since)
+        if (since := _cut_off_since(self._snapshot, broker.id)) is not None:
+            return NodeHealth(NodeCondition.CUT_OFF, since)
+        return NodeHealth(NodeCondition.UP, broker.since)
 
 
 def _cut_off_since(snapshot: ClusterSnapshot, broker: int) -> float | None:
@@ -122,14 +137,14 @@ def _has_rejoined_after(snapshot: ClusterSnapshot, broker: int, at: float) -> bo
 
 def brokers_in(snapshot: ClusterSnapshot, condition: NodeCondition) -> frozenset[int]:
     """Return the IDs of the brokers that are in this state."""
-    return frozenset(
-        broker.id for broker in snapshot.brokers if broker_health(snapshot, broker).condition is condition
-    )
+    states = _BrokerStates(snapshot)
+    return frozenset(broker.id for broker in snapshot.brokers if states.of(broker).condition is condition)
 
 
 def count_brokers_up(snapshot: ClusterSnapshot, problems: Sequence[Problem] = ()) -> int:
     """Return the number of brokers that are displayed as up."""
-    return sum(broker_health(snapshot, broker, problems).is_up for broker in snapshot.brokers)
+    states = _BrokerStates(snapshot, problems)
+    return sum(states.of(broker).is_up for broker in snapshot.brokers)
 
 
 def voter_health(snapshot: ClusterSnapshot, voter: QuorumReplica) -> NodeHealth:

@@ -17,7 +17,12 @@ from ktui.adapters.cluster.model import (
     ReadFailure,
 )
 from ktui.adapters.cluster.partitions import build_table
-from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health
+from ktui.adapters.cluster.problems.node_states import (
+    NodeCondition,
+    broker_health,
+    brokers_in,
+    count_brokers_up,
+)
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import ProblemImpact, ProblemKind, Severity
@@ -214,3 +219,20 @@ def test_unreachable_cluster_counts_as_one_problem_instead_of_one_per_missing_br
     assert len(view.problems) == 4
     never_heard = detect(replace(seen, sources=())).worst
     assert never_heard.is_at_least, "it may have been silent for long"
+
+
+def test_counting_unresponsive_brokers_does_not_scan_the_faults_once_per_broker():
+    class Faults(tuple):
+        scans = 0
+
+        def __iter__(self):
+            self.scans += 1
+            return super().__iter__()
+
+    def scans(count: int) -> int:
+        brokers = tuple(replace(broker(number), silent_since=50.0) for number in range(count))
+        seen = ClusterSnapshot(brokers=brokers, faults=Faults())
+        assert (count_brokers_up(seen), len(brokers_in(seen, NodeCondition.NOT_RESPONDING))) == (0, count)
+        return seen.faults.scans
+
+    assert scans(300) == scans(3)
