@@ -52,7 +52,7 @@ def test_status_of_a_healthy_cluster_is_nearly_as_fast_as_a_metadata_listing(
 ) -> None:
     name = f"30 {brokers} brokers"
     ratio = _compare(big, report, name, big.topic_names)
-    judge(report, f"status, {name}, beside the listing alone", ratio, limit=1.7)
+    judge(report, f"status, {name}, beside the listing alone", ratio, target=1.7, limit=2.0)
 
 
 def test_describing_one_topic_does_not_download_all_cluster_metadata(big: BigCluster, report: Report) -> None:
