@@ -30,6 +30,8 @@ DEFAULT_SESSION_TIMEOUT_S: Final = 45.0
 """Kafka's default session timeout, which is assumed when a member's own is unknown."""
 _USUAL_PAUSE_S: Final = 5.0
 _DETECTION_DELAY_S: Final = 1.0
+_MIN_EXPIRY_MARGIN_S: Final = 3.0
+"""A busy coordinator expires a session late, and until then a dead member looks stuck on a record."""
 
 
 class OffsetMove(NamedTuple):
@@ -196,7 +198,8 @@ class PartitionFacts:
         if self.owner is None:
             return reads_s
         session_s = DEFAULT_SESSION_TIMEOUT_S if self.owner.session_s is None else self.owner.session_s
-        return max(reads_s, session_s + (_USUAL_PAUSE_S if pause is None else pause) + _DETECTION_DELAY_S)
+        margin_s = (_USUAL_PAUSE_S if pause is None else pause) + _DETECTION_DELAY_S
+        return max(reads_s, session_s + max(margin_s, _MIN_EXPIRY_MARGIN_S))
 
     @property
     def moved_at(self) -> float:

@@ -71,6 +71,14 @@ def test_consumer_that_stops_committing_is_diagnosed_as_stuck_only_after_its_ses
     assert only(replace(group(silent), now=NOW + 8)).cause is LagCause.STUCK_RECORD
 
 
+def test_dead_consumer_that_committed_often_is_not_stuck_while_its_session_expires_late() -> None:
+    moves = commits(0.125, 8, 1, NOW - 22.5)
+    silent = part(end=50, moves=moves, unread=unread(8, 60), owner=member(session_s=20))
+    assert diagnose_lag(group(silent)) == ()
+    assert is_inconclusive(group(silent))
+    assert only(replace(group(silent), now=NOW + 1)).cause is LagCause.STUCK_RECORD
+
+
 def test_diagnosis_of_a_stuck_consumer_names_the_partition_with_the_oldest_unread_record() -> None:
     last_read = part(0, end=30, moves=commits(1, 1, 20, NOW - 60), unread=unread(20, 40))
     stuck = part(1, end=9, moves=commits(1, 1, 8, NOW - 80), unread=unread(8, 50), owner=last_read.owner)
