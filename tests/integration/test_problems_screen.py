@@ -136,7 +136,7 @@ def test_losing_one_of_three_controllers_is_a_warning_and_losing_two_is_critical
 
 @pytest.mark.matrix
 @pytest.mark.zookeeper
-def test_zookeeper_outage_is_reported_as_critical_even_though_producers_can_still_write(
+def test_zookeeper_outage_is_critical_in_an_open_console_even_though_producers_can_still_write(
     healed: Sandbox, new_topic: Callable[..., str], tmp_path: Path, report: Report
 ) -> None:
     assert healed.zookeeper is not None
@@ -144,8 +144,9 @@ def test_zookeeper_outage_is_reported_as_critical_even_though_producers_can_stil
     for watcher in watching(healed, of, tmp_path, report, "-z", healed.zookeeper):
         healed.inject_fault(FaultAction.KILL, "zookeeper-1")
         watcher.wait("ZooKeeper is killed", "red zookeeper-unreachable")
-        assert [*watcher.status()] == ["red zookeeper-unreachable"]
-        watcher.check_late_console("red zookeeper-unreachable")
+        # A new process would have to block a request handler to tell this outage from a wrong address.
+        assert [*watcher.status()] == ["amber zookeeper-unreachable"]
+        watcher.check_late_console("amber zookeeper-unreachable")
         assert_writes_work(watcher, topic)
         healed.up()
         watcher.wait("ZooKeeper is back")
