@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import threading
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
@@ -96,9 +97,11 @@ def fill(real: Real) -> None:
     for name in ("payments", "busy"):
         real.client.create(name, 3, 3)
     producer = Producer({"bootstrap.servers": servers})
+    # Records from the same millisecond have no order across partitions.
+    first_ms = int(1_000 * time.time()) - 300
     for number in range(300):
         value = json.dumps({"id": number, "customer": f"C-{number % 50}"})
-        producer.produce("payments", value, key=f"pay-{number}")
+        producer.produce("payments", value, key=f"pay-{number}", timestamp=first_ms + number)
     producer.flush(SERVER_PATIENCE_S)
     group = Consumer({"bootstrap.servers": servers, "group.id": "mailer"})
     group.commit(offsets=[TopicPartition("payments", index, 1) for index in range(3)], asynchronous=False)
