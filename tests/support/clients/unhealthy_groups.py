@@ -18,7 +18,7 @@ from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.groups.causes.finding import LagCause
 from tests.support.clients.dying_member import dying_member
-from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.clients.independent import Librdkafka, retry_transient, wait_until
 from tests.support.clients.readers import WELL, Kind, MemberBehaviour, Readers
 from tests.support.clients.writers import HOT_KEY, Writers, fill
 from tests.support.patience import SERVER_PATIENCE_S
@@ -254,7 +254,9 @@ class UnhealthyGroups:
         return ExpectedCause(name, LagCause.RECORDS_LOST, 0, 5, besides=frozenset({LagCause.NO_MEMBERS}))
 
     def _has_members(self, name: str) -> bool:
-        described = self._admin.describe_consumer_groups([name])[name].result(SERVER_PATIENCE_S)
+        described = retry_transient(
+            lambda: self._admin.describe_consumer_groups([name])[name].result(SERVER_PATIENCE_S)
+        )
         return bool(described.members) and described.state is ConsumerGroupState.STABLE
 
     def read_and_leave(self, kind: Kind, name: str, counts: Mapping[int, int], records: int) -> None:
