@@ -131,15 +131,20 @@ class ClusterTruth:
         """Wait until Kafka has reacted to the faults as far as it can."""
         self.leaders = {}
         if self.running(self.brokers):
-            wait_until(self.refresh, SERVER_PATIENCE_S, f"Kafka has reacted to {self.faults}")
+            wait_until(self._has_settled, SERVER_PATIENCE_S, f"Kafka has reacted to {self.faults}")
         self.settled_at = time.monotonic()
 
-    def refresh(self) -> bool:
+    def _has_settled(self) -> bool:
+        """Ask every broker, because one that has just resumed still reports the healthy state from before it hung."""
+        return all(map(self.refresh, self.servers().split(","))) if self.has_majority() else self.refresh()
+
+    def refresh(self, server: str | None = None) -> bool:
         """Read the leaders again, and return whether Kafka has settled."""
         time.sleep(_POLL_S)
         running = self.running(self.brokers)
         try:
-            found = AdminClient({"bootstrap.servers": self.servers(), "log_level": 0}).list_topics(timeout=3)
+            admin = AdminClient({"bootstrap.servers": server or self.servers(), "log_level": 0})
+            found = admin.list_topics(timeout=3)
         except KafkaException:
             return False
         led = {
