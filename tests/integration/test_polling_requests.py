@@ -32,9 +32,10 @@ async def test_loading_the_cluster_state_sends_at_most_one_full_metadata_request
     async with open_cluster(target(cluster.bootstrap_servers)) as opened:
         snapshot = await opened.snapshot()
         whole = sum(Lane.WHOLE in call.args for call in send.call_args_list)
-    periods = int(time.monotonic() - started)
+    # Polls share a tick at each whole second of the clock, so the second one may closely follow the first.
+    ticks = int(time.monotonic()) - int(started)
     assert snapshot.is_loaded
-    assert 1 <= whole <= 1 + periods
+    assert 1 <= whole <= 1 + ticks
 
 
 @pytest.mark.thorough
