@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 import subprocess
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from math import inf
 from pathlib import Path
 from typing import Final
 from uuid import uuid4
@@ -17,7 +19,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.offset_commits import commit
 from tests.support.clients.independent import Librdkafka
-from tests.support.network.slow_link import SlowLink
+from tests.support.network.slow_link import Exchange, SlowLink
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ktui
 
@@ -57,9 +59,11 @@ class Counted:
             command, input="record\n", capture_output=True, text=True, check=False, timeout=PROCESS_PATIENCE_S
         )
         assert done.returncode == 0, done.stdout + done.stderr
-        counts = self.link.counts()
+        exchanges = list(self.link.exchanges)
+        requests = [each for each in exchanges if not _was_held_up(each, exchanges)]
+        counts = Counter(each.api for each in requests)
         # Metadata for no topics verifies each connection, and polls the controller in ZooKeeper mode.
-        sizes = [each.received for each in self.link.exchanges if each.api == "Metadata" and each.end]
+        sizes = [each.received for each in requests if each.api == "Metadata" and each.end]
         counts["Metadata"] = sum(size >= min(sizes) + MIN_TOPIC_BYTES for size in sizes)
         excess = {
             api: counts[api]
@@ -72,6 +76,23 @@ class Counted:
     def largest(self, api: str) -> int:
         """Return the size of the largest response to this request in the last command."""
         return max(exchange.received for exchange in self.link.exchanges if exchange.api == api)
+
+
+def _was_held_up(request: Exchange, exchanges: list[Exchange]) -> bool:
+    """Return whether a request waited behind another one, and was sent again over another connection.
+
+    A busy machine makes a broker seem distant, and ktui pipelines its reads to distant brokers.
+    """
+    is_pipelined = any(
+        other.connection == request.connection and other.start < request.start < (other.end or inf)
+        for other in exchanges
+    )
+    return is_pipelined and any(
+        (other.api, other.port, other.sent) == (request.api, request.port, request.sent)
+        and other.connection != request.connection
+        and other.start > request.start
+        for other in exchanges
+    )
 
 
 @pytest.fixture
