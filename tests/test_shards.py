@@ -28,6 +28,7 @@ def test_shard_option_collects_one_shard_and_nothing_else():
     )
     assert {line.partition("::")[0] for line in done.stdout.splitlines() if "::" in line} == {
         "tests/integration/test_busy_cluster.py",
+        "tests/integration/test_console_after_faults.py",
         "tests/integration/test_long_session.py",
         "tests/integration/test_recording_long.py",
     }
@@ -36,4 +37,9 @@ def test_shard_option_collects_one_shard_and_nothing_else():
 def test_only_the_soak_tests_are_skipped_if_no_shard_is_selected(pytestconfig, monkeypatch):
     monkeypatch.setattr(pytestconfig.option, "shard", None)
     skipped = {file.name for file in FILES if pytest_ignore_collect(file, pytestconfig)}
-    assert skipped == {"test_busy_cluster.py", "test_long_session.py", "test_recording_long.py"}
+    assert skipped == {
+        "test_busy_cluster.py",
+        "test_console_after_faults.py",
+        "test_long_session.py",
+        "test_recording_long.py",
+    }

@@ -101,8 +101,9 @@ SHARDS: Final = {
     "versions": integration("versions znode_configs"),
     # franz-go's kfake, plain and imitating hosted services.
     "compatible": integration("kfake"),
-    # Two hours of a console and a watcher, an hour of recording, and half an hour of a busy cluster.
-    "soak": integration("busy_cluster long_session recording_long"),
+    # Two hours of a console and a watcher, an hour of recording, and half an hour each of a busy cluster and of
+    # broker failures.
+    "soak": integration("busy_cluster console_after_faults long_session recording_long"),
 }
 """The files of each shard, as shell patterns relative to `tests/`."""
 
