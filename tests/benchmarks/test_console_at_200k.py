@@ -15,6 +15,7 @@ from typing import Final
 
 import pytest
 
+from tests.benchmarks.cluster_sizes import sizes
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import core_share, quantile, resident_mb
 from tests.benchmarks.screen_phases import ScreenPhases, milliseconds
@@ -36,11 +37,7 @@ KEYS: Final = 100
 SLOWEST_POLL_S: Final = 30.0
 """The period of the slowest polls, such as that of log directories."""
 LOOP_LAG: Final = Path(__file__).with_name("loop_lag.py")
-SIZES: Final = [
-    pytest.param((10_000, 20), id="10000x20"),
-    pytest.param((66_667, 3), id="66667x3"),
-    pytest.param((2_000, 100), id="2000x100"),
-]
+SIZES: Final = sizes((10_000, 20), (2_000, 100), reported=[(66_667, 3)])
 
 
 @dataclass(frozen=True)

@@ -18,6 +18,7 @@ from ktui.adapters.cluster.events import BrokersChanged, ClusterEvent
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.tui.text.events import summarize_event_group
+from tests.benchmarks.cluster_sizes import sizes
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import quantile, resident_mb
 from tests.benchmarks.screen_phases import ScreenPhases, milliseconds
@@ -48,10 +49,7 @@ SESSION_S: Final = 20.0
 LOOP_LAG: Final = Path(__file__).with_name("loop_lag.py")
 LIMITED: Final = (10_000, 100)
 """The topics and partitions per topic that the limits apply to. Other sizes are only reported."""
-SIZES: Final = [
-    pytest.param(size, id=f"{size[0]}x{size[1]}")
-    for size in (LIMITED, (50_000, 20), (333_333, 3), (20_000, 100))
-]
+SIZES: Final = sizes(LIMITED, reported=[(50_000, 20), (333_333, 3), (20_000, 100)])
 
 
 @dataclass(frozen=True)
