@@ -131,9 +131,9 @@ class StaleViewPoller(Poller):
             behind = await self._read_behind(behind.values(), current)
         # A broker that has returned since `current` was read looks the same, so the reference must be the later read.
         listed = await self._listed_now(current) if behind else ()
-        return {
-            broker for broker in behind if broker not in listed and not self._cut_off.is_caught_up(broker)
-        }
+        # In a rolling restart, the reference may be the next broker to stop. Without one, nobody becomes a suspect.
+        dropped = behind.keys() & self._suspects if listed is None else behind.keys() - listed
+        return {broker for broker in dropped if not self._cut_off.is_caught_up(broker)}
 
     async def _read_behind(self, addresses: Collection[Address], current: BrokerView) -> dict[int, Address]:
         views = await asyncio.gather(*(read_view(self.state.pool, address) for address in addresses))
@@ -143,12 +143,14 @@ class StaleViewPoller(Poller):
             if view is not None and view.broker is not None and _is_behind(view, current)
         }
 
-    async def _listed_now(self, current: BrokerView) -> Collection[int]:
-        """Ask a view's sender for the active brokers again, or else another broker that it lists."""
+    async def _listed_now(self, current: BrokerView) -> Collection[int] | None:
+        """Ask a view's sender or another broker for the active brokers again. Return None if neither lists any."""
         for broker in sorted(current.brokers, key=lambda each: each != current.broker)[:2]:
-            if (view := await read_view(self.state.pool, current.brokers[broker])) is not None:
+            if (
+                view := await read_view(self.state.pool, current.brokers[broker])
+            ) is not None and view.brokers:
                 return view.brokers.keys()
-        return current.brokers.keys()
+        return None
 
 
 def _is_behind(view: BrokerView, current: BrokerView) -> bool:

@@ -224,6 +224,9 @@ async def test_old_evidence_expires_while_ktui_cannot_reach_the_controller(
         pytest.param([view(1), view(1), view(2, (2, 3))], True, id="cut-off"),
         pytest.param([view(1), view(1), view(2)], False, id="just-returned"),
         pytest.param([view(1), None], False, id="shutting-down"),
+        pytest.param([view(1), view(1), None, view(3, (2, 3))], True, id="second-reference"),
+        pytest.param([view(1), view(1), None, None], False, id="no-reference"),
+        pytest.param([view(1), view(1), view(2, ()), view(3)], False, id="reference-starting"),
     ],
 )
 async def test_single_check_compares_a_suspect_with_a_later_reference(
