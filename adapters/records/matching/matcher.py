@@ -181,7 +181,7 @@ class DisplayMatcher:
             return True
         tests_keys = self._rewriter.tests_keys and self._keys.is_interpreting
         if tests_keys and self._needs_keys(key, content, start, end):
-            return True
+            return not self._has_only_text_keys(key, chunks)
         expects_keys = tests_keys and (self._rewriter.key_conditions or self._keys.forms)
         if not self._checks_every_record and (key or not expects_keys):
             return False
@@ -225,6 +225,15 @@ class DisplayMatcher:
         if self._checks_every_record or not (self._rewriter.seeks_number and first_key):
             return False
         return len(first_key) in (4, 8) and not first_key.isdigit()
+
+    def _has_only_text_keys(
+        self, first_key: bytes | None, chunks: Iterable[Sequence[RecordContents]]
+    ) -> bool:
+        """Return whether the other keys refute `_may_hide_numbers`. That is much faster than testing each record."""
+        keys = self._keys
+        if keys.forms or keys._sample.scalars or not self._may_hide_numbers(first_key):
+            return False
+        return all(map(keys.are_plain, chunks))
 
     def stored_key(self, key: bytes, samples: Iterable[bytes]) -> bytes | None:
         """Return the bytes that the partitioner hashed for the filter's exact key, or None if they are unknown."""

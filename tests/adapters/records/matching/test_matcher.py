@@ -5,6 +5,7 @@ from __future__ import annotations
 import gzip
 import zlib
 from collections.abc import Callable
+from dataclasses import replace
 from unittest.mock import patch
 from uuid import NAMESPACE_OID, uuid5
 
@@ -15,10 +16,11 @@ from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.filters.conditions import RecordContents
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.record import Record
 from tests.adapters.records.matching.encoded_values import envelope
-from tests.support.searches import offsets, search
+from tests.support.searches import key_option, offsets, search, search_with
 from tests.tui.scripted_tail import record
 
 WINDOW = (1_790_000_040_000).to_bytes(8)
@@ -71,6 +73,20 @@ async def test_search_for_an_encoded_key_skips_batches_without_a_match(
     monkeypatch.setattr(Filter, "holds", counted)
     assert offsets(await search(text, [record(n, write(n)) for n in range(2_000)])) == [1007]
     assert len(tested) < 1_020
+
+
+@pytest.mark.parametrize("text", ["77777", "key*=77777"])
+@pytest.mark.parametrize("size", [4, 8])
+async def test_number_search_skips_batches_of_text_keys_that_are_as_long_as_an_integer(text, size):
+    keys = [(b"c%d" % (n % 1_000)).ljust(size, b"x") for n in range(2_000)]
+    keys[1_998] = (77_777).to_bytes(size)
+    spec = replace(key_option("orders", "any"), filter=parse_filter(text, 0))
+
+    with patch.object(Filter, "holds", autospec=True, side_effect=Filter.holds) as holds:
+        run = await search_with(spec, [record(n, key) for n, key in enumerate(keys)], None, None)
+
+    assert offsets(run) == [1_998]
+    assert holds.call_count < 1_020
 
 
 async def test_search_for_a_number_skips_non_matching_batches_even_if_they_have_four_byte_keys(
