@@ -20,7 +20,7 @@ from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.aliases import field_aliases
 from ktui.frozen import frozen
-from ktui.tui.problems.descriptions import next_step
+from ktui.tui.problems.descriptions import describe_effect, next_step
 from ktui.tui.problems.recovery import describe_recovery, describe_step
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text._names_in_text import fit_text
@@ -222,12 +222,7 @@ def _broker_outage(snapshot: ClusterSnapshot, problem: Problem) -> OutageSummary
             (f"{check}, or connect through a host in the cluster's network with --via ssh:HOST", check),
         )
     if problem.may_be_running:
-        return OutageSummary(
-            "No bootstrap server is responding.",
-            ("unknown: ZooKeeper still lists live brokers",),
-            ("ktui's own requests",),
-            (next_step(problem).words,),
-        )
+        return _bootstrap_outage(snapshot, problem)
     if problem.may_be_network:
         blocked = "all requests from this machine"
         return OutageSummary(
@@ -245,6 +240,17 @@ def _broker_outage(snapshot: ClusterSnapshot, problem: Problem) -> OutageSummary
         (_describe_control_plane(snapshot),),
         ("producing, consuming and all other requests",),
         (f"start {brokers}, or check the network connection to the cluster", f"start {brokers}"),
+    )
+
+
+def _bootstrap_outage(snapshot: ClusterSnapshot, problem: Problem) -> OutageSummary:
+    """Build the summary for a cluster that ktui knows only from ZooKeeper."""
+    zookeeper = "is not responding either" if snapshot._zookeeper_fault else "still lists live brokers"
+    return OutageSummary(
+        "No bootstrap server is responding.",
+        (f"unknown: ZooKeeper {zookeeper}",),
+        ("; ".join(filter(None, ("ktui's own requests", describe_effect(problem.effect)))),),
+        (next_step(problem).words,),
     )
 
 

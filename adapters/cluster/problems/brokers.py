@@ -108,12 +108,15 @@ def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     # While the network may be the cause, other clients may be unaffected.
     offline = 0 if kind is not None and kind._is_inconclusive else snapshot.topics.partition_count
     effect = ProblemImpact(offline=offline, count=len(snapshot.brokers) or None)
+    if snapshot._has_bootstrap_failed:
+        health = snapshot.topics.health  # from ZooKeeper
+        effect = ProblemImpact(offline=health.offline, refuse_writes=health.under_min_isr)
     yield Problem(
         ProblemKind.CLUSTER_UNREACHABLE,
         ProblemSubject(),
         Severity.RED,
         since,
-        ProblemImpact() if snapshot._has_bootstrap_failed else effect,
+        effect,
         SuggestedAction.START,
         reason,
         failure=kind,

@@ -387,3 +387,19 @@ def test_advice_is_to_start_zookeeper_only_if_it_refuses_connections(
     assert found.has_red
     assert shell_step(found.by_key["zookeeper-unreachable"]) == f"{verb} ZooKeeper"
     assert shell_step(found.by_key["broker-missing:3"]) == f"{verb} ZooKeeper first"
+
+
+@pytest.mark.parametrize(("up", "offline"), [((1, 2, 3), 0), ((1,), 3)])
+@pytest.mark.parametrize("failed", [(NO_BROKER,), (NO_BROKER, NO_ZOOKEEPER)], ids=["bootstrap", "both"])
+def test_dead_bootstrap_server_does_not_hide_what_zookeeper_reported(up, offline, failed):
+    faults = tuple(
+        ReadFailure(*each, "refused", START, blocks=True, kind=FailureKind.REFUSED) for each in failed
+    )
+    snapshot = replace(
+        cluster(*up, mode=Mode.ZOOKEEPER).reducer.snapshot, faults=faults, sources=("zookeeper",)
+    )
+    summary = str(summarize_outage(snapshot, TIMES))
+
+    assert problems(snapshot).by_key["cluster-unreachable"].effect.offline == offline
+    assert ("offline" in summary) == bool(offline)
+    assert ("live brokers" in summary) == (NO_ZOOKEEPER not in failed)

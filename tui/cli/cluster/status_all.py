@@ -316,7 +316,7 @@ def _status_row(status: ProfileStatus) -> tuple[str, ...]:
     no_controller = "none" if snapshot.has_no_controller else UNKNOWN
     return (
         *first,
-        "{up}/{known}".format_map(_broker_counts(status.look)),
+        UNKNOWN if snapshot._has_bootstrap_failed else "{up}/{known}".format_map(_broker_counts(status.look)),
         no_controller if snapshot.controller is None else str(snapshot.controller.id),
         number(partition_counts(snapshot)["partitions"]),
         "" if worst is None else problem_duration(worst, time.time()),
