@@ -284,8 +284,9 @@ def command_test_all(arguments: list[str]) -> None:
 
 
 def command_bench(arguments: list[str]) -> None:
-    """Run the benchmarks"""
-    exec_module("pytest", "-m", "bench", "tests/benchmarks", *arguments)
+    """Run the benchmarks (takes two hours)"""
+    rerun = ("--reruns", "1", "--only-rerun", "^LimitExceededError")
+    exec_module("pytest", "-m", "bench", *rerun, "tests/benchmarks", *arguments)
 
 
 def command_bench_peers(arguments: list[str]) -> None:

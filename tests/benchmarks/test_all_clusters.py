@@ -26,6 +26,7 @@ from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from ktui.tui.clusters.known import KnownClusters
 from ktui.tui.profiles.config import Config, read_config
 from tests.benchmarks.process_costs import reference_core_share, resident_mb
+from tests.benchmarks.targets import assert_below
 from tests.integration.cluster_profiles import configured
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.writers import Writers
@@ -143,7 +144,7 @@ def test_monitoring_twenty_clusters_stays_within_the_cpu_and_memory_limits(
     )
     report("twenty clusters: memory", f"{resident:.0f} MB", f"< {MOST_MB:.0f} MB")
     assert screen.count(f"{GROUPS} ok") + screen.count(f" of {GROUPS} ") == REAL, screen
-    assert share < CORE_PERCENT
+    assert_below(share, CORE_PERCENT)
     assert resident < MOST_MB
 
 
@@ -195,4 +196,4 @@ def test_hung_and_dead_clusters_delay_no_other_monitored_cluster(
     delay = max(with_them[name] - without[name] for name in names)
     report("twenty clusters: the slowest answer", f"{max(without.values()):.0f} ms")
     report("most that a hung and a dead one delay another", f"{delay:.0f} ms", f"< {DELAY_MS:.0f} ms")
-    assert delay < DELAY_MS
+    assert_below(delay, DELAY_MS)

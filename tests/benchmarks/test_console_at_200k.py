@@ -10,6 +10,7 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from itertools import count
 from pathlib import Path
 from typing import Final
 
@@ -19,8 +20,9 @@ from tests.benchmarks.cluster_sizes import sizes
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import core_share, quantile, resident_mb
 from tests.benchmarks.screen_phases import ScreenPhases, milliseconds
+from tests.benchmarks.targets import assert_below
 from tests.support.clients.independent import Librdkafka, Listing, time_listing, wait_until
-from tests.support.clusters.big_cluster import BigCluster
+from tests.support.clusters.big_cluster import FIRST_SIMULATED_ID, BigCluster
 from tests.support.figures import Report
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -38,6 +40,8 @@ SLOWEST_POLL_S: Final = 30.0
 """The period of the slowest polls, such as that of log directories."""
 LOOP_LAG: Final = Path(__file__).with_name("loop_lag.py")
 SIZES: Final = sizes((10_000, 20), (2_000, 100), reported=[(66_667, 3)])
+unfenced_brokers = count(FIRST_SIMULATED_ID)
+"""A simulated broker never rejoins an ISR, so a repeated test needs another one."""
 
 
 @dataclass(frozen=True)
@@ -105,7 +109,7 @@ def test_first_full_partition_table_appears_within_twice_the_time_of_a_metadata_
     report(f"{big.name}: process start to full table", f"{statistics.median(from_start):.2f} s")
     if big.is_only_reported:
         return
-    assert connected < LISTING_RATIO * listing
+    assert_below(connected, LISTING_RATIO * listing)
 
 
 def test_console_stays_within_the_limits_for_keypress_latency_and_resource_usage(
@@ -134,8 +138,8 @@ def test_console_stays_within_the_limits_for_keypress_latency_and_resource_usage
     report(f"{big.name}: resident", f"{resident:.0f} MB", f"< {RESIDENT_MB:.0f} MB")
     if big.is_only_reported:
         return
-    assert share < CORE_PERCENT
-    assert max(answers) < KEY_S
+    assert_below(share, CORE_PERCENT)
+    assert_below(max(answers), KEY_S)
     assert resident < RESIDENT_MB
 
 
@@ -155,14 +159,15 @@ def test_metadata_refreshes_do_not_block_the_ui_event_loop(big: Big, report: Rep
         with phases.phase("topics come"):
             for number in range(20):
                 big.cluster.create_topic(f"lag-{number}-{time.monotonic_ns()}", 3)
+                big.cluster.partitions += 3
                 terminal.signal(signal.SIGUSR1)
                 time.sleep(0.5)
         with phases.phase("a broker of thirty is fenced"):
             assert big.cluster.made_up is not None
-            big.cluster.made_up.silent.add(1001)
+            big.cluster.made_up.silent.add(broker := next(unfenced_brokers))
             terminal.wait_for("▲", 60)
             time.sleep(10)
-            big.cluster.made_up.silent.discard(1001)
+            big.cluster.made_up.silent.discard(broker)
         terminal.press("q")
         terminal.wait_exit(10)
     worst = []
@@ -173,8 +178,8 @@ def test_metadata_refreshes_do_not_block_the_ui_event_loop(big: Big, report: Rep
         worst.append(own)
     if big.is_only_reported:
         return
-    assert max(p99 for p99, _ in worst) < LAG_P99_S
-    assert max(most for _, most in worst) < LAG_MOST_S
+    assert_below(max(p99 for p99, _ in worst), LAG_P99_S)
+    assert_below(max(most for _, most in worst), LAG_MOST_S)
 
 
 def _settle(terminal: Terminal, big: Big) -> None:

@@ -17,6 +17,7 @@ from kio.serial import entity_reader
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.tui.views.overview.group_panel import MAX_POLLED_GROUPS
+from tests.benchmarks.targets import assert_below
 from tests.integration.authorizers import KINDS
 from tests.integration.single_node import SingleNode, single_node
 from tests.support.clients.independent import Librdkafka
@@ -94,7 +95,7 @@ def test_first_page_of_ten_thousand_groups_is_shown_with_lag_within_a_second(
             f"{statistics.median(seconds) * 1000:.0f} ms, at worst {max(seconds) * 1000:.0f} ms",
             f"< {PAGE_S:.0f} s at worst",
         )
-    assert max(page_s for _, page_s, _ in rounds) < PAGE_S
+    assert_below(max(page_s for _, page_s, _ in rounds), PAGE_S)
 
 
 def test_console_requests_details_and_offsets_for_only_the_first_page_of_groups_at_startup(

@@ -13,6 +13,7 @@ from ktui.adapters.groups import schedule
 from ktui.adapters.groups.poller import GroupPoller
 from ktui.adapters.groups.schedule import MAX_CYCLE_S
 from tests.benchmarks.process_costs import typical_core_seconds
+from tests.benchmarks.targets import assert_below
 from tests.benchmarks.watched_groups import FakeGroupCluster
 from tests.support.figures import Report
 
@@ -50,5 +51,5 @@ async def test_polling_a_thousand_groups_stays_within_the_cpu_and_traffic_limits
         f"{share:.2f} % of a reference core, {traffic / 1000:.1f} kB/s",
         f"< {CORE_PERCENT:g} % (target {TARGET_PERCENT:g}), < {BYTES_PER_S // 1000} kB/s",
     )
-    assert share < CORE_PERCENT
+    assert_below(share, CORE_PERCENT)
     assert traffic < BYTES_PER_S

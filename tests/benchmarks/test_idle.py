@@ -10,6 +10,7 @@ import pytest
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.benchmarks.process_costs import core_share, resident_mb
+from tests.benchmarks.targets import assert_below
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
 from tests.support.programs.terminal import Terminal, ktui
@@ -64,4 +65,4 @@ def test_idle_console_writes_nothing_to_the_terminal_and_uses_little_cpu(
         f"< {CORE_PERCENT:.0f} %" if is_moving else f"0 bytes, < {CORE_PERCENT:.0f} %",
     )
     assert is_moving or written == b""
-    assert share < CORE_PERCENT
+    assert_below(share, CORE_PERCENT)

@@ -17,6 +17,7 @@ from ktui.adapters.groups.poller import GROUPS_INTERVAL_S, GroupPoller
 from ktui.adapters.groups.snapshot import GroupInterest
 from tests.adapters.groups.large_group import NAME, LargeGroup
 from tests.benchmarks.process_costs import typical_core_seconds
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -80,6 +81,6 @@ async def test_polling_a_large_group_that_is_on_screen_does_not_block_the_event_
         f"< {MOST_MS} ms"
         + (f", < {CORE_PERCENT:g} % (target {TARGET_PERCENT:g})" if partitions == USUAL else ""),
     )
-    assert longest_ms < MOST_MS
+    assert_below(longest_ms, MOST_MS)
     if partitions == USUAL:
-        assert share < CORE_PERCENT
+        assert_below(share, CORE_PERCENT)

@@ -16,6 +16,7 @@ from aiokafka.protocol.metadata import MetadataResponse_v5
 from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, WholeMetadata
 from ktui.adapters.client.requests.metadata.request import RawMetadata
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -126,8 +127,8 @@ def test_metadata_decoding_is_faster_than_aiokafka_and_kio(per_topic: int, repor
     )
     report(f"{size}: every fifth ISR short", f"{storm:.0f} ms")
     report(f"{size}: longest step", f"{longest_step * 1000:.1f} ms", "the garbage collector included")
-    assert whole * FASTER_THAN_AIOKAFKA < aiokafka
-    assert unchanged * FASTER_WHEN_UNCHANGED < kio
+    assert_below(whole * FASTER_THAN_AIOKAFKA, aiokafka)
+    assert_below(unchanged * FASTER_WHEN_UNCHANGED, kio)
 
 
 def read_by_kio_without_check(data: bytes) -> object:

@@ -22,6 +22,7 @@ from tests.benchmarks.cluster_sizes import sizes
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import quantile, resident_mb
 from tests.benchmarks.screen_phases import ScreenPhases, milliseconds
+from tests.benchmarks.targets import assert_below
 from tests.support.clients.independent import becomes_true, time_listing, wait_until
 from tests.support.clusters.big_cluster import BigCluster
 from tests.support.figures import Report
@@ -46,6 +47,8 @@ FENCED_FOR_EVENTS: Final = 1003
 SHRANK: Final = EventKind.ISR_SHRANK
 SESSION_S: Final = 20.0
 """A controller that is creating a million partitions handles heartbeats late."""
+NOT_REPEATABLE: Final = pytest.mark.flaky(reruns=0)
+"""A simulated broker never rejoins an ISR, so fencing it again would change nothing."""
 LOOP_LAG: Final = Path(__file__).with_name("loop_lag.py")
 LIMITED: Final = (10_000, 100)
 """The topics and partitions per topic that the limits apply to. Other sizes are only reported."""
@@ -112,11 +115,12 @@ def test_all_partitions_load_from_the_metadata_log_within_the_time_and_memory_li
     report(f"{big.name}: resident", f"{resident:.0f} MB", f"< {RESIDENT_MB:.0f} MB")
     if big.is_only_reported:
         return
-    assert took < CONNECT_S
-    assert took < LISTING_RATIO * listed
+    assert_below(took, CONNECT_S)
+    assert_below(took, LISTING_RATIO * listed)
     assert resident < RESIDENT_MB
 
 
+@NOT_REPEATABLE
 def test_console_stays_responsive_while_one_of_thirty_brokers_dies(
     big: Big, report: Report, tmp_path: Path
 ) -> None:
@@ -156,10 +160,11 @@ def test_console_stays_responsive_while_one_of_thirty_brokers_dies(
         f"< {1000 * KEY_S:.0f} ms",
     )
     if not big.is_only_reported:
-        assert worst < LAG_MOST_S
-        assert max(answers) < KEY_S
+        assert_below(worst, LAG_MOST_S)
+        assert_below(max(answers), KEY_S)
 
 
+@NOT_REPEATABLE
 def test_partition_changes_are_reflected_within_a_second_after_a_broker_is_fenced(
     big: Big, report: Report
 ) -> None:
@@ -180,7 +185,7 @@ def test_partition_changes_are_reflected_within_a_second_after_a_broker_is_fence
     report(f"{big.name}: applied after the commit of the fence", f"{took:.2f} s", f"< {APPLIED_S:.0f} s")
     report(f"{big.name}: folded line", str(storm.line()))
     if not big.is_only_reported:
-        assert took < APPLIED_S
+        assert_below(took, APPLIED_S)
 
 
 def test_new_topic_appears_in_the_console_within_seconds_of_its_creation(big: Big, report: Report) -> None:

@@ -21,6 +21,7 @@ from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.tui.text.events import summarize_event_group
 from tests.benchmarks.log_storm import DEAD, LogStorm
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 
 pytestmark = [pytest.mark.bench, pytest.mark.timeout(900)]
@@ -97,4 +98,4 @@ def test_burst_of_metadata_log_changes_is_applied_within_a_second(
     report(f"{name}: storm, all of it", f"{whole_cpu:.2f} CPU s", f"< {LIMIT_S:.0f} s")
     report(f"{name}: folded", summarize_event_group(story))
     if not is_only_reported:
-        assert whole_cpu < LIMIT_S
+        assert_below(whole_cpu, LIMIT_S)

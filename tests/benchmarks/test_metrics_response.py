@@ -25,6 +25,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from ktui.tui.cli.watch.runner import GIL_SWITCH_INTERVAL_S
 from tests.benchmarks.process_costs import core_share, resident_mb
+from tests.benchmarks.targets import assert_below
 from tests.integration.offset_commits import commit
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.writers import fill
@@ -67,8 +68,8 @@ def measure(port: int, what: str, report: Report, pause_s: float) -> None:
     first_s, all_s, size = (max(column) for column in zip(*times, strict=True))
     report(f"{what}: first byte, slowest of {SCRAPES}", f"{first_s:.3f} s", f"< {FIRST_S} s")
     report(f"{what}: all {size / 1e6:.1f} MB, slowest of {SCRAPES}", f"{all_s:.3f} s", f"< {ALL_S} s")
-    assert first_s < FIRST_S
-    assert all_s < ALL_S
+    assert_below(first_s, FIRST_S)
+    assert_below(all_s, ALL_S)
 
 
 @pytest.fixture(scope="module")

@@ -17,6 +17,7 @@ from tests.benchmarks.offsets_sweep import (
     PARTITIONS,
     Sweep,
 )
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -77,6 +78,6 @@ def test_decoding_end_offsets_of_200_000_partitions_is_faster_than_aiokafka(
         f"{what}: version 3", f"{on_same:.1f} ms", f"aiokafka {aiokafka:.0f} ms, {aiokafka / on_same:.0f}x"
     )
     report(f"{what}: longest step", f"{steps * 1000:.1f} ms", f"< {LONGEST_STEP_S * 1000:.0f} ms")
-    assert mine < LIMIT_MS
-    assert on_same * FASTER_THAN_AIOKAFKA < aiokafka
-    assert steps < LONGEST_STEP_S
+    assert_below(mine, LIMIT_MS)
+    assert_below(on_same * FASTER_THAN_AIOKAFKA, aiokafka)
+    assert_below(steps, LONGEST_STEP_S)

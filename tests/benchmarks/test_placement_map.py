@@ -14,6 +14,7 @@ import pytest
 
 from ktui.widgets.text.cells import SELECTED_MARK
 from tests.benchmarks.brokers_console import FIRST_HOST
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 from tests.support.programs.terminal import ROOT, Terminal
 
@@ -72,12 +73,9 @@ def test_placement_map_barely_slows_key_presses_or_the_first_paint_of_the_broker
     for run, variant in enumerate(("no-map", "map") * RUNS):
         for name, seconds in measure(variant, tmp_path / str(run)).items():
             samples[name][variant] += seconds
-    exceeded = []
     for name, by_variant in samples.items():
         without, with_map = (statistics.median(by_variant[variant]) for variant in ("no-map", "map"))
         limit = without + FIRST_ROW_NOISE_S if name == "first row, CPU" else KEY_RATIO * without
         figures = f"{1_000 * without:.1f} / {1_000 * with_map:.1f} ms"
-        report(f"{name}: median without / with the map", figures, f"<= {1_000 * limit:.1f} ms")
-        if with_map > limit:
-            exceeded.append(name)
-    assert not exceeded
+        report(f"{name}: median without / with the map", figures, f"< {1_000 * limit:.1f} ms")
+        assert_below(with_map, limit, name)

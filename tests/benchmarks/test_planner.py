@@ -11,6 +11,7 @@ import pytest
 from ktui.adapters.placement.balance import plan_balance
 from ktui.adapters.placement.model import BalanceGoal, ClusterLayout
 from tests.adapters.placement.layouts import MIB, after_bytes, build
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 
 pytestmark = [pytest.mark.bench, pytest.mark.timeout(900)]
@@ -45,4 +46,4 @@ def test_partition_balance_planning_time_grows_about_linearly_with_the_partition
         report(name, f"{seconds[partitions]:.1f} s")
     ratio = (seconds[LARGE] / LARGE) / (seconds[SMALL] / SMALL)
     report(f"time per partition, large to small, {new_brokers} new brokers", f"{ratio:.1f} x", "< 3 x")
-    assert ratio < 3
+    assert_below(ratio, 3)

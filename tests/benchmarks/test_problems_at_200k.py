@@ -24,6 +24,7 @@ from tests.adapters.polling.poll_states import state
 from tests.benchmarks import churning_cluster as made
 from tests.benchmarks.loop_slices import LoopSlices, measure_loop_slices
 from tests.benchmarks.process_costs import typical_core_seconds
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 from tests.tui.builders import quorum
 from tests.tui.harness import console
@@ -134,8 +135,8 @@ async def test_problem_list_updates_promptly_when_a_broker_and_all_groups_and_co
         f"{typical_core_seconds(took_s):.2f} s of a reference core",
         f"< {UP_TO_DATE_S} s",
     )
-    assert max(at_first.longest_s, later.longest_s) < PIECE_S
-    assert typical_core_seconds(took_s) < UP_TO_DATE_S
+    assert_below(max(at_first.longest_s, later.longest_s), PIECE_S)
+    assert_below(typical_core_seconds(took_s), UP_TO_DATE_S)
 
 
 async def test_problem_checks_use_little_cpu_while_a_broker_stays_down(report: Report) -> None:
@@ -163,7 +164,7 @@ async def test_problem_checks_use_little_cpu_while_a_broker_stays_down(report: R
         f"{share:.2f} % of a reference core",
         f"< {CORE_PERCENT:.0f} %",
     )
-    assert share < CORE_PERCENT
+    assert_below(share, CORE_PERCENT)
 
 
 async def test_no_screen_blocks_the_event_loop_when_a_broker_dies(report: Report) -> None:
@@ -190,4 +191,4 @@ async def test_no_screen_blocks_the_event_loop_when_a_broker_dies(report: Report
         f"{1000 * longest.longest_s:.0f} ms",
         f"< {1000 * PIECE_S:.0f} ms",
     )
-    assert longest.longest_s < PIECE_S
+    assert_below(longest.longest_s, PIECE_S)

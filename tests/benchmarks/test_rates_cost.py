@@ -23,6 +23,7 @@ from ktui.adapters.polling.poller import PollState
 from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 from ktui.adapters.rates.sampling.poller import RatesPoller
 from tests.benchmarks.rates_cluster import cluster
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -158,5 +159,5 @@ async def test_polling_message_rates_stays_within_the_cpu_and_network_traffic_li
         f"{what}: found to move", f"{len(rates.view.topics.slots)}, every {rates.view.active_period_s:.0f} s"
     )
     assert traffic < BYTES_PER_S
-    assert share < CORE_PERCENT
-    assert step.most_s < LONGEST_STEP_S
+    assert_below(share, CORE_PERCENT)
+    assert_below(step.most_s, LONGEST_STEP_S)

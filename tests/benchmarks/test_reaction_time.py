@@ -18,6 +18,7 @@ from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.connect.sample_connectors import SINK
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from tests.benchmarks.targets import assert_below
 from tests.integration.conftest import heal
 from tests.integration.connect_worker import WithConnect
 from tests.integration.live_console import SCREENS, live, wait_for_title
@@ -263,7 +264,7 @@ def test_console_shows_a_broker_as_fenced_promptly_when_following_the_metadata_l
     report_times(
         report, "a fenced broker on the screen (log), after its record was written", took, LOG_FENCED_S
     )
-    assert statistics.median(took) < LOG_FENCED_S
+    assert_below(statistics.median(took), LOG_FENCED_S)
 
 
 def shows_broker(broker: int, signs: str) -> Callable[[list[str]], bool]:

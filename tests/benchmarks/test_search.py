@@ -17,6 +17,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from tests.benchmarks.targets import assert_below
 from tests.integration.ktui_process import environment
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
@@ -142,5 +143,5 @@ def test_search_for_a_key_across_twelve_topics_finishes_within_the_time_limit(
     report(
         "the same with kcat and grep", f"{theirs.seconds:.2f} s", f"{theirs.processor_s:.2f} s of processor"
     )
-    assert slowest < WITHIN_S
-    assert usual < theirs.seconds
+    assert_below(slowest, WITHIN_S)
+    assert_below(usual, theirs.seconds)

@@ -12,6 +12,7 @@ from typing import Final
 
 import pytest
 
+from tests.benchmarks.targets import assert_below
 from tests.integration.live_console import SCREENS, is_titled
 from tests.support.figures import Report
 from tests.support.programs.slow_terminal import SlowTerminal
@@ -66,4 +67,4 @@ def test_console_key_presses_stay_responsive_over_a_slow_network(report: Report)
     limit = f"< {RESPONSE_TIMEOUT_S * 1000:.0f} ms"
     report("screen by a key over 20 kB/s", describe_times(still), limit)
     report("the same, all of the cluster changing at 1 Hz", describe_times(moving), limit)
-    assert max(*still, *moving) < RESPONSE_TIMEOUT_S
+    assert_below(max(*still, *moving), RESPONSE_TIMEOUT_S)

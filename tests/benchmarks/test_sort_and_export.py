@@ -18,6 +18,7 @@ from typing import Final
 import pytest
 
 from ktui.widgets.text.cells import SELECTED_MARK
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 from tests.support.programs.terminal import ROOT, Terminal
 
@@ -95,6 +96,6 @@ def test_console_key_presses_stay_responsive_during_sort_and_export(
     report(
         f"{name}: slowest key, busy / idle (load {os.getloadavg()[0]:.1f})",
         f"{ratio:.2f} x",
-        f"<= {MAX_RATIO} x",
+        f"< {MAX_RATIO} x",
     )
-    assert ratio <= MAX_RATIO
+    assert_below(ratio, MAX_RATIO)

@@ -12,6 +12,7 @@ import psutil
 import pytest
 
 from tests.benchmarks.process_costs import core_share
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 from tests.support.programs.terminal import ROOT, Terminal
 
@@ -49,7 +50,7 @@ def test_fifty_sparklines_stay_within_the_cpu_and_terminal_output_limits(
         f"< {SPARKS_CORE_PERCENT} %, < {SPARKS_BYTES_A_SECOND:,}",
     )
     assert written < SPARKS_BYTES_A_SECOND
-    assert share < SPARKS_CORE_PERCENT
+    assert_below(share, SPARKS_CORE_PERCENT)
 
 
 def opened() -> tuple[Terminal, float, float]:
@@ -82,7 +83,7 @@ def test_first_chart_opens_within_the_time_limit(report: Report) -> None:
         f"{min(took) * 1000:.0f} to {max(took) * 1000:.0f} ms, {statistics.median(worked) * 1000:.0f} ms of a core",
         f"< {CHART_FIRST_S * 1000:.0f} ms" + (" (machine busy: only reported)" if is_busy else ""),
     )
-    assert statistics.median(worked) < CHART_FIRST_S
+    assert_below(statistics.median(worked), CHART_FIRST_S)
     assert is_busy or statistics.median(took) < CHART_FIRST_S
 
 
@@ -98,4 +99,4 @@ def test_chart_that_updates_every_second_stays_within_the_cpu_limit(report: Repo
         f"{share:.2f} % of a core, {written:,.0f} bytes/s",
         f"< {CHART_CORE_PERCENT} %",
     )
-    assert share < CHART_CORE_PERCENT
+    assert_below(share, CHART_CORE_PERCENT)

@@ -9,6 +9,7 @@ from typing import Final
 
 import pytest
 
+from tests.benchmarks.targets import assert_below
 from tests.benchmarks.timing import ROUNDS, medians, seconds_of
 from tests.support.figures import Report
 from tests.support.network import non_kafka_servers
@@ -48,7 +49,7 @@ def test_console_first_paint_is_nearly_as_fast_as_a_minimal_textual_app(report: 
     report("one Static of Textual", f"{static * 1000:.0f} ms")
     report("first paint", f"{first * 1000:.0f} ms, {first / static:.2f} x", f"< {PAINT_RATIO} x")
     report("frame with keys", f"{whole * 1000:.0f} ms, {whole / static:.2f} x")
-    assert first < PAINT_RATIO * static
+    assert_below(first, PAINT_RATIO * static)
 
 
 def test_quitting_the_console_does_not_wait_for_a_broker_response(report: Report) -> None:
@@ -61,7 +62,7 @@ def test_quitting_the_console_does_not_wait_for_a_broker_response(report: Report
                 assert terminal.wait_exit() == 0
                 took.append(time.monotonic() - pressed_at)
     report("leaving while nobody answers, the longest", f"{max(took):.2f} s", f"< {LEAVING_S} s")
-    assert max(took) < LEAVING_S
+    assert_below(max(took), LEAVING_S)
 
 
 def test_printing_the_version_or_help_is_nearly_as_fast_as_starting_python(report: Report) -> None:
@@ -73,5 +74,5 @@ def test_printing_the_version_or_help_is_nearly_as_fast_as_starting_python(repor
     report("python -c pass", f"{nothing * 1000:.1f} ms")
     report("--version", f"{version / nothing:.2f} x", f"< {VERSION_RATIO} x")
     report("--help", f"{help_ / nothing:.2f} x", f"< {HELP_RATIO} x")
-    assert version < VERSION_RATIO * nothing
-    assert help_ < HELP_RATIO * nothing
+    assert_below(version, VERSION_RATIO * nothing)
+    assert_below(help_, HELP_RATIO * nothing)

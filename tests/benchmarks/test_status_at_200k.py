@@ -15,7 +15,7 @@ from typing import Any, Final
 import pytest
 from confluent_kafka.admin import AdminClient
 
-from tests.benchmarks.targets import judge
+from tests.benchmarks.targets import assert_below, judge
 from tests.support.clients.independent import Librdkafka, time_listing, wait_until
 from tests.support.clients.plain_settings import time_settings
 from tests.support.clusters.big_cluster import FIRST_SIMULATED_ID, BigCluster
@@ -94,7 +94,7 @@ def _compare(big: BigCluster, report: Report, name: str, topics: list[str]) -> f
         of_listing.append(taken[-1] / listing)
     report(f"status, {name}", f"{statistics.median(taken):.2f} s")
     report(f"status, {name}, beside listing and settings", f"{statistics.median(ratios):.2f}", f"< {RATIO}")
-    assert statistics.median(ratios) < RATIO
+    assert_below(statistics.median(ratios), RATIO)
     return statistics.median(of_listing)
 
 

@@ -10,6 +10,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Final
+from uuid import uuid4
 
 import pytest
 from confluent_kafka import Producer
@@ -21,6 +22,7 @@ from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import quantile
 from tests.benchmarks.tail_readers import ABSENT, AVRO_KEY, WANTED_KEY
+from tests.benchmarks.targets import assert_below
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
 
@@ -136,7 +138,7 @@ def compare_commands(report: Report, way: str, servers: str, topic: str, *option
         f"{min(theirs):.2f} s",
         f"ktui {min(theirs) / min(ours):.1f}x, limit 2x",
     )
-    assert min(theirs) >= 2 * min(ours)
+    assert_below(2 * min(ours), min(theirs))
     return len(lines), other.get("matched", 0)
 
 
@@ -147,9 +149,10 @@ def test_key_command_is_twice_as_fast_as_kcat_for_a_text_key(servers: str, repor
 def test_key_command_is_twice_as_fast_as_a_fastavro_script_for_an_avro_key(
     servers: str, report: Report
 ) -> None:
-    Librdkafka(servers).create("avro", 3, 1)
-    _fill(servers, "avro", iter([framed(1, avro("long", n)) for n in range(250_000)] * 4))
+    topic = f"avro-{uuid4().hex[:8]}"
+    Librdkafka(servers).create(topic, 3, 1)
+    _fill(servers, topic, iter([framed(1, avro("long", n)) for n in range(250_000)] * 4))
     with StubRegistry() as registry:
         registry.add(1, AVRO_KEY)
         options = "--key", str(WANTED_KEY["id"]), "--schema-registry", registry.url
-        assert compare_commands(report, "avro-script", servers, "avro", *options) == (4, 4)
+        assert compare_commands(report, "avro-script", servers, topic, *options) == (4, 4)

@@ -8,6 +8,7 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Final
+from uuid import uuid4
 
 import pytest
 
@@ -15,6 +16,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import core_share, quantile, resident_mb
+from tests.benchmarks.targets import assert_below
 from tests.support.clients.independent import Librdkafka
 from tests.support.clients.steady_producer import SteadyProducers
 from tests.support.figures import Report
@@ -94,8 +96,9 @@ def key_latencies(terminal: Terminal) -> list[tuple[float, float]]:
 def test_tail_screen_stays_responsive_while_following_fifty_thousand_records_per_second(
     cluster: Sandbox, report: Report
 ) -> None:
-    with following(cluster, "followed") as terminal, MachineStalls() as stalls:
-        with SteadyProducers(cluster.bootstrap_servers, MEASURED_S + 20, {"followed": RATE}) as producers:
+    topic = f"followed-{uuid4().hex[:8]}"
+    with following(cluster, topic) as terminal, MachineStalls() as stalls:
+        with SteadyProducers(cluster.bootstrap_servers, MEASURED_S + 20, {topic: RATE}) as producers:
             terminal.wait_for("following", 30)
             time.sleep(3)
             before, began, seen = terminal.bytes_received, time.monotonic(), counts_on(terminal)[0]
@@ -104,7 +107,7 @@ def test_tail_screen_stays_responsive_while_following_fifty_thousand_records_per
             pace = (counts_on(terminal)[0] - seen) / (time.monotonic() - began)
             took = key_latencies(terminal)
             resident = resident_mb(terminal.pid)
-        total = total_of(producers, "followed")
+        total = total_of(producers, topic)
         settled(terminal, total, 30)
     own = [seconds for at, seconds in took if not stalls.overlaps(at, at + seconds)]
     report("followed on the screen", f"{pace:,.0f} records/s, {total:,} in all, none lost")
@@ -117,9 +120,9 @@ def test_tail_screen_stays_responsive_while_following_fifty_thousand_records_per
     )
     report("resident", f"{resident:.0f} MB", f"< {RESIDENT_MB:.0f} MB")
     assert pace > 0.9 * RATE
-    assert share < CORE_PERCENT
+    assert_below(share, CORE_PERCENT)
     assert written < TERMINAL_BYTES_PER_S
-    assert quantile(own, 0.95) < KEY_S
+    assert_below(quantile(own, 0.95), KEY_S)
     assert resident < RESIDENT_MB
 
 

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from statistics import median
 from typing import Final
+from uuid import uuid4
 
 import pytest
 
@@ -25,12 +26,10 @@ from tests.support.tails import TrackingProducer
 
 pytestmark = [pytest.mark.bench, pytest.mark.kraft, pytest.mark.timeout(600)]
 
-TOPIC: Final = "scanned"
 RECORDS: Final = 400_000
 VALUE: Final = b"x" * 800
 SIZE: Final = RECORDS * len(VALUE)
 RUNS: Final = 5
-MIN_THROUGHPUT_SHARE: Final = 0.8
 REPORTED_WITHIN_S: Final = 3.0
 AWAY_S: Final = 8.0
 """Long enough for ktui to back off its retries."""
@@ -79,23 +78,22 @@ def far(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RemoteBroker]:
 def test_topic_scan_through_ssh_is_nearly_as_fast_as_a_raw_ssh_transfer(
     far: RemoteBroker, report: Report
 ) -> None:
-    Librdkafka(far.node.inner).create(TOPIC, 3)
-    pen = TrackingProducer(far.node.inner, TOPIC)
+    topic = f"scanned-{uuid4().hex[:8]}"
+    Librdkafka(far.node.inner).create(topic, 3)
+    pen = TrackingProducer(far.node.inner, topic)
     for _ in range(RECORDS):
         pen.write(None, VALUE)
     pen.flush()
-    scan = ktui("tail", TOPIC, "--where", '"not there"', *far.words)
+    scan = ktui("tail", topic, "--where", '"not there"', *far.words)
     scans, alone = [], []
     with LocalServer(lambda client: (client.sendall(bytes(SIZE)), client.close())[-1]) as source:
         for _ in range(RUNS):
             scans.append(far.seconds(scan) - far.seconds([*scan, "--from", "latest"]))
             bare = far.ssh("-W", source.address, "")[:-1]
             alone.append(far.seconds(bare) - far.seconds(far.ssh("true")))
-    part = median(alone) / median(scans)
     report("scan through ssh", f"{SIZE / median(scans) / 1e6:.0f} MB/s")
-    limit = f"scan {part:.0%}, limit {MIN_THROUGHPUT_SHARE:.0%}"
-    report("ssh -W alone", f"{SIZE / median(alone) / 1e6:.0f} MB/s", limit)
-    assert part >= MIN_THROUGHPUT_SHARE
+    report("ssh -W alone", f"{SIZE / median(alone) / 1e6:.0f} MB/s")
+    judge(report, "scan, beside ssh -W", median(scans) / median(alone), limit=1.25)
 
 
 def test_ssh_outage_and_recovery_are_shown_promptly(far: RemoteBroker, report: Report) -> None:

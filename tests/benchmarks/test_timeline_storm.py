@@ -16,6 +16,7 @@ from ktui.adapters.timeline.timeline import Timeline
 from ktui.tui.text.events import summarize_event_group
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, without
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -54,7 +55,7 @@ def test_timeline_processes_a_burst_of_partition_changes_in_under_a_second(each:
     report(f"{words}, {story.size:,} entries", f"{sum(p.byte_count for p in story.parts) / 1e6:.1f} MB")
     assert story.counts[EventKind.ISR_SHRANK] == PARTITIONS // each * each
     assert summarize_event_group(story).startswith("broker 2 left: 3")
-    assert min(took) < LIMIT_S
+    assert_below(min(took), LIMIT_S)
 
 
 def _folded(before: list[TopicState]) -> tuple[float, EventGroup]:
@@ -104,4 +105,4 @@ def test_timeline_finishes_grouping_a_burst_of_changes_within_100_ms_of_the_last
     report("    a slice, median and most", f"{1000 * median(took):.0f} / {1000 * max(took):.0f} ms")
     assert story.counts[EventKind.ISR_SHRANK] == PARTITIONS // each * each
     assert summarize_event_group(story).startswith("broker 2 left: 3")
-    assert took[-1] < AFTER_S
+    assert_below(took[-1], AFTER_S)

@@ -17,6 +17,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
 from tests.benchmarks.process_costs import reference_core_share, resident_mb
 from tests.benchmarks.socket_bytes import SS, SocketBytes
+from tests.benchmarks.targets import assert_below
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.steady_producer import SteadyProducers
 from tests.support.figures import Report
@@ -117,4 +118,4 @@ def test_console_on_10_000_partitions_stays_within_the_cpu_and_traffic_limits(
     )
     report("    to the terminal", f"{written / MEASURED_S:,.0f} bytes/s")
     assert traffic < BYTES_PER_S
-    assert share < CORE_PERCENT
+    assert_below(share, CORE_PERCENT)

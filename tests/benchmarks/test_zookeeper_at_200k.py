@@ -22,6 +22,7 @@ from ktui.adapters.zookeeper.connection.session import KazooSession
 from ktui.tui.tty.terminal import tune_for_responsiveness
 from tests.benchmarks.observed_source import ObservedSource, loaded_source
 from tests.benchmarks.process_costs import quantile, resident_mb
+from tests.benchmarks.targets import assert_below
 from tests.support.clients.raw_zookeeper import RawZooKeeper, replicas_of, state_path, topic_name
 from tests.support.clusters.big_zookeeper import OLD_EPOCHS, BigZooKeeper
 from tests.support.figures import Report
@@ -133,7 +134,7 @@ async def test_200_000_partition_states_load_much_faster_than_with_one_zookeeper
     report(f"the same by plain gets of kazoo (from {PLAIN_GETS:,})", f"{plain:.1f} s")
     report("    as a ratio", f"{plain / load:.0f}", f"> {RATIO}")
     assert plain / load > RATIO
-    assert load < LOAD_S
+    assert_below(load, LOAD_S)
 
 
 async def test_burst_of_znode_changes_is_fully_reported_without_slowing_other_zookeeper_clients(
@@ -154,7 +155,7 @@ async def test_burst_of_znode_changes_is_fully_reported_without_slowing_other_zo
     report("    the last one is reported after it was written", f"{1000 * after:.0f} ms")
     report("    a get of somebody else meanwhile, median / p99 / max", spread(waits))
     assert took < 1.1 * STORM_S
-    assert quantile(waits, 0.99) < PING_S
+    assert_below(quantile(waits, 0.99), PING_S)
 
 
 async def test_zookeeper_reconnect_during_a_burst_of_changes_loses_no_change(
@@ -180,7 +181,7 @@ async def test_zookeeper_reconnect_during_a_burst_of_changes_loses_no_change(
         await observed.until(lambda: observed.of_epoch(epoch) == WRITES, 30)
         assert_exact(observed, epoch)
     report("connection cut amid the storm: whole again after", f"{back:.2f} s", f"< {LOAD_S} s")
-    assert back < LOAD_S
+    assert_below(back, LOAD_S)
 
 
 async def test_console_key_presses_stay_responsive_during_a_burst_of_znode_changes(
@@ -202,7 +203,7 @@ async def test_console_key_presses_stay_responsive_during_a_burst_of_znode_chang
         "    the console meanwhile: a key, median / p99 / max", spread(answers), f"< {1000 * KEY_S:.0f} ms"
     )
     report("    the console, resident", f"{resident:.0f} MB")
-    assert statistics.median(answers) < KEY_S
+    assert_below(statistics.median(answers), KEY_S)
 
 
 def assert_exact(observed: ObservedSource, epoch: int) -> None:
