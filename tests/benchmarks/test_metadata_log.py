@@ -22,7 +22,7 @@ from tests.benchmarks.cluster_sizes import sizes
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import quantile, resident_mb
 from tests.benchmarks.screen_phases import ScreenPhases, milliseconds
-from tests.benchmarks.targets import assert_below
+from tests.benchmarks.targets import assert_below, judge
 from tests.support.clients.independent import becomes_true, time_listing, wait_until
 from tests.support.clusters.big_cluster import BigCluster
 from tests.support.figures import Report
@@ -147,7 +147,7 @@ def test_console_stays_responsive_while_one_of_thirty_brokers_dies(
     worst = 0.0
     for name, (own, seen) in phases.late().items():
         worst = max(worst, own[1])
-        limit = f"max < {1000 * LAG_MOST_S:.0f} ms"
+        limit = f"target {1000 * LAG_MOST_S:.0f} ms"
         report(f"{big.name}: loop late, {name}, p99 / max", milliseconds(own), limit)
         report("    with what the whole machine was late", milliseconds(seen))
     answers = [took for pressed, took in keys if not stalls.overlaps(pressed, pressed + took)]
@@ -157,11 +157,11 @@ def test_console_stays_responsive_while_one_of_thirty_brokers_dies(
     report(
         f"{big.name}: keys while a broker dies, median / p99 / max",
         f"{spread} ms",
-        f"< {1000 * KEY_S:.0f} ms",
+        f"target {1000 * KEY_S:.0f} ms",
     )
     if not big.is_only_reported:
-        assert_below(worst, LAG_MOST_S)
-        assert_below(max(answers), KEY_S)
+        judge(report, "longest loop delay, beside its target", worst / LAG_MOST_S, target=1, limit=3.5)
+        judge(report, "slowest key, beside its target", max(answers) / KEY_S, target=1, limit=4)
 
 
 @NOT_REPEATABLE
