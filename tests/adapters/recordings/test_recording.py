@@ -194,7 +194,9 @@ def test_replay_of_a_corrupt_recording_never_shows_a_state_that_was_not_recorded
         except ConfigError:
             continue
         assert shown.items() <= lived.items()
-        assert shown == lived or recording.damage
+        # A file that is cut between two frames is a valid, shorter recording.
+        ends_at = recording.ends_at if whole.startswith(MARKER, path.stat().st_size) else studio.now
+        assert shown.keys() == {at for at in lived if at <= ends_at} or recording.damage
 
 
 def test_files_that_are_not_recordings_are_rejected_with_a_reason(path: Path) -> None:
