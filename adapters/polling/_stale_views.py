@@ -131,7 +131,7 @@ class StaleViewPoller(Poller):
             behind = await self._read_behind(behind.values(), current)
         # A broker that has returned since `current` was read looks the same, so the reference must be the later read.
         listed = await self._listed_now(current) if behind else ()
-        # In a rolling restart, the reference may be the next broker to stop. Without one, nobody becomes a suspect.
+        # In a rolling restart, the reference may be the next broker to stop. Without one, add no suspects.
         dropped = behind.keys() & self._suspects if listed is None else behind.keys() - listed
         return {broker for broker in dropped if not self._cut_off.is_caught_up(broker)}
 
@@ -146,9 +146,8 @@ class StaleViewPoller(Poller):
     async def _listed_now(self, current: BrokerView) -> Collection[int] | None:
         """Ask a view's sender or another broker for the active brokers again. Return None if neither lists any."""
         for broker in sorted(current.brokers, key=lambda each: each != current.broker)[:2]:
-            if (
-                view := await read_view(self.state.pool, current.brokers[broker])
-            ) is not None and view.brokers:
+            view = await read_view(self.state.pool, current.brokers[broker])
+            if view is not None and view.brokers:
                 return view.brokers.keys()
         return None
 
