@@ -144,8 +144,8 @@ def test_monitoring_twenty_clusters_stays_within_the_cpu_and_memory_limits(
     )
     report("twenty clusters: memory", f"{resident:.0f} MB", f"< {MOST_MB:.0f} MB")
     assert screen.count(f"{GROUPS} ok") + screen.count(f" of {GROUPS} ") == REAL, screen
-    assert_below(share, CORE_PERCENT)
     assert resident < MOST_MB
+    assert_below(share, CORE_PERCENT)
 
 
 async def describe(cluster: LiveCluster) -> None:

@@ -138,9 +138,9 @@ def test_console_stays_within_the_limits_for_keypress_latency_and_resource_usage
     report(f"{big.name}: resident", f"{resident:.0f} MB", f"< {RESIDENT_MB:.0f} MB")
     if big.is_only_reported:
         return
+    assert resident < RESIDENT_MB
     assert_below(share, CORE_PERCENT)
     assert_below(max(answers), KEY_S)
-    assert resident < RESIDENT_MB
 
 
 def test_metadata_refreshes_do_not_block_the_ui_event_loop(big: Big, report: Report, tmp_path: Path) -> None:

@@ -51,5 +51,5 @@ async def test_polling_a_thousand_groups_stays_within_the_cpu_and_traffic_limits
         f"{share:.2f} % of a reference core, {traffic / 1000:.1f} kB/s",
         f"< {CORE_PERCENT:g} % (target {TARGET_PERCENT:g}), < {BYTES_PER_S // 1000} kB/s",
     )
-    assert_below(share, CORE_PERCENT)
     assert traffic < BYTES_PER_S
+    assert_below(share, CORE_PERCENT)

@@ -115,9 +115,9 @@ def test_all_partitions_load_from_the_metadata_log_within_the_time_and_memory_li
     report(f"{big.name}: resident", f"{resident:.0f} MB", f"< {RESIDENT_MB:.0f} MB")
     if big.is_only_reported:
         return
+    assert resident < RESIDENT_MB
     assert_below(took, CONNECT_S)
     assert_below(took, LISTING_RATIO * listed)
-    assert resident < RESIDENT_MB
 
 
 @NOT_REPEATABLE

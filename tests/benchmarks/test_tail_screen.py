@@ -120,10 +120,10 @@ def test_tail_screen_stays_responsive_while_following_fifty_thousand_records_per
     )
     report("resident", f"{resident:.0f} MB", f"< {RESIDENT_MB:.0f} MB")
     assert pace > 0.9 * RATE
-    assert_below(share, CORE_PERCENT)
     assert written < TERMINAL_BYTES_PER_S
-    assert_below(quantile(own, 0.95), KEY_S)
     assert resident < RESIDENT_MB
+    assert_below(share, CORE_PERCENT)
+    assert_below(quantile(own, 0.95), KEY_S)
 
 
 @pytest.mark.parametrize("kind", ["slow", "stalled"])
