@@ -8,6 +8,7 @@ from typing import Final
 import pytest
 
 from tests.adapters.watching.scripted_watcher import Pager, ScriptedWatcher, failed_disks
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -32,4 +33,4 @@ async def test_alert_delivery_cpu_time_grows_linearly_with_the_number_of_alerts(
     few_s, many_s = await cpu_per_alert_s(FEW), await cpu_per_alert_s(MANY)
     report(f"event loop CPU per alert, of {MANY:,}", f"{many_s * 1_000:.2f} ms")
     report(f"the same, relative to {FEW} alerts", f"{many_s / few_s:.2f}", f"< {MOST_RATIO}")
-    assert many_s / few_s < MOST_RATIO
+    assert_below(many_s / few_s, MOST_RATIO)

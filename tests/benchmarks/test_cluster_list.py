@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.benchmarks.targets import assert_below
 from tests.integration.cluster_list import fail_and_recover, three_clusters
 from tests.support.figures import Report
 
@@ -18,4 +19,4 @@ def test_cluster_list_shows_faults_and_recoveries_promptly(tmp_path: Path, repor
     for text, (took_s, limit_s) in times.items():
         figure = f"{took_s:.1f} s, {took_s / limit_s:.2f} x the limit"
         report(f'the cluster list shows "{text}"', figure, f"< {limit_s:.0f} s")
-    assert max(took_s / limit_s for took_s, limit_s in times.values()) < 1
+    assert_below(max(took_s / limit_s for took_s, limit_s in times.values()), 1)

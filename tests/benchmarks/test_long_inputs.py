@@ -10,6 +10,7 @@ import pytest
 from ktui.adapters.connectors.secrets import mask_credentials
 from ktui.adapters.records.writing.lines import TextLineParser
 from ktui.tui.cli.records.produce_runner import InputRecords
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -42,4 +43,4 @@ async def test_cpu_time_grows_linearly_with_the_length_of_the_input(work, report
     report(
         f"{work.__name__}: one long input against {GROWTH} short ones", f"{ratio:.2f} x", f"< {MAX_RATIO} x"
     )
-    assert ratio < MAX_RATIO
+    assert_below(ratio, MAX_RATIO)

@@ -12,6 +12,7 @@ from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.connectors.poller import ConnectorPoller
 from ktui.adapters.connectors.worker import ConnectWorker
 from tests.adapters.connectors.stub_worker import StubWorker
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 from tests.tui.builders import small
 from tests.tui.harness import console
@@ -48,4 +49,4 @@ async def test_first_page_of_500_connectors_is_shown_within_a_second(state: str,
         f"{took_s:.2f} s",
         f"< {WITHIN_S:.0f} s",
     )
-    assert took_s < WITHIN_S
+    assert_below(took_s, WITHIN_S)

@@ -12,6 +12,7 @@ from ktui.adapters.recordings.directories.tape import open_directory_tape
 from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
 from ktui.adapters.recordings.player import Player
 from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster, connectors, group, groups
+from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -57,4 +58,4 @@ def test_hour_long_recording_opens_at_any_moment_within_a_second(tmp_path: Path,
     ratio = took_s / LIMIT_S
     figure = f"{took_s:.2f} s, {ratio:.2f} x the limit"
     report(f"CPU time to open a recording, slowest of {MOMENTS} moments", figure, f"< {LIMIT_S:.0f} s")
-    assert ratio < 1
+    assert_below(ratio, 1)

@@ -85,7 +85,8 @@ def test_first_chart_opens_within_the_time_limit(report: Report) -> None:
         f"< {CHART_FIRST_S * 1000:.0f} ms" + (" (machine busy: only reported)" if is_busy else ""),
     )
     assert_below(statistics.median(worked), CHART_FIRST_S)
-    assert is_busy or statistics.median(took) < CHART_FIRST_S
+    if not is_busy:
+        assert_below(statistics.median(took), CHART_FIRST_S)
 
 
 def test_chart_that_updates_every_second_stays_within_the_cpu_limit(report: Report) -> None:

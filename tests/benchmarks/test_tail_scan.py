@@ -110,7 +110,7 @@ def test_topic_scan_for_an_absent_key_is_faster_than_aiokafka_and_librdkafka(
     assert fastest >= FASTER * best
     assert listed >= best
     assert resident < RESIDENT_MB
-    assert quantile(lags, 0.99) < LAG_P99_S
+    assert_below(quantile(lags, 0.99), LAG_P99_S)
 
 
 def compare_commands(report: Report, way: str, servers: str, topic: str, *options: str) -> tuple[int, int]:
