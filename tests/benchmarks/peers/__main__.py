@@ -13,12 +13,11 @@ from typing import Final
 
 from ktui.adapters.sandbox.spec import SandboxMode
 from tests.benchmarks.peers import baselines, commands, consoles, exporters, fan_out, remote
-from tests.benchmarks.peers.clusters import BENCH_CLUSTERS, READY_S, BenchCluster
+from tests.benchmarks.peers.clusters import BENCH_CLUSTERS, BenchCluster
 from tests.benchmarks.peers.curves import CURVES, chart_svg
 from tests.benchmarks.peers.figures import Figures
 from tests.benchmarks.peers.table import lines, with_figures
 from tests.benchmarks.peers.tools import KTUI, PEERS_DIR, Tool, find_tools, kaskade
-from tests.support.clients.independent import wait_until
 from tests.support.programs.terminal import ROOT
 
 PAGE: Final = ROOT / "docs" / "benchmarks.md"
@@ -96,7 +95,6 @@ def measure(
     consoles.measure([tools[name] for name in consoles.CONSOLES if name in tools], cluster, figures, runs)
     if cluster.is_small and cluster.mode is SandboxMode.KRAFT:
         log(f"{cluster.name}: many clusters, metrics, many topics")
-        wait_until(cluster.is_in_sync, READY_S, "all replicas are in sync again")
         fan_out.measure_status(tools, cluster, figures, runs)
         exporters.measure(tools, cluster, figures)
         fan_out.measure_search(tools, cluster, figures, runs)

@@ -65,8 +65,11 @@ class BenchCluster:
         self.sandbox.inject_fault(FaultAction.KILL, f"broker-{broker}")
 
     def revive(self, broker: int) -> None:
+        """Restart a killed broker. It cannot register until its old session has expired."""
         assert self.sandbox is not None
+        wait_until(lambda: broker not in Librdkafka(self.servers).brokers(), READY_S, "the session expires")
         self.sandbox.inject_fault(FaultAction.RESTART, f"broker-{broker}")
+        wait_until(self.is_in_sync, READY_S, "all replicas are in sync again")
 
 
 LOG_FROM: Final = 1_000_000
