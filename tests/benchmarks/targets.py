@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.support.figures import Report
+
+NOT_REPEATABLE = pytest.mark.flaky(reruns=0)
+"""Marks a benchmark that changes its cluster for good, or whose measurement is in a shared fixture."""
 
 
 class LimitExceededError(AssertionError):

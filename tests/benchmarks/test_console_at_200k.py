@@ -10,7 +10,6 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from itertools import count
 from pathlib import Path
 from typing import Final
 
@@ -20,7 +19,7 @@ from tests.benchmarks.cluster_sizes import sizes
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import core_share, quantile, resident_mb
 from tests.benchmarks.screen_phases import ScreenPhases, milliseconds
-from tests.benchmarks.targets import assert_below
+from tests.benchmarks.targets import NOT_REPEATABLE, assert_below
 from tests.support.clients.independent import Librdkafka, Listing, time_listing, wait_until
 from tests.support.clusters.big_cluster import FIRST_SIMULATED_ID, BigCluster
 from tests.support.figures import Report
@@ -40,8 +39,6 @@ SLOWEST_POLL_S: Final = 30.0
 """The period of the slowest polls, such as that of log directories."""
 LOOP_LAG: Final = Path(__file__).with_name("loop_lag.py")
 SIZES: Final = sizes((10_000, 20), (2_000, 100), reported=[(66_667, 3)])
-unfenced_brokers = count(FIRST_SIMULATED_ID)
-"""A simulated broker never rejoins an ISR, so a repeated test needs another one."""
 
 
 @dataclass(frozen=True)
@@ -143,6 +140,7 @@ def test_console_stays_within_the_limits_for_keypress_latency_and_resource_usage
     assert_below(max(answers), KEY_S)
 
 
+@NOT_REPEATABLE
 def test_metadata_refreshes_do_not_block_the_ui_event_loop(big: Big, report: Report, tmp_path: Path) -> None:
     notes = tmp_path / "lag.json"
     command = (sys.executable, str(LOOP_LAG), str(notes), *big.arguments)
@@ -164,10 +162,10 @@ def test_metadata_refreshes_do_not_block_the_ui_event_loop(big: Big, report: Rep
                 time.sleep(0.5)
         with phases.phase("a broker of thirty is fenced"):
             assert big.cluster.made_up is not None
-            big.cluster.made_up.silent.add(broker := next(unfenced_brokers))
+            big.cluster.made_up.silent.add(FIRST_SIMULATED_ID)
             terminal.wait_for("▲", 60)
             time.sleep(10)
-            big.cluster.made_up.silent.discard(broker)
+            big.cluster.made_up.silent.discard(FIRST_SIMULATED_ID)
         terminal.press("q")
         terminal.wait_exit(10)
     worst = []

@@ -17,13 +17,14 @@ from tests.benchmarks.peers.exporters import make_groups
 from tests.benchmarks.process_costs import resident_mb
 from tests.benchmarks.released_code import extract
 from tests.benchmarks.socket_bytes import SS, SocketBytes
-from tests.benchmarks.targets import judge
+from tests.benchmarks.targets import NOT_REPEATABLE, judge
 from tests.support.figures import Report
 from tests.support.programs.terminal import ROOT, Terminal, ktui
 
 pytestmark = [
     pytest.mark.bench,
     pytest.mark.kraft,
+    NOT_REPEATABLE,
     pytest.mark.timeout(900),
     pytest.mark.skipif(SS is None, reason="ss is not on PATH"),
 ]

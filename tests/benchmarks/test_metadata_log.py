@@ -22,7 +22,7 @@ from tests.benchmarks.cluster_sizes import sizes
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import quantile, resident_mb
 from tests.benchmarks.screen_phases import ScreenPhases, milliseconds
-from tests.benchmarks.targets import assert_below, judge
+from tests.benchmarks.targets import NOT_REPEATABLE, assert_below, judge
 from tests.support.clients.independent import becomes_true, time_listing, wait_until
 from tests.support.clusters.big_cluster import BigCluster
 from tests.support.figures import Report
@@ -47,8 +47,6 @@ FENCED_FOR_EVENTS: Final = 1003
 SHRANK: Final = EventKind.ISR_SHRANK
 SESSION_S: Final = 20.0
 """A controller that is creating a million partitions handles heartbeats late."""
-NOT_REPEATABLE: Final = pytest.mark.flaky(reruns=0)
-"""A simulated broker never rejoins an ISR, so fencing it again would change nothing."""
 LOOP_LAG: Final = Path(__file__).with_name("loop_lag.py")
 LIMITED: Final = (10_000, 100)
 """The topics and partitions per topic that the limits apply to. Other sizes are only reported."""
@@ -189,7 +187,7 @@ def test_partition_changes_are_reflected_within_a_second_after_a_broker_is_fence
 
 
 def test_new_topic_appears_in_the_console_within_seconds_of_its_creation(big: Big, report: Report) -> None:
-    """The limit is meant for an ordinary cluster, so the figure for a large one is only reported."""
+    """The target is meant for an ordinary cluster, so the figure for a large one is only reported."""
     in_snapshot = []
     with big.live() as live:
         live.wait(big.is_whole, 120)
@@ -213,7 +211,7 @@ def test_new_topic_appears_in_the_console_within_seconds_of_its_creation(big: Bi
             time.sleep(0.2)
     for what, seconds in (("in the snapshot", in_snapshot), ("drawn", drawn)):
         median = f"{1000 * statistics.median(seconds):.0f} ms"
-        report(f"{big.name}: acknowledged to {what}, median", median, f"< {1000 * CHANGE_S:.0f} ms")
+        report(f"{big.name}: acknowledged to {what}, median", median, f"target {1000 * CHANGE_S:.0f} ms")
 
 
 def test_broker_fenced_event_is_printed_before_the_resulting_leader_and_isr_changes(
