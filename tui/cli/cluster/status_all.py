@@ -263,11 +263,12 @@ def _overall_exit_code(clusters: Sequence[ProfileStatus], *, is_strict: bool) ->
     return worst_code(codes) if len(codes) == len(clusters) else ExitCode.NO_CONNECTION
 
 
-def _broker_counts(report: StatusReport) -> dict[str, int]:
-    """Return the number of brokers that are up and the number that are known."""
+def _broker_counts(report: StatusReport) -> dict[str, int | None]:
+    """Return the number of brokers that are up, or None if none could be asked, and the number that are known."""
+    snapshot = report.snapshot
     return {
-        "up": count_brokers_up(report.snapshot, report.wrong.problems),
-        "known": len(report.snapshot.brokers),
+        "up": None if snapshot._has_bootstrap_failed else count_brokers_up(snapshot, report.wrong.problems),
+        "known": len(snapshot.brokers),
     }
 
 
@@ -313,10 +314,11 @@ def _status_row(status: ProfileStatus) -> tuple[str, ...]:
         else []
     )
     summary += [f"unknown: {format_unknown_areas(problems)}"] if problems.not_known else []
+    brokers = _broker_counts(status.look)
     no_controller = "none" if snapshot.has_no_controller else UNKNOWN
     return (
         *first,
-        UNKNOWN if snapshot._has_bootstrap_failed else "{up}/{known}".format_map(_broker_counts(status.look)),
+        UNKNOWN if brokers["up"] is None else "{up}/{known}".format_map(brokers),
         no_controller if snapshot.controller is None else str(snapshot.controller.id),
         number(partition_counts(snapshot)["partitions"]),
         "" if worst is None else problem_duration(worst, time.time()),
