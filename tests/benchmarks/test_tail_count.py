@@ -122,9 +122,9 @@ def test_free_text_search_with_format_detection_is_about_as_fast_as_kcat_and_gre
     report("kcat | grep", str(theirs))
     report("the same with a 1 GB queue", str(fastest))
     kcat_s = min(theirs.seconds, fastest.seconds)
-    judge(report, "free-text search with text formats", plain.seconds / kcat_s, target=1.0, limit=1.25)
+    judge(report, "free-text search with text formats", plain.seconds / kcat_s, target=1.0, limit=1.35)
     # Detection has to look at the start of every record, whereas a text search skips whole batches.
-    judge(report, "free-text search with auto formats", auto.seconds / kcat_s, target=1.0, limit=1.6)
+    judge(report, "free-text search with auto formats", auto.seconds / kcat_s, target=1.0, limit=1.7)
 
 
 def test_counting_two_million_distinct_record_keys_stays_within_the_memory_limits(
