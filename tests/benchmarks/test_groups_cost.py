@@ -12,6 +12,7 @@ import pytest
 from ktui.adapters.groups import schedule
 from ktui.adapters.groups.poller import GroupPoller
 from ktui.adapters.groups.schedule import MAX_CYCLE_S
+from tests.benchmarks.new_process import in_new_process
 from tests.benchmarks.process_costs import typical_core_seconds
 from tests.benchmarks.targets import assert_below
 from tests.benchmarks.watched_groups import FakeGroupCluster
@@ -27,10 +28,9 @@ CORE_PERCENT: Final = 1.4
 BYTES_PER_S: Final = 20_000
 
 
-async def test_polling_a_thousand_groups_stays_within_the_cpu_and_traffic_limits(
-    monkeypatch: pytest.MonkeyPatch, report: Report
-) -> None:
-    monkeypatch.setattr(schedule, "START_S", 0.0)
+@in_new_process
+async def test_polling_a_thousand_groups_stays_within_the_cpu_and_traffic_limits(report: Report) -> None:
+    schedule.START_S = 0.0
     cluster = FakeGroupCluster(GROUPS, PARTITIONS, BROKERS)
     watch = GroupPoller(cluster, lambda: cluster.snapshot)
     running = asyncio.create_task(watch.run())
@@ -45,7 +45,6 @@ async def test_polling_a_thousand_groups_stays_within_the_cpu_and_traffic_limits
     spent_s = time.process_time() - cpu - (cluster.own_s - own)
     share, traffic = 100 * typical_core_seconds(spent_s) / seconds, (cluster.bytes - moved) / seconds
     running.cancel()
-    gc.unfreeze()
     report(
         f"{GROUPS:,} groups of {PARTITIONS} partitions, hidden",
         f"{share:.2f} % of a reference core, {traffic / 1000:.1f} kB/s",

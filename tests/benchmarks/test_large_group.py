@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import gc
 import time
 from asyncio.events import Handle
 from collections.abc import Iterator
@@ -16,6 +15,7 @@ from ktui.adapters.common.gc_tuning import collect_with_short_pauses, freeze_loa
 from ktui.adapters.groups.poller import GROUPS_INTERVAL_S, GroupPoller
 from ktui.adapters.groups.snapshot import GroupInterest
 from tests.adapters.groups.large_group import NAME, LargeGroup
+from tests.benchmarks.new_process import in_new_process
 from tests.benchmarks.process_costs import typical_core_seconds
 from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
@@ -34,7 +34,7 @@ USUAL: Final = 10_000
 class CallbackTimes:
     """Measures the CPU time of each event loop callback, excluding that of the simulated brokers."""
 
-    def __init__(self, patch: pytest.MonkeyPatch) -> None:
+    def __init__(self) -> None:
         self.longest_s = self.whole_s = self._own_s = 0.0
         run = Handle._run
 
@@ -44,7 +44,7 @@ class CallbackTimes:
             passed = time.thread_time() - began - self._own_s
             self.longest_s, self.whole_s = max(self.longest_s, passed), self.whole_s + passed
 
-        patch.setattr(Handle, "_run", timed)
+        Handle._run = timed
 
     @contextmanager
     def left_out(self) -> Iterator[None]:
@@ -54,10 +54,11 @@ class CallbackTimes:
 
 
 @pytest.mark.parametrize("partitions", [USUAL, 10 * USUAL])
+@in_new_process
 async def test_polling_a_large_group_that_is_on_screen_does_not_block_the_event_loop(
-    partitions: int, monkeypatch: pytest.MonkeyPatch, report: Report
+    partitions: int, report: Report
 ) -> None:
-    pieces = CallbackTimes(monkeypatch)
+    pieces = CallbackTimes()
     cluster = LargeGroup(MEMBERS, partitions, pieces)
     watch = GroupPoller(cluster, lambda: cluster.snapshot)  # type: ignore[arg-type]
     collect_with_short_pauses()
@@ -72,7 +73,6 @@ async def test_polling_a_large_group_that_is_on_screen_does_not_block_the_event_
     pieces.whole_s = 0.0
     await asyncio.sleep(POLLS * GROUPS_INTERVAL_S)
     watching.cancel()
-    gc.unfreeze()
     longest_ms = 1_000 * typical_core_seconds(pieces.longest_s)
     share = 100 * typical_core_seconds(pieces.whole_s) / (POLLS * GROUPS_INTERVAL_S)
     report(

@@ -21,6 +21,7 @@ from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.tui.text.events import summarize_event_group
 from tests.benchmarks.log_storm import DEAD, LogStorm
+from tests.benchmarks.new_process import in_new_process
 from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 
@@ -50,6 +51,7 @@ class Stopwatch:
     [(10_000, 100, False), (50_000, 20, True), (333_333, 3, True)],
     ids=["10000x100", "50000x20", "333333x3"],
 )
+@in_new_process
 def test_burst_of_metadata_log_changes_is_applied_within_a_second(
     topics: int, each: int, is_only_reported: bool, report: Report
 ) -> None:
@@ -68,7 +70,6 @@ def test_burst_of_metadata_log_changes_is_applied_within_a_second(
     reduced = watch.lap()
     gc.collect()
     gc.freeze()
-    thresholds = gc.get_threshold()
     collect_with_short_pauses()
     watch.lap()
     applied, followed = [], []
@@ -81,8 +82,6 @@ def test_burst_of_metadata_log_changes_is_applied_within_a_second(
                 reducer.apply(events)
             assert reducer.snapshot.topics.health is not None
             followed.append(watch.lap())
-    gc.set_threshold(*thresholds)
-    gc.unfreeze()
     (story,) = reducer.timeline.view.stories
     assert story.counts[EventKind.ISR_SHRANK] == changes
     assert reducer.snapshot.shares[DEAD].in_sync == 0
@@ -95,7 +94,11 @@ def test_burst_of_metadata_log_changes_is_applied_within_a_second(
         cpu, wall = (sum(each) for each in zip(*laps, strict=True))
         whole_cpu += cpu
         report(f"{name}: storm of {changes:,}, {what}", f"{cpu:.2f} CPU s, {wall:.2f} s")
-    report(f"{name}: storm, all of it", f"{whole_cpu:.2f} CPU s", f"< {LIMIT_S:.0f} s")
+    report(
+        f"{name}: storm, all of it",
+        f"{whole_cpu:.2f} CPU s",
+        "" if is_only_reported else f"< {LIMIT_S:.0f} s",
+    )
     report(f"{name}: folded", summarize_event_group(story))
     if not is_only_reported:
         assert_below(whole_cpu, LIMIT_S)

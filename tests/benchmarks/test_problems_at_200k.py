@@ -6,7 +6,6 @@ The responses are simulated, but they are decoded, reduced and checked as in the
 from __future__ import annotations
 
 import asyncio
-import gc
 import time
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
@@ -23,6 +22,7 @@ from ktui.adapters.problems.model import ProblemKind
 from tests.adapters.polling.poll_states import state
 from tests.benchmarks import churning_cluster as made
 from tests.benchmarks.loop_slices import LoopSlices, measure_loop_slices
+from tests.benchmarks.new_process import in_new_process
 from tests.benchmarks.process_costs import typical_core_seconds
 from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
@@ -75,7 +75,6 @@ class Watched:
 
 @asynccontextmanager
 async def loaded(raw: made.RawMetadata, pieces: LoopSlices | None = None) -> AsyncIterator[Watched]:
-    thresholds = gc.get_threshold()
     collect_with_short_pauses()
     watched, events = Watched(), list(made.beginning(time.time()))
     groups, connectors = made.groups(are_stuck=False), made.connectors(have_failed=False)
@@ -91,10 +90,9 @@ async def loaded(raw: made.RawMetadata, pieces: LoopSlices | None = None) -> Asy
             )
         )
     yield watched
-    gc.unfreeze()
-    gc.set_threshold(*thresholds)
 
 
+@in_new_process
 async def test_problem_list_updates_promptly_when_a_broker_and_all_groups_and_connectors_fail(
     report: Report,
 ) -> None:
@@ -139,6 +137,7 @@ async def test_problem_list_updates_promptly_when_a_broker_and_all_groups_and_co
     assert_below(typical_core_seconds(took_s), UP_TO_DATE_S)
 
 
+@in_new_process
 async def test_problem_checks_use_little_cpu_while_a_broker_stays_down(report: Report) -> None:
     """Only the metadata log grows, and groups are polled in turn."""
     details = dict(made.groups(are_stuck=False).details)
@@ -167,6 +166,7 @@ async def test_problem_checks_use_little_cpu_while_a_broker_stays_down(report: R
     assert_below(share, CORE_PERCENT)
 
 
+@in_new_process
 async def test_no_screen_blocks_the_event_loop_when_a_broker_dies(report: Report) -> None:
     """Each affected screen gets the state from before and after the broker's death."""
     longest = LoopSlices()

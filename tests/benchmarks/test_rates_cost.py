@@ -22,6 +22,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.polling.poller import PollState
 from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 from ktui.adapters.rates.sampling.poller import RatesPoller
+from tests.benchmarks.new_process import in_new_process
 from tests.benchmarks.rates_cluster import cluster
 from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
@@ -120,6 +121,7 @@ class LongestStep:
         (200_000, 3, 30, 500, 40.0),
     ],
 )
+@in_new_process
 async def test_polling_message_rates_stays_within_the_cpu_and_network_traffic_limits(
     partitions: int, per_topic: int, brokers: int, active: int, warm_s: float, report: Report
 ) -> None:
@@ -149,7 +151,6 @@ async def test_polling_message_rates_stays_within_the_cpu_and_network_traffic_li
     await asyncio.sleep(STEPS_S)
     for task in tasks:
         task.cancel()
-    gc.unfreeze()
     what = f"throughput of {partitions:,} partitions, {per_topic} a topic, {active} topics move"
     report(
         what,
