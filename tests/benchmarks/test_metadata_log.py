@@ -158,8 +158,8 @@ def test_console_stays_responsive_while_one_of_thirty_brokers_dies(
         f"target {1000 * KEY_S:.0f} ms",
     )
     if not big.is_only_reported:
-        judge(report, "longest loop delay, beside its target", worst / LAG_MOST_S, target=1, limit=3.5)
-        judge(report, "slowest key, beside its target", max(answers) / KEY_S, target=1, limit=4)
+        judge(report, "longest loop delay, beside its target", worst / LAG_MOST_S, target=1, limit=2)
+        judge(report, "slowest key, beside its target", max(answers) / KEY_S, target=1, limit=2.5)
 
 
 @NOT_REPEATABLE

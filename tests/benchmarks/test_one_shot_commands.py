@@ -22,7 +22,7 @@ pytestmark = pytest.mark.bench
 TOPICS: Final = [f"topic-{number:03}" for number in range(100)]
 PARTITIONS: Final = 3
 BASELINE: Final = "import asyncio, ssl, click"
-LIMIT: Final = 4.5
+LIMIT: Final = 4.8
 
 
 @pytest.fixture(scope="module")

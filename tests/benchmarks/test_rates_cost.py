@@ -32,7 +32,7 @@ pytestmark = pytest.mark.bench
 VERSION: Final = 11
 MEASURED_S: Final = 15.0
 STEPS_S: Final = 6.0
-CORE_PERCENT: Final = {10_000: 3.0, 200_000: 5.2}
+CORE_PERCENT: Final = {10_000: 3.0, 200_000: 3.5}
 """The limit by the number of partitions."""
 TARGET_PERCENT: Final = 3.0
 BYTES_PER_S: Final = 300_000

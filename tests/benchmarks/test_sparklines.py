@@ -19,8 +19,7 @@ from tests.support.programs.terminal import ROOT, Terminal
 pytestmark = pytest.mark.bench
 
 MEASURED_S: Final = 20.0
-SPARKS_TARGET_PERCENT: Final = 1.5
-SPARKS_CORE_PERCENT: Final = 2.2
+SPARKS_CORE_PERCENT: Final = 1.5
 SPARKS_BYTES_A_SECOND: Final = 12_000
 CHART_CORE_PERCENT: Final = 5.0
 CHART_FIRST_S: Final = 0.3
@@ -48,7 +47,7 @@ def test_fifty_sparklines_stay_within_the_cpu_and_terminal_output_limits(
     report(
         f"50 sparklines at 1 Hz, {per_cell} s a cell, every sample another",
         f"{share:.2f} % of a core, {written:,.0f} bytes/s",
-        f"< {SPARKS_CORE_PERCENT} % (target {SPARKS_TARGET_PERCENT}), < {SPARKS_BYTES_A_SECOND:,}",
+        f"< {SPARKS_CORE_PERCENT} %, < {SPARKS_BYTES_A_SECOND:,}",
     )
     assert written < SPARKS_BYTES_A_SECOND
     assert_below(share, SPARKS_CORE_PERCENT)
