@@ -284,7 +284,7 @@ def command_test_all(arguments: list[str]) -> None:
 
 
 def command_bench(arguments: list[str]) -> None:
-    """Run the benchmarks (takes two hours)"""
+    """Run the benchmarks (takes 90 minutes)"""
     rerun = ("--reruns", "1", "--only-rerun", "^LimitExceededError")
     exec_module("pytest", "-m", "bench", *rerun, "tests/benchmarks", *arguments)
 
