@@ -148,7 +148,7 @@ async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
     await studio.pilot.press("ctrl+x")
     await studio.take("help", "3", "?", after_s=2 * TAIL_S)
     await studio.take("create-topic", "escape", "n")
-    await studio.take("delete-topic", "escape", "down", "ctrl+d")
+    await studio.take("delete-topic", "escape", *command("delete orders"), showing="billing")
     await studio.pilot.press("escape")
     await task_shots(studio)
     # The broker has the only replica of a topic, so its loss ranks above the stuck group.
