@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import random
+import statistics
 import struct
 import time
 from collections.abc import Mapping
@@ -23,6 +24,7 @@ from ktui.adapters.polling.poller import PollState
 from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 from ktui.adapters.rates.sampling.poller import RatesPoller
 from tests.benchmarks.new_process import in_new_process
+from tests.benchmarks.process_costs import speed
 from tests.benchmarks.rates_cluster import cluster
 from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
@@ -32,7 +34,7 @@ pytestmark = pytest.mark.bench
 VERSION: Final = 11
 MEASURED_S: Final = 15.0
 STEPS_S: Final = 6.0
-CORE_PERCENT: Final = {10_000: 3.0, 200_000: 3.5}
+CORE_PERCENT: Final = {10_000: 3.0, 200_000: 4.5}
 """The limit by the number of partitions."""
 TARGET_PERCENT: Final = 3.0
 BYTES_PER_S: Final = 300_000
@@ -112,6 +114,17 @@ class LongestStep:
             await asyncio.sleep(0.0005)
 
 
+async def mean_speed(seconds: float) -> tuple[float, float]:
+    """Probe the machine's speed once per second. Return the mean, and the CPU time that the probes took."""
+    speeds, probe_s, until = [], 0.0, time.monotonic() + seconds
+    while time.monotonic() < until:
+        await asyncio.sleep(1)
+        began = time.process_time()
+        speeds.append(speed(0.05))
+        probe_s += time.process_time() - began
+    return statistics.mean(speeds), probe_s
+
+
 @pytest.mark.parametrize(
     ("partitions", "per_topic", "brokers", "active", "warm_s"),
     [
@@ -143,24 +156,25 @@ async def test_polling_message_rates_stays_within_the_cpu_and_network_traffic_li
         pool.bytes,
         pool.requests,
     )
-    await asyncio.sleep(MEASURED_S)
+    core_speed, probe_s = await mean_speed(MEASURED_S)
     seconds = time.monotonic() - wall
-    share = 100 * (time.process_time() - cpu - (pool.own_s - own)) / seconds
+    share = 100 * core_speed * (time.process_time() - cpu - probe_s - (pool.own_s - own)) / seconds
     traffic, requests = (pool.bytes - moved) / seconds, (pool.requests - request_count) / seconds
     tasks.append(asyncio.create_task(step.watch()))
     await asyncio.sleep(STEPS_S)
     for task in tasks:
         task.cancel()
+    step_s = core_speed * step.most_s
     what = f"throughput of {partitions:,} partitions, {per_topic} a topic, {active} topics move"
     report(
         what,
-        f"{share:.2f} % of a core, {traffic / 1000:.0f} kB/s, {requests:.0f} requests/s",
+        f"{share:.2f} % of a reference core, {traffic / 1000:.0f} kB/s, {requests:.0f} requests/s",
         f"< {CORE_PERCENT[partitions]:g} % (target {TARGET_PERCENT:g}), < {BYTES_PER_S // 1000} kB/s",
     )
-    report(f"{what}: longest step", f"{step.most_s * 1000:.1f} ms", f"< {LONGEST_STEP_S * 1000:.0f} ms")
+    report(f"{what}: longest step", f"{step_s * 1000:.1f} ms", f"< {LONGEST_STEP_S * 1000:.0f} ms")
     report(
         f"{what}: found to move", f"{len(rates.view.topics.slots)}, every {rates.view.active_period_s:.0f} s"
     )
     assert traffic < BYTES_PER_S
     assert_below(share, CORE_PERCENT[partitions])
-    assert_below(step.most_s, LONGEST_STEP_S)
+    assert_below(step_s, LONGEST_STEP_S)

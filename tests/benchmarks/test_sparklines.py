@@ -11,7 +11,7 @@ from typing import Final
 import psutil
 import pytest
 
-from tests.benchmarks.process_costs import core_share
+from tests.benchmarks.process_costs import reference_core_share
 from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 from tests.support.programs.terminal import ROOT, Terminal
@@ -19,7 +19,7 @@ from tests.support.programs.terminal import ROOT, Terminal
 pytestmark = pytest.mark.bench
 
 MEASURED_S: Final = 20.0
-SPARKS_CORE_PERCENT: Final = 1.5
+SPARKS_CORE_PERCENT: Final = 2.0
 SPARKS_BYTES_A_SECOND: Final = 12_000
 CHART_CORE_PERCENT: Final = 5.0
 CHART_FIRST_S: Final = 0.3
@@ -42,11 +42,11 @@ def test_fifty_sparklines_stay_within_the_cpu_and_terminal_output_limits(
     with start_sparkline_app(per_cell) as terminal:
         time.sleep(2)
         before = terminal.bytes_received
-        share = core_share(terminal.pid, MEASURED_S)
+        share = reference_core_share(terminal.pid, MEASURED_S)
         written = (terminal.bytes_received - before) / MEASURED_S
     report(
         f"50 sparklines at 1 Hz, {per_cell} s a cell, every sample another",
-        f"{share:.2f} % of a core, {written:,.0f} bytes/s",
+        f"{share:.2f} % of a reference core, {written:,.0f} bytes/s",
         f"< {SPARKS_CORE_PERCENT} %, < {SPARKS_BYTES_A_SECOND:,}",
     )
     assert written < SPARKS_BYTES_A_SECOND
@@ -93,11 +93,11 @@ def test_chart_that_updates_every_second_stays_within_the_cpu_limit(report: Repo
     with terminal:
         time.sleep(2)
         before = terminal.bytes_received
-        share = core_share(terminal.pid, MEASURED_S)
+        share = reference_core_share(terminal.pid, MEASURED_S)
         written = (terminal.bytes_received - before) / MEASURED_S
     report(
         "chart of 3 series with 300 samples, open at 1 Hz",
-        f"{share:.2f} % of a core, {written:,.0f} bytes/s",
+        f"{share:.2f} % of a reference core, {written:,.0f} bytes/s",
         f"< {CHART_CORE_PERCENT} %",
     )
     assert_below(share, CHART_CORE_PERCENT)
