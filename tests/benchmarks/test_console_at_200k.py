@@ -121,7 +121,7 @@ def test_console_stays_within_the_limits_for_keypress_latency_and_resource_usage
     report(
         f"{big.name}: unchanged refreshes, default pace",
         f"{share:.1f} % of a reference core",
-        f"< {CORE_PERCENT:.0f} %",
+        f"< {CORE_PERCENT:g} %",
     )
     report(
         f"{big.name}: cursor key, median / p99 / max",
