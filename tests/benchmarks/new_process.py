@@ -10,6 +10,7 @@ import gc
 import inspect
 import multiprocessing
 import traceback
+import warnings
 from functools import wraps
 from importlib import import_module
 
@@ -21,14 +22,29 @@ def in_new_process(test):
 
     @wraps(test)
     def wrapper(*, report, **arguments):
-        with multiprocessing.get_context("spawn").Pool(1) as pool:
-            rows, error = pool.apply(_run, (test.__module__, test.__name__, arguments))
+        receiver, sender = multiprocessing.Pipe(duplex=False)
+        child = multiprocessing.get_context("spawn").Process(
+            target=_send_results, args=(sender, test.__module__, test.__name__, arguments)
+        )
+        child.start()
+        sender.close()  # Otherwise, recv() would wait forever if the child died.
+        try:
+            with receiver:
+                rows, error = receiver.recv()
+        finally:
+            child.kill()
+            child.join()
         for row in rows:
             report(*row)
         if error is not None:
             raise error
 
     return wrapper
+
+
+def _send_results(sender, module, name, arguments):
+    warnings.simplefilter("error")
+    sender.send(_run(module, name, arguments))
 
 
 def _run(module, name, arguments):
@@ -49,5 +65,8 @@ def _run(module, name, arguments):
 async def _fail_on_loop_errors(test):
     errors = []
     asyncio.get_running_loop().set_exception_handler(lambda _, context: errors.append(context))
-    await test
-    assert not errors, str(errors)
+    try:
+        await test
+    finally:
+        if errors:  # Hide an exceeded limit, which would get the test a second attempt.
+            raise AssertionError(str(errors)) from None

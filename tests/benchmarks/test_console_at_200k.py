@@ -138,6 +138,7 @@ def test_console_stays_within_the_limits_for_keypress_latency_and_resource_usage
     assert resident < RESIDENT_MB
     assert_below(share, CORE_PERCENT)
     assert_below(quantile(answers, 0.99), KEY_S)
+    assert_below(max(answers), 3 * KEY_S)
 
 
 @NOT_REPEATABLE

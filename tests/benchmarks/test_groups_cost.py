@@ -44,6 +44,7 @@ async def test_polling_a_thousand_groups_stays_within_the_cpu_and_traffic_limits
     seconds = time.monotonic() - began
     spent_s = time.process_time() - cpu - (cluster.own_s - own)
     share, traffic = 100 * typical_core_seconds(spent_s) / seconds, (cluster.bytes - moved) / seconds
+    assert not running.done(), running.exception()
     running.cancel()
     report(
         f"{GROUPS:,} groups of {PARTITIONS} partitions, hidden",

@@ -72,6 +72,7 @@ async def test_polling_a_large_group_that_is_on_screen_does_not_block_the_event_
             await asyncio.sleep(0.1)
     pieces.whole_s = 0.0
     await asyncio.sleep(POLLS * GROUPS_INTERVAL_S)
+    assert not watching.done(), watching.exception()
     watching.cancel()
     longest_ms = 1_000 * typical_core_seconds(pieces.longest_s)
     share = 100 * typical_core_seconds(pieces.whole_s) / (POLLS * GROUPS_INTERVAL_S)

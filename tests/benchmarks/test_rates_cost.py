@@ -111,7 +111,6 @@ class LongestStep:
             start, own = time.thread_time(), self._pool.own_s
             await asyncio.sleep(0)
             self.most_s = max(self.most_s, time.thread_time() - start - (self._pool.own_s - own))
-            await asyncio.sleep(0.0005)
 
 
 async def mean_speed(seconds: float) -> tuple[float, float]:
@@ -163,18 +162,23 @@ async def test_polling_message_rates_stays_within_the_cpu_and_network_traffic_li
     tasks.append(asyncio.create_task(step.watch()))
     await asyncio.sleep(STEPS_S)
     for task in tasks:
+        assert not task.done(), task.exception()
         task.cancel()
-    step_s = core_speed * step.most_s
+    step_s = speed() * step.most_s
     what = f"throughput of {partitions:,} partitions, {per_topic} a topic, {active} topics move"
     report(
         what,
         f"{share:.2f} % of a reference core, {traffic / 1000:.0f} kB/s, {requests:.0f} requests/s",
         f"< {CORE_PERCENT[partitions]:g} % (target {TARGET_PERCENT:g}), < {BYTES_PER_S // 1000} kB/s",
     )
-    report(f"{what}: longest step", f"{step_s * 1000:.1f} ms", f"< {LONGEST_STEP_S * 1000:.0f} ms")
+    report(
+        f"{what}: longest step",
+        f"{step_s * 1000:.1f} ms of a reference core",
+        f"< {LONGEST_STEP_S * 1000:.0f} ms",
+    )
     report(
         f"{what}: found to move", f"{len(rates.view.topics.slots)}, every {rates.view.active_period_s:.0f} s"
     )
-    assert traffic < BYTES_PER_S
+    assert 0 < traffic < BYTES_PER_S
     assert_below(share, CORE_PERCENT[partitions])
     assert_below(step_s, LONGEST_STEP_S)
