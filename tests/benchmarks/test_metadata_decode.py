@@ -125,7 +125,7 @@ def test_metadata_decoding_is_faster_than_aiokafka_and_kio(
     report(
         f"{size}: unchanged",
         f"{unchanged:.1f} ms",
-        f"kio {kio / unchanged:.0f}x, aiokafka {aiokafka / unchanged:.0f}x",
+        f"kio {kio / unchanged:.1f}x (limit {FASTER_WHEN_UNCHANGED:g}x), aiokafka {aiokafka / unchanged:.0f}x",
     )
     report(f"{size}: every fifth ISR short", f"{storm:.0f} ms")
     report(f"{size}: longest step", f"{longest_step * 1000:.1f} ms", "the garbage collector included")

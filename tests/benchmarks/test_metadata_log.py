@@ -163,10 +163,11 @@ def test_console_stays_responsive_while_one_of_thirty_brokers_dies(
 
 
 @NOT_REPEATABLE
-def test_partition_changes_after_a_fencing_are_applied_faster_than_a_listing(
+def test_partition_changes_after_a_fencing_are_applied_in_half_the_time_of_a_listing(
     big: Big, report: Report
 ) -> None:
     """The time runs from the fencing record, which follows the partition changes, to the full snapshot."""
+    listings = [time_listing(big.cluster.bootstrap_servers) for _ in range(RUNS)]
     with big.live() as live:
         live.wait(big.is_whole, 120)
         time.sleep(5)
@@ -183,8 +184,8 @@ def test_partition_changes_after_a_fencing_are_applied_faster_than_a_listing(
     report(f"{big.name}: applied after the commit of the fence", f"{took:.2f} s", f"target {APPLIED_S:.0f} s")
     report(f"{big.name}: folded line", str(storm.line()))
     if not big.is_only_reported:
-        listing = time_listing(big.cluster.bootstrap_servers)
-        judge(report, f"applied, beside {listing.tool}", took / listing.seconds, limit=0.5)
+        listing_s = statistics.median(listing.seconds for listing in listings)
+        judge(report, f"applied, beside {listings[0].tool}", took / listing_s, limit=0.5)
 
 
 def test_new_topic_appears_in_the_console_within_seconds_of_its_creation(big: Big, report: Report) -> None:

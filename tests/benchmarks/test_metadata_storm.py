@@ -22,6 +22,7 @@ from ktui.adapters.timeline.kinds import EventKind
 from ktui.tui.text.events import summarize_event_group
 from tests.benchmarks.log_storm import DEAD, LogStorm
 from tests.benchmarks.new_process import in_new_process
+from tests.benchmarks.process_costs import typical_core_seconds
 from tests.benchmarks.targets import assert_below
 from tests.support.figures import Report
 
@@ -94,9 +95,10 @@ def test_burst_of_metadata_log_changes_is_applied_within_a_second(
         cpu, wall = (sum(each) for each in zip(*laps, strict=True))
         whole_cpu += cpu
         report(f"{name}: storm of {changes:,}, {what}", f"{cpu:.2f} CPU s, {wall:.2f} s")
+    whole_cpu = typical_core_seconds(whole_cpu)
     report(
         f"{name}: storm, all of it",
-        f"{whole_cpu:.2f} CPU s",
+        f"{whole_cpu:.2f} s of a reference core",
         "" if is_only_reported else f"< {LIMIT_S:.0f} s",
     )
     report(f"{name}: folded", summarize_event_group(story))

@@ -68,7 +68,7 @@ def test_describing_one_topic_does_not_download_all_cluster_metadata(big: BigClu
     assert link.total_bytes() < 100_000
 
 
-def test_status_with_a_fenced_broker_takes_at_most_four_times_as_long_as_listing_metadata(
+def test_status_with_a_fenced_broker_stays_within_its_limit_relative_to_listing_metadata(
     big: BigCluster, brokers: str, report: Report
 ) -> None:
     assert big.made_up is not None

@@ -107,9 +107,9 @@ def test_topic_scan_for_an_absent_key_is_faster_than_aiokafka_and_librdkafka(
         "lag of the screen's loop, p99", f"{quantile(lags, 0.99) * 1e3:.1f} ms", f"< {LAG_P99_S * 1e3:.0f} ms"
     )
     report("resident", f"{resident:.0f} MB", f"< {RESIDENT_MB:.0f} MB")
-    assert fastest >= FASTER * best
-    assert listed >= best
     assert resident < RESIDENT_MB
+    assert_below(FASTER * best, fastest)
+    assert_below(best, listed)
     assert_below(quantile(lags, 0.99), LAG_P99_S)
 
 
