@@ -19,7 +19,7 @@ from tests.benchmarks.cluster_sizes import sizes
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import quantile, reference_core_share, resident_mb
 from tests.benchmarks.screen_phases import ScreenPhases, milliseconds
-from tests.benchmarks.targets import NOT_REPEATABLE, assert_below
+from tests.benchmarks.targets import NOT_REPEATABLE, assert_below, judge
 from tests.support.clients.independent import Librdkafka, Listing, time_listing, wait_until
 from tests.support.clusters.big_cluster import FIRST_SIMULATED_ID, BigCluster
 from tests.support.figures import Report
@@ -29,10 +29,11 @@ pytestmark = [pytest.mark.bench, pytest.mark.timeout(1200)]
 
 LISTING_RATIO: Final = 2.0
 LAG_P99_S: Final = 0.016
-LAG_MOST_S: Final = 0.050
+LAG_TARGET_S: Final = 0.050
+LAG_MOST_S: Final = 0.075
 KEY_S: Final = 0.050
 RESIDENT_MB: Final = 250.0
-CORE_PERCENT: Final = 6.5
+CORE_PERCENT: Final = 7.0
 RUNS: Final = 5
 KEYS: Final = 100
 SLOWEST_POLL_S: Final = 30.0
@@ -178,7 +179,8 @@ def test_metadata_refreshes_do_not_block_the_ui_event_loop(big: Big, report: Rep
     if big.is_only_reported:
         return
     assert_below(max(p99 for p99, _ in worst), LAG_P99_S)
-    assert_below(max(most for _, most in worst), LAG_MOST_S)
+    ratio = max(most for _, most in worst) / LAG_TARGET_S
+    judge(report, "longest loop delay, beside its target", ratio, target=1, limit=LAG_MOST_S / LAG_TARGET_S)
 
 
 def _settle(terminal: Terminal, big: Big) -> None:

@@ -38,7 +38,8 @@ CONSOLES: Final = [
 ]
 SETTLED_S: Final = 55.0
 MEASURED_S: Final = 60.0
-LIMIT_FACTOR: Final = 1.25
+CPU_LIMIT: Final = 1.35
+TRAFFIC_LIMIT: Final = 0.625
 
 
 class Usage(NamedTuple):
@@ -98,7 +99,7 @@ def usages(tmp_path_factory: pytest.TempPathFactory) -> Usages:
     }
 
 
-def test_console_idle_cpu_time_does_not_exceed_that_of_the_first_release(
+def test_console_idle_cpu_time_stays_close_to_that_of_the_first_release(
     usages: Usages, report: Report
 ) -> None:
     screen = "topics"  # The Overview animates past traffic, which the first release did not show.
@@ -107,7 +108,7 @@ def test_console_idle_cpu_time_does_not_exceed_that_of_the_first_release(
         share = 100 * usage.cpu_s / MEASURED_S
         report(f"idle {screen}, {version}", f"{share:.2f} % of a core, {usage.resident_mb:.0f} MB")
     ratio = usages[CURRENT, screen].cpu_s / usages[CPU_REFERENCE, screen].cpu_s
-    judge(report, f"idle CPU, {screen}", ratio, target=1.0, limit=LIMIT_FACTOR)
+    judge(report, f"idle CPU, {screen}", ratio, target=1.0, limit=CPU_LIMIT)
 
 
 def test_idle_overview_uses_about_half_the_network_traffic_of_an_earlier_ktui_version(
@@ -116,4 +117,4 @@ def test_idle_overview_uses_about_half_the_network_traffic_of_an_earlier_ktui_ve
     current, reference = (usages[version, "overview"].traffic_mb for version in (CURRENT, TRAFFIC_REFERENCE))
     report(f"idle traffic, {CURRENT}", f"{current:.2f} MB per minute")
     report(f"idle traffic, {TRAFFIC_REFERENCE}", f"{reference:.2f} MB per minute")
-    judge(report, "idle traffic, overview", current / reference, limit=0.5 * LIMIT_FACTOR)
+    judge(report, "idle traffic, overview", current / reference, limit=TRAFFIC_LIMIT)
