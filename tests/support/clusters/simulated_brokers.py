@@ -6,6 +6,7 @@ import io
 import socket
 import struct
 import threading
+import time
 import uuid
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
@@ -21,6 +22,8 @@ from kio.schema.request_header.v2.header import RequestHeader
 from kio.schema.types import BrokerId, TopicName
 from kio.serial import entity_reader, entity_writer
 from kio.static.primitive import i16, i32, i64, u16
+
+from tests.support.patience import SERVER_PATIENCE_S
 
 PERIOD_S: Final = 1.0
 NEWEST_OFFSET: Final = 2**53
@@ -144,7 +147,13 @@ class SimulatedBrokers:
             rack=f"r{broker % 3 + 1}",
             log_dirs=(uuid.uuid4(),),
         )
-        answer = self._connection.exchange(request, registration_response.BrokerRegistrationResponse)
+        deadline = time.monotonic() + SERVER_PATIENCE_S
+        while True:
+            answer = self._connection.exchange(request, registration_response.BrokerRegistrationResponse)
+            # A new controller accepts connections before it becomes active.
+            if answer.error_code is not ErrorCode.not_controller or time.monotonic() > deadline:
+                break
+            time.sleep(0.1)
         if answer.error_code is not ErrorCode.none:
             raise RuntimeError(f"broker {broker} was not registered: {answer.error_code.name}")
         return int(answer.broker_epoch)
