@@ -38,7 +38,7 @@ CONSOLES: Final = [
 ]
 SETTLED_S: Final = 55.0
 MEASURED_S: Final = 60.0
-CPU_LIMIT: Final = 1.35
+CPU_LIMIT: Final = 1.25
 TRAFFIC_LIMIT: Final = 0.625
 
 
