@@ -96,11 +96,8 @@ def test_burst_of_metadata_log_changes_is_applied_within_a_second(
         whole_cpu += cpu
         report(f"{name}: storm of {changes:,}, {what}", f"{cpu:.2f} CPU s, {wall:.2f} s")
     whole_cpu = typical_core_seconds(whole_cpu)
-    report(
-        f"{name}: storm, all of it",
-        f"{whole_cpu:.2f} s of a reference core",
-        "" if is_only_reported else f"< {LIMIT_S:.0f} s",
-    )
+    limit = "" if is_only_reported else f"< {LIMIT_S:.0f} s"
+    report(f"{name}: storm, all of it", f"{whole_cpu:.2f} s of a reference core", limit)
     report(f"{name}: folded", summarize_event_group(story))
     if not is_only_reported:
         assert_below(whole_cpu, LIMIT_S)
