@@ -229,7 +229,8 @@ async def test_lag_is_unknown_while_a_leader_returns_no_end_offsets(
         monkeypatch.setattr(watch_module, "fetch_lagging_ranges", silent)
         watch.refresh()
         await until(lambda: bool(watch.view.faults))
-        assert watch.view.details["g"].lag is None
+        # If other writes are queued, the last of them publishes the lag.
+        await until(lambda: watch.view.details["g"].lag is None)
 
 
 async def test_the_consumers_of_a_topic_are_found_among_many_groups() -> None:
