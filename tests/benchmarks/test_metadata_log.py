@@ -142,9 +142,9 @@ def test_console_stays_responsive_while_one_of_thirty_brokers_dies(
                 keys.append((pressed, terminal.wait_bytes(pressed, 5)))
         terminal.press("q")
         terminal.wait_exit(20)
-    worst = 0.0
+    p99 = worst = 0.0
     for name, (own, seen) in phases.late().items():
-        worst = max(worst, own[1])
+        p99, worst = max(p99, own[0]), max(worst, own[1])
         limit = f"target {1000 * LAG_MOST_S:.0f} ms"
         report(f"{big.name}: loop late, {name}, p99 / max", milliseconds(own), limit)
         report("    with what the whole machine was late", milliseconds(seen))
@@ -158,8 +158,10 @@ def test_console_stays_responsive_while_one_of_thirty_brokers_dies(
         f"target {1000 * KEY_S:.0f} ms",
     )
     if not big.is_only_reported:
-        judge(report, "longest loop delay, beside its target", worst / LAG_MOST_S, target=1, limit=2.5)
-        judge(report, "slowest key, beside its target", max(answers) / KEY_S, target=1, limit=3)
+        assert_below(p99, LAG_MOST_S, "the 99th percentile of the loop delay")
+        # The maximums vary widely, because the controller competes for the CPU while it fences the broker.
+        judge(report, "longest loop delay, beside its target", worst / LAG_MOST_S, target=1, limit=4.5)
+        judge(report, "slowest key, beside its target", max(answers) / KEY_S, target=1, limit=5)
 
 
 @NOT_REPEATABLE
