@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
-from tests.benchmarks.process_costs import core_share, resident_mb
+from tests.benchmarks.process_costs import reference_core_share, resident_mb
 from tests.benchmarks.targets import assert_below
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
@@ -55,13 +55,13 @@ def test_idle_console_writes_nothing_to_the_terminal_and_uses_little_cpu(
         if not is_moving:
             terminal.wait_quiet(QUIET_S, 60)
         before = terminal.bytes_received
-        share = core_share(terminal.pid, MEASURED_S)
+        share = reference_core_share(terminal.pid, MEASURED_S)
         written = bytes(terminal.raw[before:])
         resident = resident_mb(terminal.pid)
     kind = "zookeeper" if idle.zookeeper else "kraft"
     report(
         f"idle {kind} cluster, {screen}",
-        f"{len(written)} bytes in {MEASURED_S:.0f} s, {share:.2f} % of a core, {resident:.0f} MB",
+        f"{len(written)} bytes in {MEASURED_S:.0f} s, {share:.2f} % of a reference core, {resident:.0f} MB",
         f"< {CORE_PERCENT:.0f} %" if is_moving else f"0 bytes, < {CORE_PERCENT:.0f} %",
     )
     assert is_moving or written == b""

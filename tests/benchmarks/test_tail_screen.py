@@ -15,7 +15,7 @@ import pytest
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.benchmarks.machine_stalls import MachineStalls
-from tests.benchmarks.process_costs import core_share, quantile, resident_mb
+from tests.benchmarks.process_costs import quantile, reference_core_share, resident_mb
 from tests.benchmarks.targets import assert_below
 from tests.support.clients.independent import Librdkafka
 from tests.support.clients.steady_producer import SteadyProducers
@@ -102,7 +102,7 @@ def test_tail_screen_stays_responsive_while_following_fifty_thousand_records_per
             terminal.wait_for("following", 30)
             time.sleep(3)
             before, began, seen = terminal.bytes_received, time.monotonic(), counts_on(terminal)[0]
-            share = core_share(terminal.pid, MEASURED_S)
+            share = reference_core_share(terminal.pid, MEASURED_S)
             written = (terminal.bytes_received - before) / (time.monotonic() - began)
             pace = (counts_on(terminal)[0] - seen) / (time.monotonic() - began)
             took = key_latencies(terminal)
@@ -111,7 +111,7 @@ def test_tail_screen_stays_responsive_while_following_fifty_thousand_records_per
         settled(terminal, total, 30)
     own = [seconds for at, seconds in took if not stalls.overlaps(at, at + seconds)]
     report("followed on the screen", f"{pace:,.0f} records/s, {total:,} in all, none lost")
-    report("the console", f"{share:.1f} % of a core", f"< {CORE_PERCENT:.0f} %")
+    report("the console", f"{share:.1f} % of a reference core", f"< {CORE_PERCENT:.0f} %")
     report("to the terminal", f"{written / 1000:.1f} kB/s", f"< {TERMINAL_BYTES_PER_S / 1000:.0f} kB/s")
     report(
         "keys answered, median / max",
