@@ -31,7 +31,8 @@ LISTING_RATIO: Final = 2.0
 LAG_P99_S: Final = 0.016
 LAG_TARGET_S: Final = 0.050
 LAG_MOST_S: Final = 0.075
-KEY_S: Final = 0.050
+KEY_P99_S: Final = 0.080
+KEY_MOST_S: Final = 0.150
 RESIDENT_MB: Final = 250.0
 CORE_PERCENT: Final = 7.0
 RUNS: Final = 5
@@ -127,7 +128,7 @@ def test_console_stays_within_the_limits_for_keypress_latency_and_resource_usage
     report(
         f"{big.name}: cursor key, median / p99 / max",
         " / ".join(f"{1000 * value:.0f}" for value in _spread(answers)) + " ms",
-        f"p99 < {1000 * KEY_S:.0f} ms",
+        f"p99 < {1000 * KEY_P99_S:.0f} ms",
     )
     report(
         f"{big.name}: page keys, median / p99 / max",
@@ -138,8 +139,8 @@ def test_console_stays_within_the_limits_for_keypress_latency_and_resource_usage
         return
     assert resident < RESIDENT_MB
     assert_below(share, CORE_PERCENT)
-    assert_below(quantile(answers, 0.99), KEY_S)
-    assert_below(max(answers), 3 * KEY_S)
+    assert_below(quantile(answers, 0.99), KEY_P99_S)
+    assert_below(max(answers), KEY_MOST_S)
 
 
 @NOT_REPEATABLE

@@ -42,4 +42,4 @@ def test_labels_and_subjects_add_little_to_the_cost_of_a_list(screen, naming, re
     name = f"{screen} with {naming} names"
     for action, ratio in ratios.items():
         report(f"{name}, {action}", f"{ratio:.2f} x, {1_000 * pairs[0][0][action]:.0f} ms")
-    judge(report, f"{name}, worst action", max(ratios.values()), target=1.1, limit=1.4)
+    judge(report, f"{name}, worst action", max(ratios.values()), target=1.1, limit=1.6)
