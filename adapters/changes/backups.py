@@ -30,7 +30,7 @@ from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
 from ktui.adapters.changes.topic_checks import require_topic, topic_recreated_error
 from ktui.adapters.changes.topic_spec import DeleteTopic
-from ktui.adapters.client._confirmation.topics import describe_all
+from ktui.adapters.client._confirmation.topics import describe_all, undisputed
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.reader import PartitionReader
@@ -48,7 +48,20 @@ async def back_up_by_name(
     admin: AdminClient, name: str, options: BackupOptions, progress: Progress, topic_id: bytes | None = None
 ) -> BackupResult:
     """Look up a topic and its size, and back it up. Raises AdapterError."""
-    return await _back_up(admin, await require_topic(admin, name, topic_id), options, progress)
+    topic = await require_topic(admin, name, topic_id)
+    if topic._doubt is not None:  # Waiting for slow brokers is better than copying a stale leader's log.
+        topic = undisputed(await _describe_on_all_brokers(admin, name))
+        if topic_id is not None and topic.id != topic_id:
+            raise topic_recreated_error(name, topic_id, topic)
+    return await _back_up(admin, topic, options, progress)
+
+
+async def _describe_on_all_brokers(admin: AdminClient, name: str) -> TopicDescription:
+    """Describe a topic, waiting for each live replica until its request times out. Raises AdapterError."""
+    topic = describe_all([name], *await admin.client._confirmed_metadata([name], is_thorough=True))[name]
+    if isinstance(topic, AdapterError):
+        raise topic
+    return topic
 
 
 async def _back_up(
@@ -131,10 +144,7 @@ async def _take_backup(context: ApplyContext, change: DeleteTopic, options: Back
 
 async def _confirmed_topic(admin: AdminClient, change: DeleteTopic) -> TopicDescription:
     """Describe the topic on all brokers. Raises AdapterError unless its live replicas and a second broker agree."""
-    names = [change.name]
-    topic = describe_all(names, *await admin.client._confirmed_metadata(names, is_thorough=True))[change.name]
-    if isinstance(topic, AdapterError):
-        raise topic
+    topic = await _describe_on_all_brokers(admin, change.name)
     if topic._doubt is not None:
         raise AdapterError(
             f"{topic._doubt.sentence} Another broker may have newer records. Check `ktui status`, and try again. "

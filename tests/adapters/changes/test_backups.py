@@ -1,18 +1,21 @@
-"""The backup before a deletion: where it goes, what it reports and which late writes it notices."""
+"""Backups, mostly before a deletion: where they go, what they report and which late writes they notice."""
 
 from __future__ import annotations
 
+import asyncio
 import os
 import re
 
 import pytest
 
+from ktui.adapters.backups.backup import BackupOptions
+from ktui.adapters.changes.backups import back_up_by_name
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.plan import ChangeOutcome
 from ktui.adapters.changes.topic_spec import DeleteTopic
-from ktui.adapters.common.errors import GuardError
+from ktui.adapters.common.errors import GuardError, RequestError
 from tests.adapters.changes.destructive.scenario import BACKUPS, Scenario, after_backup
 from tests.adapters.changes.in_memory_cluster import with_orders
 from tests.support.clusters.wired_cluster import WiredCluster
@@ -100,3 +103,50 @@ def test_topic_is_kept_if_any_one_of_many_replicas_cannot_confirm_it(tmp_path, m
 
     with pytest.raises(GuardError, match="may have newer records"):
         run_virtual(delete(), monkeypatch)
+
+
+class SlowWitnesses(WiredCluster):
+    """Only the bootstrap broker responds at once."""
+
+    async def respond(self, broker, api, request, timeout_s):
+        await asyncio.sleep(0 if broker == 1 else 2)
+        return await super().respond(broker, api, request, timeout_s)
+
+
+async def back_up(cluster, directory, inject_fault):
+    """Back up a topic with one record, whose leader is the bootstrap broker until `inject_fault` runs."""
+    async with cluster.connected():
+        [log] = cluster.create("orders", 1)
+        log.append([(b"key", b"1")])
+        topic_id = cluster.topic_ids["orders"]
+        inject_fault(cluster)
+        options = BackupOptions(directory / "orders.jsonl.gz", timeout_s=10)
+        return await back_up_by_name(BrokerAdmin(cluster.pool), "orders", options, lambda *_: None, topic_id)
+
+
+def test_backup_through_a_stale_leader_waits_for_slow_brokers(tmp_path, monkeypatch) -> None:
+    def write_to_new_leader(cluster) -> None:
+        cluster.cut_off(1)
+        cluster.topics["orders"][0].append([(b"key", b"2")])
+
+    trailer = run_virtual(back_up(SlowWitnesses(), tmp_path, write_to_new_leader), monkeypatch).trailer
+    assert (sum(trailer.records), list(trailer.notes)) == (2, [])
+
+
+def test_backup_is_refused_if_slow_brokers_report_a_recreated_topic(tmp_path, monkeypatch) -> None:
+    def recreate(cluster) -> None:
+        cluster.cut_off(1)
+        cluster.create("orders", 1)
+
+    with pytest.raises(RequestError, match="recreated"):
+        run_virtual(back_up(SlowWitnesses(), tmp_path, recreate), monkeypatch)
+
+
+@pytest.mark.parametrize("fault", ["hung", "unreachable"])
+def test_backup_has_a_note_if_no_other_broker_responds(tmp_path, monkeypatch, fault) -> None:
+    def silence(cluster) -> None:
+        setattr(cluster, fault, {2, 3})
+
+    trailer = run_virtual(back_up(WiredCluster(), tmp_path, silence), monkeypatch).trailer
+    assert sum(trailer.records) == 1
+    assert any("may be stale" in note for note in trailer.notes)
