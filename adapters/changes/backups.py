@@ -48,11 +48,11 @@ async def back_up_by_name(
     admin: AdminClient, name: str, options: BackupOptions, progress: Progress, topic_id: bytes | None = None
 ) -> BackupResult:
     """Look up a topic and its size, and back it up. Raises AdapterError."""
-    topic = await require_topic(admin, name, topic_id)
-    if topic._doubt is not None:  # Waiting for slow brokers is better than copying a stale leader's log.
-        topic = undisputed(await _describe_on_all_brokers(admin, name))
-        if topic_id is not None and topic.id != topic_id:
-            raise topic_recreated_error(name, topic_id, topic)
+    await require_topic(admin, name, topic_id)
+    # That lookup trusts the brokers that respond first, and they can be stale together.
+    topic = undisputed(await _describe_on_all_brokers(admin, name))
+    if topic_id is not None and topic.id != topic_id:
+        raise topic_recreated_error(name, topic_id, topic)
     return await _back_up(admin, topic, options, progress)
 
 

@@ -106,10 +106,10 @@ def test_topic_is_kept_if_any_one_of_many_replicas_cannot_confirm_it(tmp_path, m
 
 
 class SlowWitnesses(WiredCluster):
-    """Only the bootstrap broker responds at once."""
+    """Only the stale brokers respond at once."""
 
     async def respond(self, broker, api, request, timeout_s):
-        await asyncio.sleep(0 if broker == 1 else 2)
+        await asyncio.sleep(0 if broker in self.frozen else 2)
         return await super().respond(broker, api, request, timeout_s)
 
 
@@ -124,9 +124,10 @@ async def back_up(cluster, directory, inject_fault):
         return await back_up_by_name(BrokerAdmin(cluster.pool), "orders", options, lambda *_: None, topic_id)
 
 
-def test_backup_through_a_stale_leader_waits_for_slow_brokers(tmp_path, monkeypatch) -> None:
+@pytest.mark.parametrize("stale", [(1,), (1, 2)], ids=str)
+def test_backup_through_a_stale_leader_waits_for_slow_brokers(tmp_path, monkeypatch, stale) -> None:
     def write_to_new_leader(cluster) -> None:
-        cluster.cut_off(1)
+        cluster.cut_off(*stale)
         cluster.topics["orders"][0].append([(b"key", b"2")])
 
     trailer = run_virtual(back_up(SlowWitnesses(), tmp_path, write_to_new_leader), monkeypatch).trailer
