@@ -114,8 +114,8 @@ def test_tail_screen_stays_responsive_while_following_fifty_thousand_records_per
     report("the console", f"{share:.1f} % of a reference core", f"< {CORE_PERCENT:.0f} %")
     report("to the terminal", f"{written / 1000:.1f} kB/s", f"< {TERMINAL_BYTES_PER_S / 1000:.0f} kB/s")
     report(
-        "keys answered, median / max",
-        f"{1000 * statistics.median(own):.0f} / {1000 * max(own):.0f} ms ({len(own)} of {len(took)} keys)",
+        "keys answered, median / p95",
+        f"{1000 * statistics.median(own):.0f} / {1000 * quantile(own, 0.95):.0f} ms ({len(own)} of {len(took)} keys)",
         f"< {1000 * KEY_S:.0f} ms",
     )
     report("resident", f"{resident:.0f} MB", f"< {RESIDENT_MB:.0f} MB")
