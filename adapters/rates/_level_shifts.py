@@ -18,6 +18,9 @@ _MAX_BURST_S: Final = 6.0
 """A shift that is reversed within this time was a burst or a pause after all."""
 _BURST_MEMORY_S: Final = 150.0
 _MAX_BURSTS: Final = 8
+_LONG_RUN: Final = 12
+"""The number of samples between checks of whether the usual bursts really explain a run."""
+_COMPARED_SAMPLES: Final = 10
 
 
 class ShiftDetector:
@@ -33,15 +36,22 @@ class ShiftDetector:
         "_bursts",
         "_deviation",
         "_excess",
+        "_length",
+        "_records",
         "_run_s",
         "_samples",
         "_shift",
         "_shifted_at",
+        "_times",
         "_usual",
         "_usual_until",
     )
 
-    def __init__(self) -> None:
+    def __init__(self, times: Sequence[float], records: Sequence[float]) -> None:
+        self._times, self._records = times, records
+        """The running totals behind the mean, which the caller updates before `add`."""
+        self._length = 0
+        """The number of samples in the current run."""
         self._samples = 0
         """The number of samples since the current run last jumped, or 0 if there is no run."""
         self._baseline = self._baseline_s = 0.0
@@ -68,18 +78,27 @@ class ShiftDetector:
         deviation = rate - mean
         if abs(deviation) > _TOLERANCE * mean:
             self._baseline, self._baseline_s, self._deviation = mean, mean_s, deviation
-            self._samples, self._run_s, self._excess = 1, seconds, deviation * seconds
+            self._samples = self._length = 1
+            self._run_s, self._excess = seconds, deviation * seconds
         return 0
 
     def _extend_run(self, deviation: float, seconds: float, now: float) -> int:
         is_level = 0.5 <= deviation / self._deviation <= 2.0
         self._samples = self._samples + 1 if is_level else 1
+        self._length += 1
         self._run_s += seconds
         self._excess += deviation * seconds
         self._deviation = deviation
-        if not is_level or (now < self._usual_until and abs(self._excess) <= _BURST_MARGIN * self._usual):
+        if now < self._usual_until and abs(self._excess) <= _BURST_MARGIN * self._usual:
+            if self._length % _LONG_RUN or not self._has_left_usual_range():
+                return 0
+            self._samples = _LONG_RUN
+        elif not is_level:
             return 0
         if self._baseline and not self._exceeds_chance(_SHIFT_SIGMAS):
+            if self._run_s > max(self._baseline_s, _MAX_BURST_S):
+                # The baseline is too short to prove a shift, however long the run lasts. Start again from the mean.
+                self._samples = 0
             return 0
         began_at = now - self._run_s
         if deviation * self._shift < 0 and (lasted_s := began_at - self._shifted_at) <= _MAX_BURST_S:
@@ -87,6 +106,20 @@ class ShiftDetector:
         self._shift, self._shifted_at = deviation, began_at
         samples, self._samples = self._samples, 0
         return samples // 2  # The earlier half includes the transition.
+
+    def _has_left_usual_range(self) -> bool:
+        """Return whether the latest samples are all beyond the same quartile of those before the run.
+
+        Batches leave most samples at the level of their pauses. The spikes of a failover or a deployment are as large,
+        but the traffic around them is steady, so they must not hide that it has stopped.
+        """
+        times, records = self._times, self._records
+        rates = [(records[at] - records[at - 1]) / (times[at] - times[at - 1]) for at in range(1, len(times))]
+        earlier, latest = sorted(rates[: -self._length]), rates[-_COMPARED_SAMPLES:]
+        if len(earlier) < _COMPARED_SAMPLES:
+            return False
+        low, high = earlier[len(earlier) // 4], earlier[len(earlier) * 3 // 4]
+        return max(latest) < low * (1 - _TOLERANCE) or min(latest) > high * (1 + _TOLERANCE)
 
     def _exceeds_chance(self, sigmas: float) -> bool:
         """Return whether random arrivals, whose variance equals their number, are unlikely to explain the run."""

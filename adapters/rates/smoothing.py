@@ -52,7 +52,7 @@ class SmoothedRate:
         times.append(now)
         records.append(total)
         if mean is not None:
-            self._shifts = self._shifts or ShiftDetector()
+            self._shifts = self._shifts or ShiftDetector(times, records)
             if kept := self._shifts.add(rate, seconds, now, mean, mean_s):
                 del times[: -kept - 1], records[: -kept - 1]
         while now - times[0] > WINDOW_S + _SLACK_S and len(times) > 2:

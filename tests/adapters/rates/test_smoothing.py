@@ -49,6 +49,23 @@ def test_single_spike_neither_lingers_nor_hides_a_later_stop() -> None:
     assert shown(*spiked, *[100] * 10, 0, 0).value == 0
 
 
+@pytest.mark.parametrize(("first", "before", "after"), [(24, 20, 0), (70, 60, 40), (34, 40, 60)])
+def test_unusual_first_sample_does_not_hide_a_later_shift(first: float, before: float, after: float) -> None:
+    assert shown(first, *[before] * 20, *[after] * 5).value == after
+
+
+@pytest.mark.parametrize("after", [0, 40, 80])
+def test_stalls_of_two_failovers_do_not_hide_a_shift_of_steady_traffic(after: float) -> None:
+    failover = [0] * 5 + [360] + [60] * 20
+    assert shown(*[60] * 20, *failover * 2, *[after] * 12).value == after
+
+
+@pytest.mark.parametrize("between", [0, 20])
+def test_long_pauses_between_regular_batches_are_not_shifts(between: float) -> None:
+    rates = ([between + 600] + [between] * 29) * 8
+    assert {shown(*rates[:end]).value for end in range(180, len(rates))} == {between + 20}
+
+
 def test_one_stalled_second_does_not_restart_the_mean() -> None:
     assert shown(*[100] * 58, 0, 200).value == 100
 
