@@ -96,8 +96,9 @@ class ShiftDetector:
         elif not is_level:
             return 0
         if self._baseline and not self._exceeds_chance(_SHIFT_SIGMAS):
-            if self._run_s > max(self._baseline_s, _MAX_BURST_S):
-                # The baseline is too short to prove a shift, however long the run lasts. Start again from the mean.
+            is_slight = abs(self._excess) < self._baseline * self._run_s / 2
+            if is_slight and self._run_s > max(self._baseline_s, _MAX_BURST_S):
+                # So short a baseline may never prove this shift, and would hide the next. Start again from the mean.
                 self._samples = 0
             return 0
         began_at = now - self._run_s
@@ -119,6 +120,8 @@ class ShiftDetector:
         if len(earlier) < _COMPARED_SAMPLES:
             return False
         low, high = earlier[len(earlier) // 4], earlier[len(earlier) * 3 // 4]
+        if self._baseline > 1.5 * high:  # Batches carry much of the traffic, and may still be arriving.
+            return False
         return max(latest) < low * (1 - _TOLERANCE) or min(latest) > high * (1 + _TOLERANCE)
 
     def _exceeds_chance(self, sigmas: float) -> bool:

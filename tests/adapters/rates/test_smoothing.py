@@ -66,6 +66,20 @@ def test_long_pauses_between_regular_batches_are_not_shifts(between: float) -> N
     assert {shown(*rates[:end]).value for end in range(180, len(rates))} == {between + 20}
 
 
+def test_batches_still_count_after_the_traffic_between_them_stops() -> None:
+    rates = ([1_200] + [20] * 29) * 8 + ([1_200] + [0] * 29) * 3
+    assert all(40 <= shown(*rates[:end]).value <= 60 for end in range(240, len(rates)))
+
+
+def test_slow_intermittent_traffic_has_a_steady_rate() -> None:
+    rates = ([3] * 5 + [0] * 15) * 17
+    assert {shown(*rates[:end]).value for end in range(300, len(rates))} == {0.75}
+
+
+def test_brief_slow_traffic_does_not_linger() -> None:
+    assert shown(*[0] * 70, *[2] * 10, *[0] * 12).value == 0
+
+
 def test_one_stalled_second_does_not_restart_the_mean() -> None:
     assert shown(*[100] * 58, 0, 200).value == 100
 
