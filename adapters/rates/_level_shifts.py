@@ -96,8 +96,8 @@ class ShiftDetector:
         elif not is_level:
             return 0
         if self._baseline and not self._exceeds_chance(_SHIFT_SIGMAS):
-            is_slight = abs(self._excess) < self._baseline * self._run_s / 2
-            if is_slight and self._run_s > max(self._baseline_s, _MAX_BURST_S):
+            is_pause = self._excess <= -self._baseline * self._run_s / 2
+            if not is_pause and self._run_s > max(self._baseline_s, _MAX_BURST_S):
                 # So short a baseline may never prove this shift, and would hide the next. Start again from the mean.
                 self._samples = 0
             return 0

@@ -49,7 +49,7 @@ def test_single_spike_neither_lingers_nor_hides_a_later_stop() -> None:
     assert shown(*spiked, *[100] * 10, 0, 0).value == 0
 
 
-@pytest.mark.parametrize(("first", "before", "after"), [(24, 20, 0), (70, 60, 40), (34, 40, 60)])
+@pytest.mark.parametrize(("first", "before", "after"), [(24, 20, 0), (70, 60, 40), (11, 20, 40)])
 def test_unusual_first_sample_does_not_hide_a_later_shift(first: float, before: float, after: float) -> None:
     assert shown(first, *[before] * 20, *[after] * 5).value == after
 
