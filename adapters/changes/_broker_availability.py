@@ -7,13 +7,17 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
+from ktui.adapters.changes.optional_reads import (
+    UNKNOWN,
+    _best_effort_each,
+    best_effort,
+    optional_reads_timeout,
+)
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.cluster._cordons import is_cordoned
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.concurrency import gather_all
 
 _CORDON_TIMEOUT_S: Final = 2.0
 """One stalled broker must not hold up a plan for all of `--timeout`. The controller enforces cordons anyway."""
@@ -38,7 +42,7 @@ async def _read_cordons(context: PlanContext, brokers: Sequence[int]) -> dict[in
     describe = partial(describe_log_dirs, partitions={})
     request = partial(context.admin.client.on_broker, ApiKey.DESCRIBE_LOG_DIRS, send=describe)
     with optional_reads_timeout(_CORDON_TIMEOUT_S):
-        responses = await gather_all(best_effort(request(one), within_s=_CORDON_TIMEOUT_S) for one in brokers)
+        responses = await _best_effort_each(request, brokers, within_s=_CORDON_TIMEOUT_S)
     return {
         broker: None if response is UNKNOWN else is_cordoned(response.directories)
         for broker, response in zip(brokers, responses, strict=True)

@@ -8,12 +8,16 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
+from ktui.adapters.changes.optional_reads import (
+    UNKNOWN,
+    _best_effort_each,
+    best_effort,
+    optional_reads_timeout,
+)
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.describe_cluster import controllers_by_id
 from ktui.adapters.common.addresses import Address, parse_addresses
-from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.parsing.fields import FieldTimeContext
 from ktui.adapters.polling._controller_roles import ROLES, has_controller_role
@@ -68,7 +72,7 @@ async def _registered_listeners(
     """Read a controller's registration from the leader, which reports only the listener that it is queried on."""
     request = partial(admin.controller_client.on_broker, ApiKey.DESCRIBE_CLUSTER, send=controllers_by_id)
     with optional_reads_timeout(CONTROLLER_TIMEOUT_S):
-        responses = await gather_all(best_effort(request(address)) for address in leader_listeners.values())
+        responses = await _best_effort_each(request, leader_listeners.values())
     known = {
         name: registered
         for name, registered in zip(leader_listeners, responses, strict=True)

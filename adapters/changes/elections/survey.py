@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.elections.forecast import Candidate, OfflinePartition
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.optional_reads import UNKNOWN, _best_effort_each, best_effort, unknown_to_none
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.replica_epochs import last_batch_epochs
@@ -152,11 +152,11 @@ async def read_commits(admin: AdminClient, topic: str, indexes: Sequence[int]) -
                             commits[index][group] = committed.offset
         return is_complete
 
-    scans = (
-        admin.client.on_broker(ApiKey.LIST_GROUPS, broker, partial(scan, broker=broker))
-        for broker in (await admin.identity()).brokers
+    results = await _best_effort_each(
+        lambda broker: admin.client.on_broker(ApiKey.LIST_GROUPS, broker, partial(scan, broker=broker)),
+        (await admin.identity()).brokers,
+        within_s=_GROUP_SCAN_TIMEOUT_S,
     )
-    results = await asyncio.gather(*(best_effort(one, within_s=_GROUP_SCAN_TIMEOUT_S) for one in scans))
     coverage = await best_effort(read_coverage(admin.client))
     has_coordinators = coverage is not UNKNOWN and not coverage.offline
     return TopicCommits(commits, has_coordinators and all(result is True for result in results))

@@ -18,7 +18,12 @@ from ktui.adapters.changes.change import PROMPTED_YES, DocumentedChange, Permiss
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.operations._add_voter import add_voter_args
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
+from ktui.adapters.changes.optional_reads import (
+    UNKNOWN,
+    _best_effort_each,
+    best_effort,
+    optional_reads_timeout,
+)
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.codec import ApiKey
@@ -29,7 +34,6 @@ from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.cluster.model import QuorumReplica
 from ktui.adapters.cluster.problems._quorum_replicas import replaced_voters, replacement_of
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.formats import plural
 from ktui.adapters.parsing.fields import Field
 from ktui.adapters.polling.configured_controllers import _BOOTSTRAP, _VOTERS, configured_controllers
@@ -203,7 +207,7 @@ async def _broker_warnings(context: PlanContext, remaining: Collection[Address])
         return any(address in remaining for address in known.others or known.by_id.values())
 
     with optional_reads_timeout(QUICK_TIMEOUT_S):
-        results = await gather_all(best_effort(knows_a_voter(broker)) for broker in brokers)
+        results = await _best_effort_each(knows_a_voter, brokers)
     templates = {
         False: "{config} of {brokers} names none of the remaining caught-up voters. Update it first: a broker that "
         "cannot find the leader is fenced.",
