@@ -9,8 +9,8 @@ from typing import Final
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import (
     UNKNOWN,
-    _best_effort_each,
     best_effort,
+    best_effort_each,
     optional_reads_timeout,
 )
 from ktui.adapters.client.connections.codec import ApiKey
@@ -42,7 +42,7 @@ async def _read_cordons(context: PlanContext, brokers: Sequence[int]) -> dict[in
     describe = partial(describe_log_dirs, partitions={})
     request = partial(context.admin.client.on_broker, ApiKey.DESCRIBE_LOG_DIRS, send=describe)
     with optional_reads_timeout(_CORDON_TIMEOUT_S):
-        responses = await _best_effort_each(request, brokers, within_s=_CORDON_TIMEOUT_S)
+        responses = await best_effort_each(request, brokers, within_s=_CORDON_TIMEOUT_S)
     return {
         broker: None if response is UNKNOWN else is_cordoned(response.directories)
         for broker, response in zip(brokers, responses, strict=True)

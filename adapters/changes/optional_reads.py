@@ -55,7 +55,7 @@ async def best_effort(question: Awaitable[T], *, within_s: float = BEST_EFFORT_T
         return UNKNOWN
 
 
-async def _best_effort_each(
+async def best_effort_each(
     request: Callable[[_Item], Awaitable[T]],
     items: Iterable[_Item],
     *,

@@ -10,8 +10,8 @@ from typing import Final
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.optional_reads import (
     UNKNOWN,
-    _best_effort_each,
     best_effort,
+    best_effort_each,
     optional_reads_timeout,
 )
 from ktui.adapters.client.connections.codec import ApiKey
@@ -72,7 +72,7 @@ async def _registered_listeners(
     """Read a controller's registration from the leader, which reports only the listener that it is queried on."""
     request = partial(admin.controller_client.on_broker, ApiKey.DESCRIBE_CLUSTER, send=controllers_by_id)
     with optional_reads_timeout(CONTROLLER_TIMEOUT_S):
-        responses = await _best_effort_each(request, leader_listeners.values())
+        responses = await best_effort_each(request, leader_listeners.values())
     known = {
         name: registered
         for name, registered in zip(leader_listeners, responses, strict=True)

@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.elections.forecast import Candidate, OfflinePartition
-from ktui.adapters.changes.optional_reads import UNKNOWN, _best_effort_each, best_effort, unknown_to_none
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, best_effort_each, unknown_to_none
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.replica_epochs import last_batch_epochs
@@ -152,7 +152,7 @@ async def read_commits(admin: AdminClient, topic: str, indexes: Sequence[int]) -
                             commits[index][group] = committed.offset
         return is_complete
 
-    results = await _best_effort_each(
+    results = await best_effort_each(
         lambda broker: admin.client.on_broker(ApiKey.LIST_GROUPS, broker, partial(scan, broker=broker)),
         (await admin.identity()).brokers,
         within_s=_GROUP_SCAN_TIMEOUT_S,

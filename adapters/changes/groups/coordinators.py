@@ -9,7 +9,7 @@ from functools import partial
 from typing import Final, TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.optional_reads import UNKNOWN, _best_effort_each, best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, best_effort_each
 from ktui.adapters.client.client import Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey, supports
 from ktui.adapters.client.connections.link import Link
@@ -135,7 +135,7 @@ async def _list_all_groups(admin: AdminClient) -> tuple[dict[str, GroupListing],
             refusals.append(error)
             raise
 
-    listings = await _best_effort_each(groups_of, brokers)
+    listings = await best_effort_each(groups_of, brokers)
     if refusals:  # This is the true reason, and "there is no such group" would hide it.
         raise refusals[0]
     found: dict[str, GroupListing] = {}

@@ -20,8 +20,8 @@ from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.operations._add_voter import add_voter_args
 from ktui.adapters.changes.optional_reads import (
     UNKNOWN,
-    _best_effort_each,
     best_effort,
+    best_effort_each,
     optional_reads_timeout,
 )
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
@@ -207,7 +207,7 @@ async def _broker_warnings(context: PlanContext, remaining: Collection[Address])
         return any(address in remaining for address in known.others or known.by_id.values())
 
     with optional_reads_timeout(QUICK_TIMEOUT_S):
-        results = await _best_effort_each(knows_a_voter, brokers)
+        results = await best_effort_each(knows_a_voter, brokers)
     templates = {
         False: "{config} of {brokers} names none of the remaining caught-up voters. Update it first: a broker that "
         "cannot find the leader is fenced.",

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Final, NamedTuple
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.optional_reads import UNKNOWN, _best_effort_each
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort_each
 from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS, ThrottleConfigs
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
@@ -58,7 +58,7 @@ class ExistingRates:
     async def read(admin: AdminClient, brokers: Collection[int]) -> ExistingRates:
         """Read the rates of these brokers, noting those that cannot be read."""
         ids = sorted(brokers)
-        results = await _best_effort_each(lambda broker: read_rates(admin, broker), ids)
+        results = await best_effort_each(lambda broker: read_rates(admin, broker), ids)
         found = dict(zip(ids, results, strict=True))
         return ExistingRates(
             {broker: one.effective for broker, one in found.items() if one is not UNKNOWN and one.effective},

@@ -8,7 +8,7 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.optional_reads import UNKNOWN, _best_effort_each
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort_each
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
 from ktui.adapters.client.types import TopicPartition
@@ -32,7 +32,7 @@ async def copy_warnings(
         wanted.setdefault(topic, []).append(index)
     brokers = sorted({broker for key, new in copied.items() for broker in (*now[key], *new) if broker in up})
     describe = partial(describe_log_dirs, partitions=wanted)
-    responses = await _best_effort_each(
+    responses = await best_effort_each(
         lambda broker: admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe), brokers
     )
     disks = {

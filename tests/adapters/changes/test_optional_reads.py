@@ -10,7 +10,7 @@ import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.delete_topic import DeleteTopic
-from ktui.adapters.changes.optional_reads import UNKNOWN, _best_effort_each, best_effort, unknown_to_none
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, best_effort_each, unknown_to_none
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -68,9 +68,9 @@ async def test_reads_that_are_cancelled_before_they_start_create_no_request() ->
         created.append(broker)
         return asyncio.sleep(0, -broker)
 
-    reading = asyncio.create_task(_best_effort_each(request, [1, 2]))
+    reading = asyncio.create_task(best_effort_each(request, [1, 2]))
     await asyncio.sleep(0)  # Its tasks now exist, but have not run.
     reading.cancel()
     await asyncio.wait([reading])
     assert not created
-    assert await _best_effort_each(request, [1, 2]) == [-1, -2]
+    assert await best_effort_each(request, [1, 2]) == [-1, -2]
