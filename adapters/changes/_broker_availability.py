@@ -6,13 +6,9 @@ from collections.abc import Collection, Sequence
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._concurrent_reads import best_effort_each
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.optional_reads import (
-    UNKNOWN,
-    best_effort,
-    best_effort_each,
-    optional_reads_timeout,
-)
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs

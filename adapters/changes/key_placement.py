@@ -5,10 +5,10 @@ Compaction works within a partition, so a record in another partition neither re
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.changes._concurrent_reads import best_effort_each
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.types import TopicDescription
@@ -132,12 +132,10 @@ async def sample_key_placement(
     if spans is UNKNOWN:
         return unread
     longest = sorted(spans, key=lambda partition: -len(spans[partition]))[:_SAMPLED_PARTITIONS]
-    blocks = await asyncio.gather(
-        *(
-            best_effort(log.read_block(partition, spans[partition][-_SAMPLED_OFFSETS:]), within_s=within_s)
-            for partition in longest
-            if spans[partition]
-        )
+    blocks = await best_effort_each(
+        lambda partition: log.read_block(partition, spans[partition][-_SAMPLED_OFFSETS:]),
+        (partition for partition in longest if spans[partition]),
+        within_s=within_s,
     )
     records = [record for block in blocks if block is not UNKNOWN for record in block.records]
     if not records and (UNKNOWN in blocks or log.error_messages()):

@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable, Iterator
+from collections.abc import Awaitable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from enum import Enum
 from typing import Final, TypeVar
 
 from ktui.adapters.client.connections.timeouts import network_timeout
-from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError
 
 BEST_EFFORT_TIMEOUT_S: Final = 3.0
 T = TypeVar("T")
-_Item = TypeVar("_Item")
 
 
 class Unknown(Enum):
@@ -53,21 +51,6 @@ async def best_effort(question: Awaitable[T], *, within_s: float = BEST_EFFORT_T
             return await question
     except (AdapterError, TimeoutError):
         return UNKNOWN
-
-
-async def best_effort_each(
-    request: Callable[[_Item], Awaitable[T]],
-    items: Iterable[_Item],
-    *,
-    within_s: float = BEST_EFFORT_TIMEOUT_S,
-) -> list[T | Unknown]:
-    """Send one best-effort request per item concurrently, and return the results in order."""
-
-    async def send(item: _Item) -> T | Unknown:
-        # A task can be cancelled before it starts, so a request that was created earlier might never be awaited.
-        return await best_effort(request(item), within_s=within_s)
-
-    return await gather_all(map(send, items))
 
 
 def unknown_to_none(answer: T | Unknown) -> T | None:

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._concurrent_reads import best_effort_each
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import PermissionRequirement, ResourcePermission, SubjectKind
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
@@ -57,9 +57,7 @@ async def _fetch_authorized_operations(admin: AdminClient, resources: Collection
         found = unknown_to_none(await best_effort(_fetch_topic_operations(admin, topics))) or {}
         granted = {(SubjectKind.TOPIC, name): found.get(name) for name in topics}
     ordered = [resource for resource in resources if resource not in granted]
-    results = await asyncio.gather(
-        *(best_effort(admin.authorized_operations(*resource)) for resource in ordered)
-    )
+    results = await best_effort_each(lambda resource: admin.authorized_operations(*resource), ordered)
     return granted | dict(zip(ordered, map(unknown_to_none, results), strict=True))
 
 

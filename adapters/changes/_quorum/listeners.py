@@ -7,13 +7,9 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._concurrent_reads import best_effort_each
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.optional_reads import (
-    UNKNOWN,
-    best_effort,
-    best_effort_each,
-    optional_reads_timeout,
-)
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.describe_cluster import controllers_by_id

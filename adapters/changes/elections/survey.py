@@ -8,9 +8,10 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._concurrent_reads import best_effort_each
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.elections.forecast import Candidate, OfflinePartition
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, best_effort_each, unknown_to_none
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.replica_epochs import last_batch_epochs

@@ -8,8 +8,9 @@ from difflib import get_close_matches
 from functools import partial
 from typing import Final, TypeVar
 
+from ktui.adapters.changes._concurrent_reads import best_effort_each
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, best_effort_each
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.client import Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey, supports
 from ktui.adapters.client.connections.link import Link

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable, Mapping
 from datetime import tzinfo
 from typing import Final
 
+from ktui.adapters.changes._concurrent_reads import best_effort_each
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import format_group_partition
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import TopicDescription, TopicPartition
@@ -60,11 +60,8 @@ async def preview_next_records(
     Only the first partitions are read, and those that cannot be read quickly are omitted.
     """
     keys = [key for key, offset in places.items() if offset < ends[key]][:_MAX_PREVIEWED_PARTITIONS]
-    records = await asyncio.gather(
-        *(
-            best_effort(read_next_record(admin, topics[key[0]], key[1], places[key], ends[key]))
-            for key in keys
-        )
+    records = await best_effort_each(
+        lambda key: read_next_record(admin, topics[key[0]], key[1], places[key], ends[key]), keys
     )
     return {
         key: words(record)

@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._concurrent_reads import best_effort_each
 from ktui.adapters.changes._quorum.voter_operation import (
     CONTROLLER_FIELD,
     VoterChange,
@@ -18,12 +19,7 @@ from ktui.adapters.changes.change import PROMPTED_YES, DocumentedChange, Permiss
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.operations._add_voter import add_voter_args
-from ktui.adapters.changes.optional_reads import (
-    UNKNOWN,
-    best_effort,
-    best_effort_each,
-    optional_reads_timeout,
-)
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.codec import ApiKey

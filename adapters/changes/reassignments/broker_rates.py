@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final, NamedTuple
 
+from ktui.adapters.changes._concurrent_reads import best_effort_each
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort_each
+from ktui.adapters.changes.optional_reads import UNKNOWN
 from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS, ThrottleConfigs
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.changes.topics.warnings import brokers_with_verb

@@ -7,8 +7,9 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._concurrent_reads import best_effort_each
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort_each
+from ktui.adapters.changes.optional_reads import UNKNOWN
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
 from ktui.adapters.client.types import TopicPartition

@@ -10,7 +10,7 @@ import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.delete_topic import DeleteTopic
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, best_effort_each, unknown_to_none
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -59,18 +59,3 @@ def test_deletion_plan_omits_the_topic_size_if_reading_it_takes_longer_than_the_
     impact = run_virtual(executor.plan(DeleteTopic("orders")), monkeypatch).impact
     assert impact is not None
     assert impact.size_bytes == size
-
-
-async def test_reads_that_are_cancelled_before_they_start_create_no_request() -> None:
-    created = []
-
-    def request(broker):
-        created.append(broker)
-        return asyncio.sleep(0, -broker)
-
-    reading = asyncio.create_task(best_effort_each(request, [1, 2]))
-    await asyncio.sleep(0)  # Its tasks now exist, but have not run.
-    reading.cancel()
-    await asyncio.wait([reading])
-    assert not created
-    assert await best_effort_each(request, [1, 2]) == [-1, -2]
