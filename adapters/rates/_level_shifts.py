@@ -97,7 +97,8 @@ class ShiftDetector:
             return 0
         if self._baseline and not self._exceeds_chance(_SHIFT_SIGMAS):
             is_pause = self._excess <= -self._baseline * self._run_s / 2
-            if not is_pause and self._run_s > max(self._baseline_s, _MAX_BURST_S):
+            is_long = self._run_s > max(self._baseline_s, _MAX_BURST_S)
+            if is_long and not is_pause and not self._exceeds_chance(_BURST_SIGMAS):
                 # So short a baseline may never prove this shift, and would hide the next. Start again from the mean.
                 self._samples = 0
             return 0

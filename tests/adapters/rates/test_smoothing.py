@@ -76,6 +76,16 @@ def test_slow_intermittent_traffic_has_a_steady_rate() -> None:
     assert {shown(*rates[:end]).value for end in range(300, len(rates))} == {0.75}
 
 
+@pytest.mark.parametrize(("before", "seconds", "after"), [(60, 5, 42), (100, 10, 120)])
+def test_small_shift_is_followed_after_a_short_baseline(before: float, seconds: int, after: float) -> None:
+    assert shown(*[before] * seconds, *[after] * 13).value == after
+
+
+def test_traffic_with_regular_dips_has_a_steady_rate() -> None:
+    rates = ([20] * 30 + [10] * 5) * 22
+    assert all(18 < shown(*rates[:end]).value < 20 for end in range(700, len(rates)))
+
+
 def test_brief_slow_traffic_does_not_linger() -> None:
     assert shown(*[0] * 70, *[2] * 10, *[0] * 12).value == 0
 
