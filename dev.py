@@ -120,8 +120,8 @@ def count_packages(lock_file: Path) -> int:
 
 
 def pip_install(python: Path, arguments: list[object], what: str) -> None:
-    """Run `pip install` with the given interpreter and arguments."""
-    run_captured([python, "-m", "pip", "install", *arguments], what)
+    """Run `pip install` with the given interpreter and arguments. Modules are compiled when first imported."""
+    run_captured([python, "-m", "pip", "install", "--no-compile", *arguments], what)
 
 
 def create_venv() -> None:
@@ -137,11 +137,9 @@ def create_venv() -> None:
 
 
 def install_locked(lock_file: Path, what: str) -> None:
-    """Install a lock file into .venv without resolving dependencies. Modules are compiled when first imported."""
+    """Install a lock file into .venv without resolving dependencies."""
     log_step(f"installing {what} into .venv: {count_packages(lock_file)} locked packages (first run only)")
-    pip_install(
-        PYTHON, ["--no-deps", "--no-compile", "--require-hashes", "-r", lock_file], f"installing {what}"
-    )
+    pip_install(PYTHON, ["--no-deps", "--require-hashes", "-r", lock_file], f"installing {what}")
 
 
 def install_project() -> None:
@@ -284,7 +282,7 @@ def command_test_all(arguments: list[str]) -> None:
 
 
 def command_bench(arguments: list[str]) -> None:
-    """Run the benchmarks (takes 90 minutes)"""
+    """Run the benchmarks (takes two hours)"""
     rerun = ("--reruns", "1", "--only-rerun", "^LimitExceededError")
     exec_module("pytest", "-m", "bench", *rerun, "tests/benchmarks", *arguments)
 
