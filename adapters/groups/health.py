@@ -6,6 +6,7 @@ The group list, the problem list and `ktui status` all use these pure functions.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.groups.model import PAST_STEP_S, GroupDetail, GroupPartition, LagStatus, Stall
@@ -216,7 +217,11 @@ def is_catching_up(detail: GroupDetail) -> bool:
     first_step = (detail._activity.resumed_at or 0.0) // PAST_STEP_S
     lags = [lag for step, lag in detail.past[-_TREND_SAMPLES:] if step >= first_step]
     if len(lags) < _MIN_TREND_SAMPLES:
-        return (detail.trend or 0.0) * _CATCH_UP_WINDOW_S < (_CATCH_UP_RATIO - 1) * (detail.lag or 0)
+        topics = frozenset(detail.assigned_topics or ())
+        read = replace(
+            detail, parts=tuple(part for part in detail.parts or () if not topics or part.topic in topics)
+        )
+        return (read.trend or 0.0) * _CATCH_UP_WINDOW_S < (_CATCH_UP_RATIO - 1) * (read.lag or 0)
     half = len(lags) // 2
     return min(lags[half:]) < _CATCH_UP_RATIO * min(lags[:half])
 

@@ -311,7 +311,7 @@ class GroupDetail:
     read_at: float | None = None
     """The time of the latest response, in seconds since the epoch."""
     past: LagTimeline = ()
-    """The observed lag over the last ten minutes."""
+    """The observed lag over the last ten minutes, on `assigned_topics` if they are known."""
     is_partial: bool = False
     """Whether the group has, or may have, offsets on topics that this principal may not describe."""
     steady_since: float | None = None

@@ -23,7 +23,6 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.health import (
     ABANDONED_S,
-    CHURN_STALL_TIMEOUT_S,
     DEFAULT_STALL_TIMEOUT_S,
     FAR_BEHIND_S,
     INACTIVE_S,
@@ -64,6 +63,11 @@ _TREND_WAIT_S: Final = 240.0
 """The time that a group needs after an interruption to show whether it is catching up."""
 _MAX_LOG_WAIT_S: Final = 2 * DEFAULT_STALL_TIMEOUT_S
 """The stall after which a group is judged without its commit log."""
+_SESSION_EXPIRY_S: Final = 180.0
+"""The longest stall that a killed consumer explains: its last commit interval and a generous session timeout.
+
+It must stay well below the default `max.poll.interval.ms` of 300 s, after which a hung consumer leaves its group.
+"""
 _CONSOLE_GROUP: Final = re.compile(r"(console|perf)-consumer-\d+")
 """The names that Kafka's own tools generate for a single run. Nobody returns to such a group."""
 _STALL_KINDS: Final = (ProblemKind.GROUP_STUCK, ProblemKind.OPEN_TRANSACTION)
@@ -179,9 +183,9 @@ def assess_group(
     `before` is the previous assessment. For `watched_s`, see `GroupsSnapshot`.
     """
     is_settled = _is_membership_settled(detail)
-    if not is_settled and (looping := _stalled_by_churn(detail)):
-        found = [*_lost_record_problems(detail, looping), *_stall_problems(detail, looping)]
-        return _assessments(found, detail, looping, before)
+    if not is_settled and (stuck := _stalled_while_unsettled(detail)):
+        found = [*_lost_record_problems(detail, stuck), *_stall_problems(detail, stuck)]
+        return _assessments(found, detail, stuck, before)
     if stopped := tuple(_stopped_consumer_problems(detail)):
         return _Assessment(detail, stopped, tuple(_lagging_partitions(detail)))
     if not is_settled:
@@ -213,13 +217,13 @@ def _assess_unassigned(
     return _Assessment(detail, tuple(notes), tuple(abandoned))
 
 
-def _stalled_by_churn(detail: GroupDetail) -> Sequence[GroupPartition]:
-    """Return the partitions of a crash loop, which are stuck even while no member is assigned to them."""
-    keys = detail._activity.crash_looping
+def _stalled_while_unsettled(detail: GroupDetail) -> Sequence[GroupPartition]:
+    """Return the partitions that an endless rebalance or a crash loop blocks, even if no member is assigned to them."""
+    is_rebalancing, looping = has_members(detail), detail._activity.crash_looping
     return [
         part
-        for part in (_lagging_partitions(detail) if keys else ())
-        if (part.topic, part.index) in keys and is_stalled_too_long(part, detail)
+        for part in (_lagging_partitions(detail) if is_rebalancing or looping else ())
+        if (is_rebalancing or (part.topic, part.index) in looping) and is_stalled_too_long(part, detail)
     ]
 
 
@@ -260,7 +264,7 @@ def _carry_over_problems(detail: GroupDetail, before: _Assessment | None) -> _As
     if before is None or not before.problems or before.problems[0].effect.members == 0:
         return _Assessment(detail)
     stalls = [each.since or 0.0 for each in before.problems if each.kind in _STALL_KINDS]
-    if stalls and not has_members(detail) and (detail.manned_at or 0.0) - min(stalls) < CHURN_STALL_TIMEOUT_S:
+    if stalls and not has_members(detail) and (detail.manned_at or 0.0) - min(stalls) < _SESSION_EXPIRY_S:
         return _Assessment(detail)
     offsets = {(part.topic, part.index): part.committed for part in detail.parts or ()}
     is_same = all(offsets.get((part.topic, part.index)) == part.committed for part in before.parts)

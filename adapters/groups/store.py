@@ -41,7 +41,6 @@ from ktui.adapters.groups.model import (
     LastActive,
     PartitionOffset,
     TopicConsumers,
-    append_lag_sample,
 )
 from ktui.adapters.groups.partitions import build_group_partitions
 from ktui.adapters.groups.ranges import OffsetRangeCache, keep_only
@@ -441,11 +440,10 @@ class GroupStore:
             report = entry.report
             listed, series = self.view.by_name.get(name), self._series.get(name, {})
             parts = yield from build_group_partitions(report, listed, series, self._ranges)
-            lag = parts.totals.lag if has_lag and parts is not None and not report.is_partial else None
             uncommitted = yield from without_empty(entry.uncommitted, self._ranges)
             record = self._ledger.of(name)
-            if lag is not None:
-                record.lags = append_lag_sample(record.lags, time.time(), lag)
+            if has_lag and parts is not None and not report.is_partial:
+                yield from record.sample_lag(parts, time.time())
             activity = yield from record.follow_lag(parts, self._clock_offset_s)
             rebuilt[name] = self._build_detail(name, entry._replace(uncommitted=uncommitted), parts, activity)
             yield

@@ -22,6 +22,7 @@ from ktui.adapters.groups.model import (
     LagTimeline,
     LastActive,
     PartitionsWithTotals,
+    append_lag_sample,
 )
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 
@@ -55,6 +56,16 @@ class GroupRecord:
 
     def progress_of(self, key: TopicPartition) -> Progress:
         return self.progress.setdefault(key, Progress(self.interruptions))
+
+    def sample_lag(self, parts: PartitionsWithTotals, now: float) -> Steps[None]:
+        """Add a known lag to the timeline, except on topics that the group no longer reads, where it only grows."""
+        lag, topics = parts.totals.lag, frozenset(self.presence.topics or ())
+        if lag is None:
+            return
+        for chunk in step_chunks(parts if lag and topics else ()):
+            lag -= sum(part.lag or 0 for part in chunk if part.topic not in topics)
+            yield
+        self.lags = append_lag_sample(self.lags, now, lag)
 
     def follow_lag(self, parts: PartitionsWithTotals | None, clock_offset_s: float) -> Steps[ActivitySummary]:
         """Record the latest lag, and summarize the history. `clock_offset_s` converts monotonic to wall time."""

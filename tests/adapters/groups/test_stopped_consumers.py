@@ -60,6 +60,40 @@ def test_group_becomes_critical_five_minutes_after_all_its_consumers_crash(
     } == {(("group g has no consumers", Severity.RED, 100_080),)}
 
 
+@pytest.mark.parametrize("poll_limit_s", [240, 300])
+def test_hung_consumer_stays_critical_when_the_poll_limit_removes_it(monkeypatch, poll_limit_s) -> None:
+    group = WatchedGroup(
+        monkeypatch,
+        lambda at: end_at(min(at, 200)),
+        lambda at: ("m",) if at < 200 + poll_limit_s else (),
+        has_log=True,
+    )
+    for at, problems in group.watch(1_200.0):
+        assert at < 320 or [one.severity for one in problems] == [Severity.RED], at
+
+
+def test_stall_of_a_killed_consumer_ends_when_its_session_expires(monkeypatch) -> None:
+    group = WatchedGroup(
+        monkeypatch, lambda at: end_at(min(at, 200)), lambda at: ("m",) if at < 350 else (), has_log=True
+    )
+    assert 300 < max(at for at, problems in group.watch(600.0) if problems) < 350
+
+
+def test_endless_rebalance_is_stuck_after_five_minutes(monkeypatch) -> None:
+    group = WatchedGroup(monkeypatch, lambda at: end_at(min(at, 200)), has_log=True, rebalances_from=210)
+    for at, problems in group.watch(1_200.0):
+        if not 500 <= at < 540:
+            assert [one.kind for one in problems] == ([ProblemKind.GROUP_STUCK] if at > 500 else []), at
+
+
+@pytest.mark.parametrize(("pace", "expected"), [(1.8, []), (0.5, [ProblemKind.GROUP_BEHIND])])
+def test_trend_ignores_a_topic_that_the_members_no_longer_read(monkeypatch, pace, expected) -> None:
+    group = WatchedGroup(monkeypatch, lambda at: end_at(pace * at - 1_000), has_old_topic=True)
+    assert [one.kind for one in group.status(0.0)[0]] == expected
+    for at, problems in group.watch(600.0, first=40.0):
+        assert [one.kind for one in problems] == expected, at
+
+
 def test_memberless_group_becomes_critical_only_after_it_stops_committing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

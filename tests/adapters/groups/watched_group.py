@@ -5,6 +5,7 @@ from __future__ import annotations
 from array import array
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from math import inf
 from typing import Final
 
 import pytest
@@ -39,6 +40,7 @@ from ktui.adapters.problems.model import Problem
 PER_S: Final = 10
 """The records produced per second."""
 KEY: Final = ("orders", 0)
+OLD_KEY: Final = ("old", 0)
 
 Reads = Callable[[float], int]
 """Returns the committed offset at a given time."""
@@ -70,12 +72,16 @@ class WatchedGroup:
         has_log: bool = False,
         log_s: int = 3_600,
         ahead_s: float = 0.0,
+        rebalances_from: float = inf,
+        has_old_topic: bool = False,
     ) -> None:
         """Set up the group.
 
         `has_log` selects whether its commit log is readable, and `log_s` is how far back that goes. `ahead_s` is how
-        far the producer's clock is ahead.
+        far the producer's clock is ahead. `has_old_topic` adds an offset on a busy topic that no member reads.
         """
+        self._rebalances_from = rebalances_from
+        self._old_offsets = {OLD_KEY: Committed(0)} if has_old_topic else {}
         self._ahead_s = ahead_s
         self._has_log, self._log_s, self._turns = has_log, log_s, CommitPatternQueue()
         self.logs_read = 0
@@ -111,13 +117,18 @@ class WatchedGroup:
         self.clock.now = now = self._begins + at
         members = tuple(Member(name, None, "c", "h", {KEY[0]: (KEY[1],)}) for name in self._members(at))
         state = "Stable" if members else "Empty"
+        if members and at >= self._rebalances_from:
+            state, members = "PreparingRebalance", tuple(replace(each, assigned={}) for each in members)
         book = self._book
         book.take_list(1, (GroupListing("g", 1, GroupType.CLASSIC, "consumer", state),), [1])
         seen = GroupDescription("g", state, members, "range") if is_close else None
-        report = GroupReport(seen, {KEY: Committed(self._reads(at))})
+        offsets = {KEY: Committed(self._reads(at)), **self._old_offsets}
+        report = GroupReport(seen, offsets)
         book.take_groups({"g": report}, now, shows=False)
         end = round(PER_S * (at + 10_000))
-        book.take_ends(book.committed(["g"]), [KEY], {KEY: (end, now)}, {KEY: 0})
+        book.take_ends(
+            book.committed(["g"]), offsets, dict.fromkeys(offsets, (end, now)), dict.fromkeys(offsets, 0)
+        )
         for place in (
             book.offsets_to_fetch(["g"])
             if is_close or needs_record_timestamps(book.view.details["g"])
