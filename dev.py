@@ -260,6 +260,14 @@ def command_run(arguments: list[str]) -> None:
         exec_command([VENV / "bin" / "ktui", "sandbox", *arguments])
 
 
+def command_ktui_at(arguments: list[str]) -> None:
+    """Run the ktui of an earlier commit with its own state directory (ktui-at COMMIT ARGS...)"""
+    if not arguments or arguments[0].startswith("-"):
+        raise DevError("usage: python3 dev.py ktui-at COMMIT [arguments for ktui]")
+    with locked_venv():
+        exec_command([PYTHON, "-P", ROOT / "tests/tools/ktui_at.py", *arguments])
+
+
 def command_workload(arguments: list[str]) -> None:
     """Start a local cluster with production-like topics, traffic and groups"""
     exec_module("tests.tools.workload", *arguments)
@@ -435,6 +443,7 @@ def command_clean(arguments: list[str]) -> None:
     with (ROOT / ".venv.lock").open("a") as lock:
         acquire_lock(lock.fileno(), fcntl.LOCK_EX)
         caches = [ROOT / f".{tool}_cache" for tool in ("mypy", "ruff", "pytest", "import_linter", "mutation")]
+        caches += [ROOT / ".commits"]
         caches += [path for path in ROOT.rglob("__pycache__") if VENV not in path.parents]
         for path in [DIST, ROOT / ".peers", *caches, *([VENV] if VENV_MARKER.exists() else [])]:
             shutil.rmtree(path, ignore_errors=True)

@@ -15,11 +15,11 @@ from ktui.adapters.sandbox.spec import SandboxMode
 from tests.benchmarks.peers.clusters import small
 from tests.benchmarks.peers.exporters import make_groups
 from tests.benchmarks.process_costs import resident_mb
-from tests.benchmarks.released_code import extract
 from tests.benchmarks.socket_bytes import SS, SocketBytes
 from tests.benchmarks.targets import NOT_REPEATABLE, judge
 from tests.support.figures import Report
 from tests.support.programs.terminal import ROOT, Terminal, ktui
+from tests.support.released_code import commit_or_skip
 
 pytestmark = [
     pytest.mark.bench,
@@ -69,10 +69,7 @@ def _used_so_far(terminal: Terminal, sockets: SocketBytes) -> Usage:
 @pytest.fixture(scope="module")
 def usages(tmp_path_factory: pytest.TempPathFactory) -> Usages:
     """Run all consoles at the same time on one cluster, so that the machine's speed affects them alike."""
-    sources = {
-        commit: extract(commit, tmp_path_factory.mktemp(commit))
-        for commit in (CPU_REFERENCE, TRAFFIC_REFERENCE)
-    }
+    sources = {commit: commit_or_skip(commit).source() for commit in (CPU_REFERENCE, TRAFFIC_REFERENCE)}
     sources[CURRENT] = ROOT / "src"
     with small(SandboxMode.KRAFT) as cluster, ExitStack() as stack:
         make_groups(cluster)

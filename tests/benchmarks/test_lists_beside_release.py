@@ -10,9 +10,9 @@ import sys
 
 import pytest
 
-from tests.benchmarks.released_code import extract
 from tests.benchmarks.targets import judge
 from tests.support.programs.terminal import ROOT
+from tests.support.released_code import commit_or_skip
 
 pytestmark = [pytest.mark.bench, pytest.mark.timeout(900)]
 
@@ -21,8 +21,8 @@ RUNS = 3
 
 
 @pytest.fixture(scope="module")
-def reference(tmp_path_factory):
-    source = extract(REFERENCE, tmp_path_factory.mktemp(REFERENCE))
+def reference():
+    source = commit_or_skip(REFERENCE).source()
     for each in (source, ROOT / "src"):  # The first run compiles the modules.
         run(each, "topics", "short")
     return source
