@@ -67,6 +67,8 @@ class MetadataCheck:
         self._turn = turn
         self._has_witnesses = os.environ.get("KTUI_CONFIRM_METADATA") != "0"
         self._silent: set[Address] = set()
+        self._failed: set[Address] = set()
+        """The silent brokers that were not merely slow."""
         self._ids: dict[Address, int] = {}
 
     async def run(self, on_first: Callable[[BrokerView], None] = lambda _: None) -> Confirmation:
@@ -85,7 +87,9 @@ class MetadataCheck:
         stale = tuple(view for view in comparison.behind if not _has_moved(view, initial.views))
         best = comparison.best
         doubts = comparison.doubts(self._silent, self._required(best))
-        confirmation = Confirmation(best, doubts, stale, is_corrected=not agree(first, best))
+        confirmation = Confirmation(
+            best, doubts, stale, is_corrected=not agree(first, best), failed=frozenset(self._failed)
+        )
         self._update_pool(comparison, confirmation)
         return confirmation
 
@@ -125,6 +129,7 @@ class MetadataCheck:
     async def _wait(self, witnesses: WitnessRound, view: BrokerView, *, needed: int) -> None:
         await witnesses.wait(needed=needed, required=self._required(view))
         self._silent |= witnesses.silent
+        self._failed |= witnesses.silent - witnesses.pending
         self._stale.overdue.add(witnesses.pending)
 
     def _is_settled(self, comparison: Comparison) -> bool:

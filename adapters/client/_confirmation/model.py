@@ -62,6 +62,8 @@ class Confirmation:
     """The views that stayed behind."""
     is_corrected: bool = False
     """Whether `view` contradicts the first response, so that whatever relied on that must be read again."""
+    failed: frozenset[Address] = frozenset()
+    """The brokers whose last request failed."""
 
     def doubt(self, topic: str | None = None) -> Doubt | None:
         """Return the gravest doubt about a topic or about the list of brokers, or None if it is confirmed."""
@@ -70,10 +72,14 @@ class Confirmation:
 
     @property
     def stale_note(self) -> str | None:
-        """A sentence that names the stale brokers, or None if there are none."""
-        if not self.stale:
+        """A sentence that names the stale brokers, or None if there are none.
+
+        A broker that shuts down misses the last updates. Its view is ignored too, but is no fault to report.
+        """
+        serving = [view for view in self.stale if view.address not in self.failed]
+        if not serving:
             return None
-        return f"Ignored stale metadata from {name_senders(self.stale)}. Run `ktui status` for details."
+        return f"Ignored stale metadata from {name_senders(serving)}. Run `ktui status` for details."
 
 
 def name_senders(views: Iterable[BrokerView]) -> str:

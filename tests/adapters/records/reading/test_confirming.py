@@ -80,6 +80,26 @@ def test_following_tail_leaves_a_leader_that_is_cut_off(cluster, read, cut):
     assert values(read(TailSpec("t", EARLIEST), 15, cut_and_write)[-1].window) == [0, 1, 2, 3]
 
 
+@pytest.mark.parametrize(("fate", "notes"), [("unreachable", 0), ("hung", 1), (None, 1)])
+def test_following_tail_names_a_stale_broker_unless_it_was_shutting_down(cluster, read, fate, notes):
+    async def stop_after_one_stale_response():
+        cluster.received.clear()
+        while (1, ApiKey.METADATA) not in cluster.received:  # noqa: ASYNC110
+            await asyncio.sleep(0.02)
+        if fate:
+            getattr(cluster, fate).add(1)
+
+    def fence():
+        cluster.cut_off(1)
+        write(cluster.topics["t"][0], 3)
+        tasks.append(asyncio.create_task(stop_after_one_stale_response()))
+
+    tasks = []
+    view = read(TailSpec("t", EARLIEST), 30, fence)[-1]
+    assert tasks[0].result() is None
+    assert (values(view.window), view.account.gaps, len(view.notes)) == ([0, 1, 2, 3], (), notes)
+
+
 def test_following_tail_reports_a_topic_that_only_its_stale_leader_still_serves(cluster, read):
     def cut_and_delete():
         cluster.cut_off(1)
