@@ -39,6 +39,7 @@ class RecordList:
         """The record in the record pane, or None if the pane must be redrawn."""
         self._pane_number: int | None = None
         """The line number that this record had when it was shown."""
+        self._shows_tombstone = False
 
     def reset(self, *, is_search: bool) -> None:
         """Clear the list for a new topic or for a search of several topics."""
@@ -68,6 +69,17 @@ class RecordList:
         current, shown = self.cursor_record if self._lines.is_following else None, self.in_full
         return current is not None and (shown is None or record_identity(current) != record_identity(shown))
 
+    @property
+    def _is_pane_outdated(self) -> bool:
+        """Return whether the record pane must be redrawn. A topic's configs can arrive after its records."""
+        return self.has_newer or self._shows_tombstone != self._is_tombstone(self.in_full)
+
+    def _is_tombstone(self, record: Record | None) -> bool:
+        if record is None or record.key is None or record.value is not None:
+            return False
+        topic = self._state.snapshot.topics.get(record.topic)
+        return topic is not None and bool(topic.settings.is_compacted)
+
     def update_record_pane(self) -> None:
         """Show the record under the cursor in the record pane. While following, that is the newest record."""
         record, window = self.cursor_record, getattr(self._lines.shown, "window", EMPTY_WINDOW)
@@ -75,9 +87,9 @@ class RecordList:
         position = format_position((self._lines.cursor or 0) - window.first + 1, len(window))
         # The list grows faster than the position is redrawn.
         position = "" if self._lines.is_following else position
-        self._panes.show_record(
-            record, position, RecordDisplayOptions(self._decoder, state.times), state.now()
-        )
+        self._shows_tombstone = self._is_tombstone(record)
+        options = RecordDisplayOptions(self._decoder, state.times, _is_tombstone=self._shows_tombstone)
+        self._panes.show_record(record, position, options, state.now())
         state.schemas_met.update(decoded_schemas(record, self._decoder) if record is not None else ())
 
     def stop_following(self, view: TailSnapshot | None) -> None:

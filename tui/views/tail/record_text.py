@@ -17,6 +17,7 @@ from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.text.formats import age, size_with_unit
+from ktui.tui.text.labels import ABSENT
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.tail.json_colours import highlight_json, unescape_unicode
@@ -70,6 +71,8 @@ class RecordDisplayOptions:
     mode: ValueMode = ValueMode.PRETTY
     most_bytes: int = INITIAL_VALUE_BYTES
     width: int = 80
+    _is_tombstone: bool = False
+    """Whether the record deletes its key from a compacted topic."""
 
     def decode_value(self, record: Record) -> DecodedText:
         """Decode the record's whole value."""
@@ -112,6 +115,8 @@ def lines_beside(record: Record, look: RecordDisplayOptions, now: float) -> tupl
         (),
         *_value_lines(record, look.decode_value_prefix(record), look),
     ]
+    if record.value is None:
+        lines.append(_null_value_line(look))
     return tuple(piece for line in lines for piece in _hard_wrap(line, look.width))
 
 
@@ -125,6 +130,8 @@ def lines_below(record: Record, look: RecordDisplayOptions, now: float, height: 
     if len(parts) >= height:
         parts = [" ".join(part.strip() for part in parts)]
     values = [_json_line(part) for part in parts] if is_json(text) else [(TextRun(safe(parts[0])),)]
+    if record.value is None:
+        values = [_null_value_line(look)]
     metadata = (
         TextRun("partition ", Tone.MUTED),
         TextRun(str(record.partition)),
@@ -133,6 +140,12 @@ def lines_below(record: Record, look: RecordDisplayOptions, now: float, height: 
     )
     shown = (piece for value in values for piece in wrap_line(value, look.width))
     return (*shown, (*metadata, *_timestamp_and_age(record, look, now)))
+
+
+def _null_value_line(options: RecordDisplayOptions) -> Line:
+    return (
+        TextRun("tombstone (null value): deletes this key" if options._is_tombstone else ABSENT, Tone.MUTED),
+    )
 
 
 def _json_line(text: str) -> Line:

@@ -347,8 +347,8 @@ class TailView(View):
             self.update_view()
         else:
             super().update_view()
-        if self._list.has_newer:
-            # Only for a newer record, or the changing age would redraw an idle screen.
+        if self._list._is_pane_outdated:
+            # Not on every tick, or the changing age would redraw an idle screen.
             self._list.update_record_pane()
 
     def _retry_once_connected(self) -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from ktui.adapters.common.masking import MaskRule
@@ -9,6 +11,7 @@ from ktui.adapters.records.record import Record
 from ktui.tui.views.tail import record_list
 from tests.adapters.records.decoding.avro_samples import framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.tui.builders import SETTINGS, kraft, topic
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import publish_tail, screen_of, tail_of
 
@@ -111,3 +114,17 @@ async def test_side_panel_marks_a_cut_key_and_is_laid_out_again_after_a_resize(t
         assert '"c1", "customer"' in ui.text
         await ui.pilot.resize_terminal(160, 45)
         await ui.until(lambda: '  "customer": {' in ui.text)
+
+
+@pytest.mark.parametrize("size", [(80, 24), (160, 45)])
+async def test_null_value_is_a_tombstone_once_the_topic_is_known_to_be_compacted(tails: Tails, size) -> None:
+    async with tail_of(tails, size=size) as ui:
+        await publish_tail(ui, tails.last, [record(0, b"k", b""), record(1, b"k", None)])
+        assert (ui.text.count("<null>"), "tombstone" in ui.text) == (2, False)
+        await ui.publish(
+            kraft([topic("orders", settings=replace(SETTINGS, cleanup_policy="compact,delete"))])
+        )
+        screen_of(ui).tick()
+        await ui.until(lambda: "tombstone" in ui.text)
+        await ui.press("up", "up")
+        await ui.until(lambda: "tombstone" not in ui.text)
