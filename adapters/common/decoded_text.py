@@ -70,11 +70,13 @@ class DecodedText:
     _reader: SchemaReader | None = field(default=None, compare=False, repr=False)
     _underlying: Callable[[], str] | None = field(default=None, compare=False, repr=False)
     """A function that returns the JSON without Connect's logical types and without type names, if that can differ."""
+    _is_escaped: bool = field(default=False, compare=False, repr=False)
+    """True if undecoded bytes are displayed as escaped text instead of in hexadecimal."""
 
     @property
     def format_name(self) -> str:
         """Return the compression and the form, as in `gzip json`."""
-        return f"{self.compression} {self.form}".lstrip()
+        return "binary" if self._is_escaped else f"{self.compression} {self.form}".lstrip()
 
     @property
     def is_by_schema(self) -> bool:
@@ -114,6 +116,8 @@ class SchemaReader:
     """The names that Avro's JSON encoding would put into paths."""
     _needles: Callable[[str], set[bytes]] = lambda _: {b""}
     """A function that returns byte strings of which a payload contains one if a field has the given value."""
+    _decimal_fields: frozenset[str] = frozenset()
+    """The names of the fields whose strings are decimals. An empty name stands for the whole payload."""
 
     def __call__(self, payload: bytes) -> str:
         return self.read(payload)

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from decimal import Decimal
 from typing import Any, Final
 
 from ktui.adapters.common.decoded_text import DecodedText, TextForm
-from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
+from ktui.adapters.common.exact_json import ExactFloat, dump_exact_json, parse_json_last_wins
 
 STRUCT: Final = "Struct{"
 """The start of a struct that Connect's StringConverter wrote."""
@@ -17,6 +18,8 @@ _NUMBER: Final = re.compile(r"-?(?:0|[1-9]\d*)(?:\.\d+)?", re.ASCII)
 """A plain number. `007` and `1e3` are more likely to be names."""
 _NEVER_ESCAPED: Final = re.compile(r"[\w-]+", re.ASCII)
 _DATE: Final = re.compile(r"\d{4}-\d\d-\d\d(?:[T ]\d\d:.*)?")
+_BASE64: Final = re.compile(r"(?:[A-Za-z0-9+/]{2}[A-Za-z0-9+/=]{2})+")
+_EMBEDDED_STARTS: Final = ("{", "[", '"', STRUCT)
 _ZEROS: Final = str.maketrans("123456789", "0" * 9)
 _MAX_BRACKETS: Final = 100
 """The number of brackets above which a key is only compared as text, which bounds the recursion."""
@@ -37,6 +40,54 @@ def key_value(reading: DecodedText) -> object:
     reading = reading._inner or reading
     is_text = reading.form is TextForm.TEXT and not reading.text.startswith(STRUCT)
     return reading.text if is_text else parse_key(reading.text)
+
+
+def with_decimals(value: object, reading: DecodedText, name: str = "") -> object:
+    """Return a key's value with numbers in place of the strings that its schema calls decimals."""
+    reader = (reading._inner or reading)._reader
+    if reader is None or not reader._decimal_fields:
+        return value
+    if isinstance(value, dict):
+        return {field: with_decimals(inner, reading, field) for field, inner in value.items()}
+    is_decimal = name in reader._decimal_fields and as_number(value) is not None
+    return ExactFloat(str(value)) if is_decimal else value
+
+
+def layers(value: object) -> list[object]:
+    """Return a value, and each value that unwrapping an only field or JSON in a string reveals."""
+    found = [value]
+    while len(found) < _MAX_BRACKETS:
+        inner = (
+            next(iter(value.values())) if isinstance(value, dict) and len(value) == 1 else _embedded(value)
+        )
+        if inner is value:
+            break
+        found.append(value := inner)
+    return found
+
+
+def nested_values(value: object) -> Iterator[object]:
+    """Yield the values at any depth. A string of JSON is replaced by its content."""
+    pending = [value]
+    while pending:
+        if (inner := _embedded(value := pending.pop())) is not value:
+            pending.append(inner)
+            continue
+        yield value
+        pending += value.values() if isinstance(value, dict) else value if isinstance(value, list) else ()
+
+
+def field_views(content: object) -> list[object]:
+    """Return a key and, if fields hold JSON as in MongoDB's keys, the key with that JSON parsed and unwrapped."""
+    if not isinstance(content, dict):
+        return [content]
+    parsed = {name: inner for name, value in content.items() if (inner := _embedded(value)) is not value}
+    unwrapped = {name: layers(value)[-1] for name, value in parsed.items()}
+    return [content, content | parsed, content | unwrapped] if parsed else [content]
+
+
+def _embedded(value: object) -> object:
+    return parse_key(value) if isinstance(value, str) and value.startswith(_EMBEDDED_STARTS) else value
 
 
 def _parse_struct(text: str) -> object:
@@ -77,7 +128,11 @@ def text_needle(value: str) -> bytes:
 
 
 def selects(typed: object, stored: object) -> bool:
-    """Return whether a stored value equals the typed one, which may leave out fields."""
+    """Return whether a stored value equals the typed one, which may leave out fields and wrappers."""
+    return any(_equals(typed, layer) for layer in layers(stored))
+
+
+def _equals(typed: object, stored: object) -> bool:
     if isinstance(typed, dict) and isinstance(stored, dict) and typed:
         return all(name in stored and selects(value, stored[name]) for name, value in typed.items())
     if isinstance(typed, list) and isinstance(stored, list):
@@ -86,17 +141,24 @@ def selects(typed: object, stored: object) -> bool:
         return typed == stored
     if bare(typed) == bare(stored):
         return True
-    # The amount 9.5 is "9.50", but the version 1.10 is not "1.1".
-    if isinstance(stored, str) and (isinstance(typed, str) or len(bare(typed)) > len(stored)):
-        return False
+    if isinstance(stored, str):
+        return False  # The version 1.1 is not "1.10". `with_decimals` has converted the amounts.
     return (number := as_number(typed)) is not None and number == as_number(stored)
 
 
 def has_type_of(typed: object, stored: object) -> bool:
     """Return whether a value like the stored one could equal the typed one."""
+    # A string of JSON says nothing about the type of its content.
+    return any(_has_type(typed, layer) for layer in layers(stored) if _embedded(layer) is layer)
+
+
+def _has_type(typed: object, stored: object) -> bool:
     match typed, stored:
         case dict(), dict():
-            return all(name in stored and has_type_of(value, stored[name]) for name, value in typed.items())
+            return all(
+                name in stored and has_type_of(_embedded(value), stored[name])
+                for name, value in typed.items()
+            )
         case (list(), list()) | (None, _):
             return True
         case (dict() | list(), _) | (_, dict() | list() | None):
@@ -107,5 +169,5 @@ def has_type_of(typed: object, stored: object) -> bool:
             return bare(typed).translate(_ZEROS) == stored.translate(_ZEROS)
         case _, str():
             # Without a schema, Connect writes a decimal as base64.
-            return as_number(typed) is None or as_number(stored) is not None
+            return as_number(typed) is None or as_number(stored) is not None or not _BASE64.fullmatch(stored)
     return isinstance(typed, float) or as_number(typed) is not None

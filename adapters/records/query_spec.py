@@ -30,7 +30,7 @@ class RecordField:
     name: str
     """The field as the user typed it."""
     source: str
-    """The name of a built-in field such as `key`, or `header` or `path`."""
+    """The name of a built-in field such as `key`, or `header`, `path` or `key-path`."""
     path: FieldPath | None = None
     header: str = ""
     interval_ms: int = 0

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
+from ktui.adapters.records.decoding._binary_keys import in_hex
 from ktui.adapters.records.decoding.formats import as_json
 from ktui.adapters.records.record import Record
 
@@ -83,7 +84,7 @@ def _build_document(record: Record, decoder: Decoder | None) -> tuple[Json, dict
         if decoder.is_decoded(record, part) and not decoder.formats.of(part).is_explicit:
             decoded |= _decoded_fields(decoder.read_part(record, part), part)
         elif decoder.has_format(record, part):
-            decoded |= _format_fields(decoder.read_part(record, part), part)
+            decoded |= _format_fields(in_hex(decoder.read_part(record, part), data), part)
     if headers != record.headers and "value" not in masked:
         masked.append("value")  # A header holds a copy of the value.
     if masked:

@@ -274,7 +274,7 @@ def plain_key_pattern(*, excludes_numbers: bool) -> re.Pattern[bytes]:
         % (2 * size, b"0-9" if excludes_numbers and size in (4, 8) else b" -~", size)
         for size in range(1, 64)
     )
-    return re.compile(_UP_TO_KEY.pattern + b"(?:%s)" % b"|".join(keys))
+    return re.compile(_UP_TO_KEY.pattern + rb"(?:%s)(?<![)}\]>])" % b"|".join(keys))
 
 
 def first_key_and_value(content: bytes, start: int, *, with_value: bool) -> tuple[bytes | None, bytes | None]:

@@ -12,6 +12,7 @@ from ktui.adapters.records._key_values import as_number, text_needle
 from ktui.adapters.records.decoding._connect_types import (
     DECIMAL,
     LOGICAL_NAMES,
+    VARIABLE_DECIMAL,
     convert,
     read_logical,
     write_logical,
@@ -37,6 +38,26 @@ def branch_names(nodes: Iterable[Any]) -> frozenset[str]:
     """Return the names of the branches of all unions, with and without their namespaces."""
     names = {_name(branch) for node in nodes if isinstance(node, list) for branch in node}
     return frozenset(names | {name.rpartition(".")[2] for name in names})
+
+
+def decimal_fields(root: Any, nodes: Iterable[Any]) -> frozenset[str]:
+    """Return the names of the fields that can hold a decimal, and an empty name if the whole payload can."""
+    types = [node for node in nodes if isinstance(node, dict)]
+    decimals = [
+        node
+        for node in types
+        if str(node.get("logicalType")).endswith("decimal") or node.get("connect.name") == VARIABLE_DECIMAL
+    ]
+    decimals += [node["name"] for node in decimals if "name" in node]
+    fields = [
+        ("", root),
+        *((each["name"], each["type"]) for node in types for each in node.get("fields", ())),
+    ]
+    return frozenset(
+        name
+        for name, kind in fields
+        if any(branch in decimals for branch in (kind if isinstance(kind, list) else [kind]))
+    )
 
 
 def annotate(parsed: Any, named: dict[str, Any]) -> bool:

@@ -12,8 +12,9 @@ from typing import Final, Protocol
 
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.schema_ids import schema_id
+from ktui.adapters.records.decoding._binary_keys import is_mostly_printable
 from ktui.adapters.records.decoding._windows import split_window
-from ktui.adapters.records.decoding.formats import read_scalar
+from ktui.adapters.records.decoding.formats import is_text, read_scalar
 from ktui.frozen import frozen
 
 _Kind = int | TextForm
@@ -31,6 +32,10 @@ _MAX_BAD_SHARE: Final = 0.2
 _ROUND_DOUBLE_LENGTH: Final = 12
 """The length up to which a double is too round to be a Long by chance."""
 _FIRST_RECORDS: Final = 256
+_HASH_SIZES: Final = frozenset((16, 20, 28, 32, 48, 64))
+_MIN_HASHES: Final = 4
+_MAX_USUAL_ID: Final = 1 << 18
+"""A registry counts from 1, or from 100,001. Only one hash in four million starts with such an ID."""
 
 
 @frozen
@@ -44,6 +49,15 @@ class FormatSample:
     scalars: tuple[bytes, ...] = ()
     """Examples of integers and UUIDs that have no other reading."""
     runs: Mapping[_Kind, tuple[bytes, ...]] = field(default_factory=dict)
+    hashes: tuple[bytes, ...] = ()
+    """Examples of keys that have the size of a hash and no structure. No two of a size start or end alike."""
+
+    def is_hash(self, key: bytes) -> bool:
+        """Return whether a key is random bytes like its neighbors, even if it starts like a schema ID."""
+        peers = list(map(len, self.hashes)).count(len(key))
+        return (
+            peers >= _MIN_HASHES and (schema_id(key) or _MAX_USUAL_ID) >= _MAX_USUAL_ID and not is_text(key)
+        )
 
     def choose(
         self, data: bytes, part: RecordPart, fail: Callable[[tuple[bytes, ...]], int]
@@ -53,6 +67,8 @@ class FormatSample:
         `fail` counts the examples that their schemas do not explain.
         """
         form = _FORMS.get(len(data))
+        if self.hashes and data[:1] == b"\0" and self.is_hash(data) and not split_window(data):
+            return form or TextForm.HEX
         if form is None or not (self.prefixed or self.scalars):
             return None
         kind = _kind(data)
@@ -78,6 +94,12 @@ class FormatSample:
         number = schema_id(data)
         is_used = number in self.schemas or number in self.runs
         return not is_used and len({each[:5] for each in self.prefixed}) > _MAX_SCHEMAS
+
+    def is_among_longs(self, data: bytes) -> bool:
+        """Return whether the data's neighbors are certain to be Longs, and none suggests that the topic has schemas."""
+        peers = list(map(len, self.scalars)).count(_LONG_BYTES)
+        is_lone = peers >= _MIN_FAILURES and not self.schemas and schema_id(data) not in self.runs
+        return is_lone or self.is_surely_long(data)
 
     def witnesses(self, data: bytes) -> tuple[bytes, ...]:
         """Return the examples that must fit their schemas for this data to have one."""
@@ -131,14 +153,16 @@ class FormatSampler:
             self._add(RecordPart.VALUE, (record.value for record in spread))
 
     def _is_unfamiliar(self, part: RecordPart, data: bytes | None) -> bool:
-        if not data or (kind := _kind(data)) is None:
-            return False
         sample = self.samples.get((self._topic, part), NO_SAMPLE)
+        if not data or (kind := _kind(data)) is None:
+            return data is not None and part is RecordPart.KEY and _is_new_hash(sample, data)
         return kind not in sample.schemas and len(sample.runs.get(kind, ())) < _MAX_EXAMPLES
 
     def _add(self, part: RecordPart, examples: Iterable[bytes | None]) -> None:
         sample = self.samples.get((self._topic, part), NO_SAMPLE)
         for data in examples:
+            if data and part is RecordPart.KEY and _is_new_hash(sample, data):
+                self.samples[self._topic, part] = sample = replace(sample, hashes=(*sample.hashes, data))
             if not data or (kind := _kind(data)) is None:
                 continue
             previous, run = self._runs.get(part, (kind, ()))
@@ -158,6 +182,15 @@ def sample_records(topic: str, records: Sequence[_Contents]) -> Samples:
     sampler = FormatSampler(topic)
     sampler.observe(records)
     return sampler.samples
+
+
+def _is_new_hash(sample: FormatSample, key: bytes) -> bool:
+    """Return whether a key adds to the evidence for hashes. Serialized keys share their first or last bytes."""
+    if len(key) not in _HASH_SIZES or is_text(key) or sample.is_hash(key) or is_mostly_printable(key):
+        return False
+    is_uuid = len(key) == 16 and key[8] >> 6 == 0b10 and 1 <= key[6] >> 4 <= 8
+    peers = (each for each in sample.hashes if len(each) == len(key))
+    return not is_uuid and all(key[0] != each[0] and key[-1] != each[-1] for each in peers)
 
 
 def _with_example(sample: FormatSample, kind: _Kind, data: bytes) -> FormatSample:
@@ -180,7 +213,7 @@ def _kind(data: bytes) -> _Kind | None:
         return number
     if len(data) not in _FORMS:
         return None
-    return scalar.form if (scalar := read_scalar(data)) else TextForm.TEXT
+    return scalar.form if (scalar := read_scalar(data)) and not is_mostly_printable(data) else TextForm.TEXT
 
 
 def _without_window(key: bytes | None) -> bytes | None:

@@ -20,6 +20,11 @@ def has_stray_bytes(data: bytes) -> bool:
     return 0 < len(data) - len(valid) <= _MAX_STRAY_SHARE * len(data) and is_text(valid)
 
 
+def is_binary_key(key: bytes) -> bool:
+    """Return whether a key is not text. Protobuf and Avro can start with bytes that pass for white space."""
+    return key[:1] < b" " or not is_text(key)
+
+
 def text_or_hex(data: bytes, *, is_value: bool) -> str:
     """Format undecoded data as text, or as `0x…` if it is not UTF-8. A value's stray bytes are escaped instead."""
     try:

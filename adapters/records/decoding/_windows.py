@@ -41,6 +41,8 @@ def split_window(data: bytes, *, is_stated: bool = False) -> Window | None:
             return Window(data[:-16], (start, end))
     # The changelog of a window store appends a sequence number of four bytes.
     window = _time_window(data, _PLAUSIBLE_MS) or _time_window(data[:-4], _PLAUSIBLE_MS)
+    if window and not is_stated and window.key in (b"\0", b"\0\0"):
+        return None  # These zeros start a schema ID, whose other bytes resemble a time.
     return window or (_time_window(data, _POSSIBLE_MS) if is_stated else None)
 
 

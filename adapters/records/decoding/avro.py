@@ -93,6 +93,7 @@ def create_reader(schema: Schema) -> SchemaReader:
         _read_underlying=partial(_read, parsed) if is_annotated else None,
         _branch_names=_avro_types.branch_names(nodes),
         _needles=partial(_avro_types.value_needles, nodes),
+        _decimal_fields=_avro_types.decimal_fields(displayed, nodes),
     )
 
 

@@ -22,6 +22,7 @@ from ktui.adapters.common.masking import MASK, NO_MASKS, Masks
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.schema_ids import PREFIX, schema_id
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.records.decoding._binary_keys import read_binary
 from ktui.adapters.records.decoding._format_sample import NO_SAMPLE, Samples
 from ktui.adapters.records.decoding._json_schema import create_json_reader
 from ktui.adapters.records.decoding._windows import Window, split_window
@@ -171,7 +172,7 @@ class Decoder:
                 data, form, part, self.max_bytes
             )
         if sampled := self._sampled_form(data, topic, part, headers):
-            return read_as(data, sampled) if form is DataFormat.AUTO else None
+            return _read_sampled(data, sampled) if form is DataFormat.AUTO else None
         try:
             reading = self._read_by_schema(data, topic, part, headers)
         except ValueError as error:
@@ -213,7 +214,7 @@ class Decoder:
             is_wanted = self.formats.of(part) is not DataFormat.TEXT or self._reference(
                 data, topic, part, headers
             )
-            return window.around(read_as(window.key, sampled)) if is_wanted else None
+            return window.around(_read_sampled(window.key, sampled)) if is_wanted else None
         with suppress(ValueError):
             if inner := self._read_by_schema(window.key, topic, part, headers):
                 return window.around(inner)
@@ -222,7 +223,7 @@ class Decoder:
     def _sampled_form(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> TextForm | None:
         """Return the form that the topic's sample chooses for ambiguous data, or None."""
         sample = self._samples.get((topic, part))
-        if sample is None or not (sample.prefixed or sample.scalars):
+        if sample is None or not (sample.prefixed or sample.scalars or sample.hashes):
             return None
         reference = self._reference(data, topic, part, headers)
         if reference is not None and not reference.start:
@@ -413,6 +414,10 @@ class Decoder:
         if reader is None:
             reader = self._readers[schema] = _make_reader(schema)
         return reader
+
+
+def _read_sampled(data: bytes, form: TextForm) -> DecodedText:
+    return read_binary(data) if form is TextForm.HEX else read_as(data, form)
 
 
 def _candidate_payloads(data: bytes, reference: WriterSchema, kind: str) -> Iterator[bytes]:

@@ -18,6 +18,7 @@ from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.exact_json import parse_json_last_wins
 from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.schema_ids import has_schema_prefix
+from ktui.adapters.records.decoding._binary_keys import is_mostly_printable, read_binary
 from ktui.adapters.records.decoding._windows import Window, split_window
 from ktui.adapters.records.decoding.connect_json import ENVELOPE_START, unwrap_envelope
 from ktui.adapters.records.decoding.plain import read_as, read_plain
@@ -128,17 +129,13 @@ def _detect(
             return _read_compressed(data, form, max_bytes)
     reading = _detect_msgpack(data)
     if reading is None and part is RecordPart.KEY:
-        return read_scalar(data) or _read_hex(data)
+        return (None if is_mostly_printable(data) else read_scalar(data)) or read_binary(data)
     # A short Protobuf or Avro value can have 16 bytes too, but rarely the variant bits of a UUID.
     if reading is None and (len(data) != 16 or data[8] >> 6 == 0b10):
         reading = read_scalar(data)
     if reading is None and (framing := foreign_framing(data)):
         raise ValueError(f"looks like {framing}, which needs a decoder command")
     return reading
-
-
-def _read_hex(data: bytes) -> DecodedText:
-    return DecodedText(f"0x{data.hex()}", TextForm.HEX)
 
 
 def _read_json(data: bytes) -> DecodedText | None:

@@ -6,6 +6,7 @@ import re
 from base64 import b64decode
 from contextlib import suppress
 from dataclasses import replace
+from enum import IntEnum
 from typing import Final
 from uuid import UUID
 
@@ -16,13 +17,16 @@ from ktui.adapters.records._key_values import (
     bare,
     has_type_of,
     key_value,
+    layers,
     parse_key,
     selects,
     text_needle,
+    with_decimals,
 )
+from ktui.adapters.records.decoding._binary_keys import unescape
+from ktui.adapters.records.decoding._stray_bytes import is_binary_key
 from ktui.adapters.records.decoding._windows import split_window
 from ktui.adapters.records.decoding.connect_json import unwrap_envelope
-from ktui.adapters.records.decoding.formats import is_text
 from ktui.adapters.records.keys import KeyFormat, key_bytes
 
 _BINARY_FORMS: Final = (TextForm.INT32, TextForm.INT64, TextForm.FLOAT32, TextForm.FLOAT64, TextForm.HEX)
@@ -33,12 +37,19 @@ _ESCAPE: Final = re.compile(r"\\(?:x[0-9a-f]{2}|u[0-9a-f]{4}|U00(?:0[0-9a-f]|10)
 
 def spellings(reading: DecodedText) -> list[str]:
     """Return the texts that find a key: as displayed, without its window, and as the value of its only field."""
+    texts = displayed_spellings(reading)
+    inner = reading._inner or reading
+    return texts if inner._underlying is None else list(dict.fromkeys(texts + spellings(_underlying(inner))))
+
+
+def displayed_spellings(reading: DecodedText) -> list[str]:
+    """Return the `spellings` without those that have the numbers behind dates and times."""
     texts = [reading.text]
     if reading.form in (TextForm.INT32, TextForm.INT64, TextForm.UUID, TextForm.HEX):
         return texts
     if reading.form is TextForm.WINDOWED:
         inner = reading._inner or DecodedText(reading.text.rpartition("@")[0], TextForm.JSON)
-        return [*texts, *spellings(inner)]
+        return [*texts, *displayed_spellings(inner)]
     content = key_value(reading)
     if isinstance(content, dict):
         texts.append(_sorted_json(content))
@@ -50,9 +61,19 @@ def spellings(reading: DecodedText) -> list[str]:
         texts.append(f'"{content if isinstance(content, str) else reading.text}"')
         if isinstance(content, str) and content.startswith(("{", "[", '"')):
             texts += spellings(unwrap_envelope(DecodedText(content, TextForm.JSON)))
-    if reading._underlying is not None:
-        texts += spellings(_underlying(reading))
+    is_nested = "\\" in reading.text or reading.text.count("{") > 1
+    if is_nested and isinstance(innermost := layers(content)[-1], str | int | float):
+        texts.append(bare(innermost))
     return list(dict.fromkeys(texts))
+
+
+class Closeness(IntEnum):
+    """How closely a stored key matches a typed one."""
+
+    SAME_VALUE = 1
+    """The stored key has a wrapper, a window or more fields."""
+    SAME_FIELDS = 2
+    SAME_BYTES = 3
 
 
 class TypedKey:
@@ -80,6 +101,8 @@ class TypedKey:
                 self.encodings[form] = key_bytes(self._body, KeyFormat(form))
         with suppress(ValueError):
             self.encodings[TextForm.UUID] = UUID(self._body).bytes
+        if self._has_escapes:
+            self.encodings[TextForm.HEX] = unescape(typed.removesuffix(self._window.encode()))
         self._printed_bytes = self._parse_bytes(text)
         """The key's bytes, if it was typed in one of the ways in which undecoded keys are printed."""
         fields = self._value.values() if isinstance(self._value, dict) else (self._value,)
@@ -95,7 +118,7 @@ class TypedKey:
                     data = bytes.fromhex(text[2:])
                 case _:
                     return key_bytes(text) if self._has_escapes else None
-            return None if is_text(data) else data
+            return data if data and is_binary_key(data) else None
         return None
 
     def matches(self, data: bytes, reading: DecodedText) -> bool:
@@ -111,31 +134,34 @@ class TypedKey:
         # A sample can be too small to show that eight bytes are a Long.
         if data in (self.encodings.get(reading.form), self.encodings.get(TextForm.INT64)):
             return True
+        if reading._is_escaped:
+            return data in self.encodings.values()
         return self._selects(reading) or (
             reading._underlying is not None and self._selects(_underlying(reading))
         )
 
     def _selects(self, reading: DecodedText) -> bool:
-        stored = key_value(reading)
+        stored = with_decimals(key_value(reading), reading)
         if isinstance(stored, str):
-            if reading.is_by_schema and isinstance(self._value, dict | list):
-                return selects(self._value, parse_key(stored))
-            return stored == self._body or (reading.is_json and stored == self._value)
-        return selects(self._value, self._comparable(stored))
+            return stored == self._body or (reading.is_json and selects(self._value, stored))
+        return selects(self._value, stored)
 
-    def _comparable(self, stored: object) -> object:
-        """Return the only field of a stored key if a single value was typed, and otherwise the whole key."""
-        if isinstance(stored, dict) and len(stored) == 1 and not isinstance(self._value, dict):
-            return next(iter(stored.values()))
-        return stored
+    def _closeness(self, reading: DecodedText) -> Closeness:
+        """Return how closely a key matches whose bytes are not the typed ones."""
+        is_whole = isinstance(self._value, dict) and selects(key_value(reading), self._value)
+        return Closeness.SAME_FIELDS if is_whole else Closeness.SAME_VALUE
 
     def _could_match(self, data: bytes, reading: DecodedText | None) -> bool:
         """Return whether this key has the type of a stored key, which is undecoded if `reading` is None."""
-        if self._printed_bytes is not None and not is_text(data):
+        if self._printed_bytes is not None and is_binary_key(data):
             return True
         if reading is None:
-            return is_text(data) and (not isinstance(self._value, dict) or data[:1] == self.typed[:1])
+            return not is_binary_key(data) and (
+                not isinstance(self._value, dict) or data[:1] == self.typed[:1]
+            )
         inner, stored = reading._inner or reading, key_value(reading)
+        if inner._is_escaped:
+            return self._has_escapes or self._body.startswith("0x")
         if inner.form is TextForm.HEX:
             return len(self.encodings.get(inner.form, b"")) == len(inner.text) // 2 - 1
         if inner.form in (*_BINARY_FORMS, TextForm.UUID):
@@ -144,9 +170,7 @@ class TypedKey:
             return not isinstance(self._value, dict) or stored.startswith("{")
         if inner.form is TextForm.KAFKA and isinstance(stored, dict) and isinstance(self._value, str):
             return len(self._body.split()) >= len(stored)
-        return self._type_name in ("", inner.short_type) and has_type_of(
-            self._value, self._comparable(stored)
-        )
+        return self._type_name in ("", inner.short_type) and has_type_of(self._value, stored)
 
     def needles(self, *, has_json: bool) -> list[bytes]:
         """Return byte strings of which a batch must contain one to hold this key in a form other than text."""

@@ -32,7 +32,7 @@ def suggest_wider(wanted: Filter) -> Suggestion | None:
     match conditions:
         case [c.KeyIs(bytes() as key, KeyFormat.TEXT)] if key.strip(b"*~") and b"{" not in key:
             text = key.decode("utf-8", "replace")
-            return Suggestion(f"No key equals {_operand(text)}.", _partial_key_filter(text))
+            return Suggestion(f"No key equals {_operand(text)}.", partial_key_filter(text))
     positive = (condition for condition in conditions if not isinstance(condition, c.Negation))
     if not any(_has_letters(c.unwrap(leaf)) for each in positive for leaf in leaf_conditions(each)):
         return None
@@ -42,7 +42,7 @@ def suggest_wider(wanted: Filter) -> Suggestion | None:
     return Suggestion("Case matters.", f"{search[1] or ''}~{_operand(f'(?i){pattern}')}")
 
 
-def _partial_key_filter(key: str) -> str:
+def partial_key_filter(key: str) -> str:
     """Return the filter for keys that contain the text, or that match it if it looks like a pattern."""
     if key.startswith("~"):
         return f"key~{_operand(key[1:])}"

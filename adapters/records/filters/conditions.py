@@ -16,7 +16,9 @@ from ktui.adapters.common.decoded_text import DecodedText, TextForm
 from ktui.adapters.parsing.json_fields import ABSENT, Expression, try_parse_json
 from ktui.adapters.parsing.safe_regex import safe_search
 from ktui.adapters.records._key_values import parse_key
-from ktui.adapters.records.filters._typed_key import TypedKey, spellings
+from ktui.adapters.records.decoding._binary_keys import in_hex, is_undecoded
+from ktui.adapters.records.filters._notation import uses_byte_notation, whole_number_pattern
+from ktui.adapters.records.filters._typed_key import TypedKey, displayed_spellings
 from ktui.adapters.records.filters.needles import encode_length, regex_needles
 from ktui.adapters.records.filters.traces import extract_traces, is_same_trace_id
 from ktui.adapters.records.keys import KeyFormat
@@ -479,24 +481,44 @@ def holds_for_key(condition: Condition, key: bytes, reading: DecodedText) -> boo
         return condition.key is not None and _typed_key(condition.key).matches(key, reading)
     if type(condition) is AnyContains and condition.part == _encode_displayed(reading.short_type):
         return True
-    return any(condition.holds(PartialRecord(_encode_displayed(text))) for text in spellings(reading))
+    texts = _notations(condition, key, reading) if is_undecoded(reading) else displayed_spellings(reading)
+    texts += _stored_numbers(condition, reading._inner or reading)
+    return any(condition.holds(PartialRecord(_encode_displayed(text))) for text in texts)
+
+
+def _notations(condition: Condition, key: bytes, reading: DecodedText) -> list[str]:
+    """Return the texts to search for an undecoded key. Its notation counts only if the condition uses it too."""
+    window = reading.text.removeprefix((reading._inner or reading).text)
+    if not uses_byte_notation(condition):
+        return [window] if window else []
+    texts = [reading.text, in_hex(reading, key).text]
+    return [*texts, *(text.removesuffix(window) for text in texts)]
+
+
+def _stored_numbers(condition: Condition, reading: DecodedText) -> list[str]:
+    """Return the JSON with the numbers behind dates, unless the condition has only a part of such a number."""
+    # Decoding again is slow, and a logical type hides only numbers.
+    if reading._underlying is None or not (text := b"".join(condition.needles)) or text.isalpha():
+        return []
+    stored = reading._underlying()
+    return [stored] if whole_number_pattern(text).search(_encode_displayed(stored)) else []
 
 
 def holds_for_value(condition: Condition, reading: DecodedText) -> bool:
     """Return whether a condition on the value, or on text anywhere, holds for a decoded value."""
     texts = [reading.text]
     if reading.is_json and reading.text.startswith('"'):
-        texts = spellings(reading)
+        texts = displayed_spellings(reading)
     elif reading.is_by_schema:
         texts.append(f'"{reading.text}"')
     elif reading.form in (TextForm.FLOAT32, TextForm.FLOAT64):
         texts.append(reading.text.removesuffix(".0"))
     if reading.type_name:
         texts.append(f"{reading.short_type} {reading.text}")
-    # Decoding again is slow, and a logical type hides only numbers.
-    is_word = type(condition) in (AnyContains, ValueContains) and b"".join(condition.needles).isalpha()
-    if reading._underlying is not None and not is_word:
+    if reading._underlying is not None and isinstance(condition, ValueIs):
         texts.append(reading._underlying())
+    else:
+        texts += _stored_numbers(condition, reading)
     return any(condition.holds(PartialRecord(None, _encode_displayed(text))) for text in texts)
 
 

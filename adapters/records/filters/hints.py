@@ -9,7 +9,9 @@ from typing import Final
 
 from ktui.adapters.parsing.json_fields import FieldComparison, FieldRegexMatch
 from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.filters._wider import partial_key_filter
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.keys import KeyFormat
 
 _COLON: Final = re.compile(r"([A-Za-z_][\w.-]*):(?!\\?/\\?/)(\S*)")
 _VERBS: Final = frozenset(("is", "equals", "contains", "like", "between", "exists", "in"))
@@ -54,6 +56,10 @@ def _condition_hints(conditions: Iterable[c.Condition]) -> Iterator[str]:
                 yield from _regex_hints(pattern)
             case c.AnyContains(part):
                 yield from _search_text_hints(_decode_utf8(part), following)
+            case c.KeyIs(bytes() as key, KeyFormat.TEXT) if (
+                b"*" in key and key.strip(b"*") and b"{" not in key
+            ):
+                yield f"* is not a wildcard in a whole key; use the filter {partial_key_filter(_decode_utf8(key))}"
             case c.KeyIs(bytes() as key):
                 yield from _key_list_hints(_decode_utf8(key))
             case c.KeyMatches(pattern) | c.ValueMatches(pattern) | c.HeaderMatches(_, pattern):

@@ -1,20 +1,27 @@
-"""Explains a key search without matches by showing a stored key."""
+"""Explains the result of a key search by showing stored keys."""
 
 from __future__ import annotations
 
+import re
+from collections.abc import Callable
 from typing import Final
 
-from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.masking import MASK
 from ktui.adapters.parsing.json_fields import FieldPath
-from ktui.adapters.records._key_values import has_type_of, key_value
+from ktui.adapters.records._key_values import has_type_of, key_value, selects
+from ktui.adapters.records.decoding._binary_keys import read_binary
+from ktui.adapters.records.decoding._stray_bytes import is_binary_key
 from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters.conditions import PartialRecord
 from ktui.adapters.records.matching._key_test import KeyTest
+from ktui.adapters.records.matching._matched_keys import MAX_COUNTED
 from ktui.adapters.records.matching.fields import format_path
 from ktui.adapters.records.record import Record, TimestampType
 
 EXAMPLE: Final = "A stored key looks like this: "
 """The start of the hint after a certain miss, which is not a warning."""
+_CONTROL: Final = re.compile(r"[\x00-\x1f]")
 _MAX_LENGTH: Final = 200
 _PLACEHOLDER_FILTERS: Final = {b"<null>": "key=null", b"<empty>": 'key=""'}
 
@@ -22,28 +29,71 @@ _PLACEHOLDER_FILTERS: Final = {b"<null>": "key=null", b"<empty>": 'key=""'}
 def describe_example(test: KeyTest, topic: str, decoder: Decoder) -> str:
     """Return a hint with the first key that was tested, as it is displayed."""
     assert test.example is not None
-    headers = tuple(test.example.headers)
-    reading = decoder.read_part(
-        Record(topic, 0, 0, -1, TimestampType.NONE, test.example.key, None, headers), RecordPart.KEY
-    )
-    # A dead-letter record names its source topic in a header, and has that topic's masks too.
-    is_hidden = any(
-        decoder.is_masked(value.decode(errors="replace"), RecordPart.KEY) for _, value in headers if value
-    )
-    text = MASK if is_hidden else reading.text[:_MAX_LENGTH] + "…" * (len(reading.text) > _MAX_LENGTH)
+    reading = _read(test.example, topic, decoder)
+    text = _shorten(reading.text)
     if test.typed is not None and (wanted := _PLACEHOLDER_FILTERS.get(test.typed.typed)):
         return (
             f"{test.typed.typed.decode()} is only a placeholder. To find such keys, use the filter {wanted}."
         )
     if not test.is_impossible:
         return EXAMPLE + text
-    advice, stored = "", key_value(reading)
-    if test.typed is not None and isinstance(stored, dict) and not is_hidden:
-        name = next((name for name, value in stored.items() if has_type_of(test.typed._value, value)), None)
-        if name is not None:
-            advice = (
-                f" To select by one field, use a filter such as key{format_path(FieldPath((name,)))}=VALUE."
-            )
-    if test._size is not None and not (is_hidden or reading.is_masked):
+    advice = _field_advice(test, reading, has_type_of)
+    if test._size is not None and not reading.is_masked:
         advice = f" Yours has {test._size} bytes, and the following one has {len(test.example.key or b'')}."
     return f"No stored key has this type.{advice} {EXAMPLE}{text}"
+
+
+def describe_suspect(test: KeyTest, topic: str, decoder: Decoder) -> str:
+    """Return a hint with the key that contains the typed one."""
+    assert test.suspect is not None
+    reading = _read(test.suspect, topic, decoder)
+    advice = _field_advice(test, reading, selects) or " To find it, paste the whole key."
+    return f"No key equals {_typed_text(test)}, but {_shorten(reading.text)} contains it.{advice}"
+
+
+def describe_matches(test: KeyTest, topic: str, decoder: Decoder) -> str:
+    """Return a hint that the typed key selects several stored keys."""
+    count, examples = test.matched.count, test.matched.examples
+    readings = [_read(each, topic, decoder) for each in examples]
+    texts = [reading.text for reading in readings]
+    if texts[0] == texts[1] and all(reading.shows_bytes for reading in readings):
+        keys = (each.key or b"" for each in examples)
+        texts = [
+            read_binary(key).text if is_binary_key(key) else key.decode(errors="replace") for key in keys
+        ]
+    amount = f"{'at least ' * (count == MAX_COUNTED)}{count:,} different stored keys"
+    listed = " and ".join(map(_shorten, texts))
+    return f"{_typed_text(test)} matches {amount}{', such as' if count > 2 else ':'} {listed}"
+
+
+def _read(stored: PartialRecord, topic: str, decoder: Decoder) -> DecodedText:
+    """Return a key as it is displayed."""
+    headers = tuple(stored.headers)
+    # A dead-letter record names its source topic in a header, and has that topic's masks too.
+    if any(
+        decoder.is_masked(value.decode(errors="replace"), RecordPart.KEY) for _, value in headers if value
+    ):
+        return DecodedText(MASK, TextForm.TEXT, is_masked=True, shows_bytes=False)
+    return decoder.read_part(
+        Record(topic, 0, 0, -1, TimestampType.NONE, stored.key, None, headers), RecordPart.KEY
+    )
+
+
+def _field_advice(test: KeyTest, reading: DecodedText, fits: Callable[[object, object], bool]) -> str:
+    """Suggest the first field that fits the typed value, as a sentence with a leading space."""
+    if test.typed is not None and isinstance(stored := key_value(reading), dict):
+        for name, value in stored.items():
+            if fits(test.typed._value, value):
+                return f" To select by one field, use a filter such as key{format_path(FieldPath((name,)))}=VALUE."
+    return ""
+
+
+def _typed_text(test: KeyTest) -> str:
+    assert test.typed is not None
+    return _shorten(test.typed.typed.decode(errors="replace"))
+
+
+def _shorten(text: str) -> str:
+    """Return the start of a key on one line, in a form that can be pasted."""
+    start = _CONTROL.sub(lambda found: f"\\x{ord(found[0]):02x}", text[:_MAX_LENGTH])
+    return start + "…" * (len(text) > _MAX_LENGTH)

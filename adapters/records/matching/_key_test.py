@@ -4,16 +4,24 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Sequence
+from itertools import repeat
 from typing import Final
 
+from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
-from ktui.adapters.records._key_values import as_number, key_value, parse_key, text_needle
+from ktui.adapters.records._key_values import as_number, text_needle
 from ktui.adapters.records.decoding._connect_types import LOGICAL_NAME
+from ktui.adapters.records.decoding._stray_bytes import is_binary_key
 from ktui.adapters.records.decoding.formats import is_text
 from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.filters._notation import uses_byte_notation, whole_number_pattern
+from ktui.adapters.records.filters._typed_key import Closeness
 from ktui.adapters.records.keys import KeyFormat
-from ktui.adapters.records.matching.fields import FieldTest
+from ktui.adapters.records.matching._key_field import KeyFieldTest
+from ktui.adapters.records.matching._key_shortcuts import KeyShortcuts
+from ktui.adapters.records.matching._matched_keys import MatchedKeys
+from ktui.adapters.records.matching._wrapped_keys import WrappedKey, may_be_wrapper
 from ktui.adapters.records.matching.key_spellings import SEARCHABLE_FORMS, TypedKey
 from ktui.adapters.records.matching.part_reader import PartReader
 
@@ -23,6 +31,9 @@ _DISPLAYED_INTEGER: Final = re.compile(rb"[-+.0-9e]*")
 """Part of an integer, or of a double among integers."""
 _DISPLAYED_BINARY: Final = re.compile(rb"(?:.*@)?[-+.:/0-9a-finxTZ]*")
 """Part of a number, a UUID, hexadecimal bytes or a window."""
+_STRUCTURED_STARTS: Final = (b'{"', b"Struct{")
+_MIN_HASH_DIGITS: Final = 8
+"""A hash of 16 bytes is displayed like a UUID, in which fewer characters than this occur by chance."""
 _MAX_SCHEMAS: Final = 1_000
 _ID_HEADER: Final = ID_HEADERS[RecordPart.KEY]
 
@@ -40,12 +51,27 @@ class KeyTest:
                 self.typed = TypedKey(key)
             case c.KeyIs(bytes() as key):
                 self._size = len(key)
-        self._field = FieldTest(condition.expression) if isinstance(condition, c.KeyField) else None
+        self._field = KeyFieldTest(condition.expression) if isinstance(condition, c.KeyField) else None
         self.example: c.PartialRecord | None = None
+        self.matched = MatchedKeys()
+        self.suspect: c.PartialRecord | None = None
+        """The first key that has the typed one inside a wrapper that ktui does not understand."""
+        self._wrapped = WrappedKey(self.typed) if self.typed else None
+        self._uses_notation = self.typed is None and uses_byte_notation(condition)
+        self._skips_hashes = (
+            type(condition) in (c.AnyContains, c.KeyContains)
+            and len(b"".join(condition.needles)) < _MIN_HASH_DIGITS
+        )
         self.has_matched = self.is_negated = False
         self._fits = not isinstance(condition, c.KeyIs | c.KeyField)
         is_stored_text = keys._is_default and not keys._has_file
-        self._words = list(map(_word_pattern, self.typed._scalars)) if self.typed and is_stored_text else []
+        self._shortcuts = KeyShortcuts()
+        self._learns = is_stored_text and not (self._uses_notation or keys._is_internal)
+        self._values = self.typed._scalars if self.typed else []
+        """Values that every matching key has."""
+        if self._field is not None and self._field.required_value is not None:
+            self._values = [self._field.required_value]
+        self._words = list(map(_word_pattern, self._values)) if is_stored_text else []
         if is_stored_text and self._fits:
             word = text_needle(b"".join(condition.needles).decode("utf-8", "replace"))
             self._words = [re.compile(re.escape(word) + rb"|\\")]  # An escape can stand for any character.
@@ -79,23 +105,58 @@ class KeyTest:
         if typed is not None and (
             key == typed._printed_bytes or (key == typed.typed and not self._is_avro_by_file(record))
         ):
-            return True
+            return self.matched.accept(record, Closeness.SAME_BYTES)
         if typed is None and self._field is None:
             return self.holds_when_decoded(record) or (
                 self.condition.holds(record) and not self._is_avro_by_file(record)
             )
-        if self._fits and typed and self._cannot_match(key) and not _has_id_header(record):
+        if self._fits and self._cannot_match(key) and not _has_id_header(record):
             return False
-        reading = self._keys.read(record)
+        if self._shortcuts.is_undecoded(key) and not (
+            _has_id_header(record) or (typed and (typed._has_escapes or key in typed.encodings.values()))
+        ):
+            self._look_inside(record, key, None)
+            return False
+        reading = self._read(record, key)
+        if reading is not None and has_schema_prefix(key) and not _has_id_header(record):
+            self._learn_needles(key[:PREFIX], reading._inner or reading)
         if self._field is not None:
-            return self._test_field(self._field, key, reading)
+            is_match = self._field.holds_for_key(key, reading)
+            self._fits = self._field.fits
+            return is_match
         assert typed is not None
-        self._fits = self._fits or typed._could_match(key, reading)
-        if reading is None:
-            return False
-        if key[:PREFIX] not in self._needles and has_schema_prefix(key) and not _has_id_header(record):
-            self._learn_needles(typed, key[:PREFIX], reading._inner or reading)
-        return typed.matches(key, reading)
+        self._fits = self._fits or typed._could_match(key, reading) or self._is_hash(key, reading)
+        if reading is not None and typed.matches(key, reading):
+            return self.matched.accept(record, typed._closeness(reading))
+        if not self.has_matched and (reading is not None or may_be_wrapper(key)):
+            self._look_inside(record, key, reading)
+        return False
+
+    def _read(self, record: c.RecordContents, key: bytes) -> DecodedText | None:
+        reading = self._keys.read(record)
+        if reading is not None and key[0] < 0x20 and self._learns and not _has_id_header(record):
+            self._shortcuts.learn(key, reading)
+        return reading
+
+    def _look_inside(self, record: c.RecordContents, key: bytes, reading: DecodedText | None) -> None:
+        if (wrapped := self._sought_inside) is not None and wrapped.is_in(key, reading):
+            self.suspect = c.PartialRecord(key, headers=tuple(record.headers))
+
+    @property
+    def _sought_inside(self) -> WrappedKey | None:
+        """Return the test for unknown wrappers, as long as its result matters."""
+        is_settled = self.has_matched or self.is_negated or self.suspect is not None
+        return None if is_settled or not self._keys.is_interpreting else self._wrapped
+
+    def wrapper_needles(self, first_key: bytes) -> list[bytes]:
+        """Return byte strings of which a batch contains one if it has the typed key in a wrapper like its first."""
+        if (wrapped := self._sought_inside) is None or first_key.startswith(_STRUCTURED_STARTS):
+            return []  # `needles` covers structured keys.
+        return wrapped.needles_for(first_key)
+
+    def _is_hash(self, key: bytes, reading: DecodedText | None) -> bool:
+        is_detected = self._keys.form is DataFormat.AUTO and reading is not None and not reading._is_escaped
+        return is_detected and not (reading and reading.is_json) and self._keys._sample.is_hash(key)
 
     def _is_avro_by_file(self, record: c.RecordContents) -> bool:
         """Return whether a schema file decodes the key. Its bytes are then text only by chance: 24 is stored as "0"."""
@@ -108,33 +169,30 @@ class KeyTest:
         if self._words and self._keys.forms and not _has_id_header(record):
             if self._keys._is_another_integer(key):
                 return self.condition.holds(c.PartialRecord(b"%d" % int.from_bytes(key)))
-            if self._cannot_match(key):
+            if self._cannot_match(key) or self._shortcuts.is_undecoded(key):
                 return False
-        reading = self._keys.read(record)
-        return reading is not None and c.holds_for_key(self.condition, key, reading)
-
-    def _test_field(self, field: FieldTest, key: bytes, reading: DecodedText | None) -> bool:
-        content = parse_key(key.decode("utf-8", "replace")) if reading is None else key_value(reading)
-        if not isinstance(content, dict | list):
+            if (text := self._shortcuts.avro_text(key)) is not None and not self._words[0].search(text):
+                return False
+        reading = self._read(record, key)
+        if reading is None or (
+            self._skips_hashes and reading.form is TextForm.UUID and self._is_hash(key, reading)
+        ):
             return False
-        uncompared = field._uncompared
-        views: list[object] = [content]
-        if reading is not None:
-            views = field._with_hidden_views(views, reading)
-            if reading.form is TextForm.CONNECT and "payload" in field._path.steps:
-                views += [{"payload": view} for view in views]
-        is_match = field.holds(views)
-        self._fits |= field._is_comparable and field._uncompared == uncompared
-        return is_match
+        return c.holds_for_key(self.condition, key, reading)
 
-    def _learn_needles(self, typed: TypedKey, prefix: bytes, reading: DecodedText) -> None:
-        if reading._reader is not None and not typed._has_escapes and len(self._needles) < _MAX_SCHEMAS:
-            others = set(filter(None, (typed.encodings.get(TextForm.INT64), typed._printed_bytes)))
-            self._needles[prefix] = [reading._reader._needles(value) | others for value in typed._scalars]
+    def _learn_needles(self, prefix: bytes, reading: DecodedText) -> None:
+        typed = self.typed
+        if prefix in self._needles or len(self._needles) >= _MAX_SCHEMAS or (typed and typed._has_escapes):
+            return
+        if reading._reader is not None:
+            others = set(
+                filter(None, (typed.encodings.get(TextForm.INT64), typed._printed_bytes) if typed else ())
+            )
+            self._needles[prefix] = [reading._reader._needles(value) | others for value in self._values]
 
     def _cannot_match(self, key: bytes) -> bool:
         """Return True if the key's bytes lack one of the typed values, which is much faster than decoding them."""
-        if not key.startswith((b'{"', b"Struct{")):
+        if not key.startswith(_STRUCTURED_STARTS):
             return bool(self._needles) and self._lacks_needles(key[:PREFIX], key)
         return (
             not all(word.search(key) for word in self._words)
@@ -150,6 +208,18 @@ class KeyTest:
         joined = b"".join(keys)
         return all(self._lacks_needles(prefix, joined) for prefix in {key[:PREFIX] for key in keys})
 
+    def rules_out_decoded(self, keys: Sequence[bytes]) -> bool:
+        """Return whether one search of all these keys, which have no schema, proves that decoding adds no match."""
+        if not (self._words and self._fits and keys):
+            return False
+        if all(map(bytes.startswith, keys, repeat(_STRUCTURED_STARTS))):
+            joined = b"\n".join(keys)
+            is_stored_text = b"\0" not in joined and not LOGICAL_NAME.search(joined)
+            return is_stored_text and not all(word.search(joined) for word in self._words)
+        if self.typed is None and self._keys._are_more_integers(keys):
+            return not self._words[0].search(b"%d " * len(keys) % tuple(map(int.from_bytes, keys)))
+        return False
+
     def needles(self, forms: Collection[TextForm]) -> list[bytes]:
         """Return byte strings of which keys in these forms contain one if they match only once they are decoded."""
         opaque = set(forms) - SEARCHABLE_FORMS
@@ -161,9 +231,11 @@ class KeyTest:
             if TextForm.HEX in forms and TextForm.HEX in typed.encodings:
                 needles.append(typed.encodings[TextForm.HEX])
             return [*needles, typed.typed.upper()] if TextForm.UUID in typed.encodings else needles
+        if self._uses_notation and TextForm.HEX in forms:
+            return [b""]
         text = b"".join(self.condition.needles)
         word = text_needle(text.decode("utf-8", "replace"))
-        is_textual = bool(forms) and _TEXT_FORMS.issuperset(forms)
+        is_textual = bool(forms) and _TEXT_FORMS.issuperset(set(forms) - {TextForm.HEX})
         displayed = _DISPLAYED_INTEGER if forms and _INTEGER_FORMS.issuperset(forms) else _DISPLAYED_BINARY
         if not is_textual and (displayed.fullmatch(text) or displayed.fullmatch(word)):
             return [b""]
@@ -171,13 +243,15 @@ class KeyTest:
 
 
 def _word_pattern(value: str) -> re.Pattern[bytes]:
-    word = re.escape(text_needle(value))
-    return re.compile(word if as_number(value) is None else rb"%b(?!\d)(?<!\d%b)" % (word, word))
+    word = text_needle(value)
+    return re.compile(re.escape(word)) if as_number(value) is None else whole_number_pattern(word)
 
 
 def key_shape(key: bytes) -> object:
     """Return a value that differs between most keys of different types."""
-    return key.partition(b":")[0][:32] if key.startswith(b"{") else (min(len(key), 32), is_text(key))
+    if key.startswith(b"{"):
+        return key.partition(b":")[0][:32], min(key.count(b":"), 8)
+    return min(len(key), 32), is_binary_key(key)
 
 
 def _has_id_header(record: c.RecordContents) -> bool:

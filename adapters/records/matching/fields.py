@@ -78,9 +78,19 @@ class FieldTest:
         if reading._underlying is None:
             return documents
         found = self._select(documents[0])
-        if found and all(isinstance(value, int | float) or str(value)[:1].isalpha() for value in found):
-            return documents  # Decoding again is slow, and these values cannot be times.
+        if found and not self._needs_stored_number(found, documents[0]):
+            return documents
         return [*documents, try_parse_json(reading._underlying())]
+
+    def _needs_stored_number(self, found: Sequence[object], document: object) -> bool:
+        """Return whether the condition compares a number with a time, and may mean the number behind it."""
+        expression = self._expression
+        if not isinstance(expression, FieldComparison) or not _is_numeric(expression.literal):
+            return False
+        if all(isinstance(value, int | float) or str(value)[:1].isalpha() for value in found):
+            return False  # Decoding again is slow, and these values cannot be times.
+        # An epoch number is compared with the displayed time, because the stored one may have another unit.
+        return expression.sign in ("==", "!=") or self._find(document) is None
 
     def _observe_headers(self, headers: Sequence[tuple[str, bytes | None]]) -> None:
         if headers and self._headers_to_examine:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
+from operator import attrgetter
 from typing import Final
 
 from ktui.adapters.client.batches.compiled_reader import (
@@ -29,7 +30,7 @@ from ktui.adapters.records.filters.conditions import KeyIs, RecordContents, unwr
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.needles import find_last
 from ktui.adapters.records.keys import KeyFormat
-from ktui.adapters.records.matching._example_key import describe_example
+from ktui.adapters.records.matching._example_key import describe_example, describe_matches, describe_suspect
 from ktui.adapters.records.matching._key_test import KeyTest, key_shape
 from ktui.adapters.records.matching.conditions import ConditionRewriter
 from ktui.adapters.records.matching.key_spellings import TypedKey
@@ -42,6 +43,7 @@ _DECODED_FIRST: Final = 1_000
 _MAX_COUNTED: Final = 10_000
 """The number of undecodable values after which counting them is not worth giving up the byte search."""
 _MAX_SHAPES: Final = 100
+_MAX_KEY_HINTS: Final = 5
 _COMMAND_BATCH: Final = 200
 
 
@@ -176,16 +178,27 @@ class DisplayMatcher:
         chunks: Iterable[Sequence[RecordContents]],
     ) -> bool:
         """Return whether data without a schema could match once it is decoded. Raises AdapterError."""
-        printed = (test.typed._printed_bytes for test in self._key_tests if test.typed)
-        if any(data and find_last(content, data, start, end) >= 0 for data in printed):
+        needles = [test.typed._printed_bytes for test in self._key_tests if test.typed]
+        if key:
+            needles += (needle for test in self._key_tests for needle in test.wrapper_needles(key))
+        if any(data and find_last(content, data, start, end) >= 0 for data in needles):
             return True
         tests_keys = self._rewriter.tests_keys and self._keys.is_interpreting
         if tests_keys and self._needs_keys(key, content, start, end):
+            if self._keys.forms and not self._rewriter.seeks_binary_header:
+                return not all(map(self._decoding_adds_nothing, chunks))
             return not self._has_only_text_keys(key, chunks)
         expects_keys = tests_keys and (self._rewriter.key_conditions or self._keys.forms)
         if not self._checks_every_record and (key or not expects_keys):
             return False
         return not all(map(self._are_plain, chunks))
+
+    def _decoding_adds_nothing(self, records: Sequence[RecordContents]) -> bool:
+        """Return whether the keys alone rule out a match. A number is common in values, but rare in keys."""
+        keys = list(filter(None, map(attrgetter("key"), records)))
+        if not all(test.rules_out_decoded(keys) for test in self._key_tests):
+            return False
+        return not self._rewriter.tests_values or self._values.are_plain(records)
 
     def _are_plain(self, records: Sequence[RecordContents]) -> bool:
         """Return whether everything that the filter tests in these records is displayed as it is stored."""
@@ -265,6 +278,11 @@ class DisplayMatcher:
 
         return EvaluationPendingError(wait)
 
+    def _prefer_exact_keys(self) -> bool:
+        """Let each typed key select only its closest matches from now on. Return whether that excludes any."""
+        narrowed = [test.matched.require_closest() for test in self._key_tests if not test.is_negated]
+        return any(narrowed)
+
     @property
     def _decodes_keys(self) -> bool:
         return self._keys.is_interpreting or self._has_key_schema or bool(self._keys.forms)
@@ -285,7 +303,7 @@ class DisplayMatcher:
             reader.undecodable or (reader.reasons and reader is not confirmed) for reader in self._readers
         ):
             return False
-        if any(test.is_impossible for test in self._sought):
+        if any(test.is_impossible or test.suspect for test in self._sought):
             return False
         if self._decodes_keys or not self._survey.has_encoded_keys:
             return True
@@ -309,6 +327,13 @@ class DisplayMatcher:
         yield from dict.fromkeys(self._explain_fields(has_matches=has_matches))
 
     def _explain_keys(self, *, has_matches: bool) -> Iterator[str]:
+        merged = [each for each in self._key_tests if each.matched.count > 1 and not each.is_negated]
+        yield from (describe_matches(each, self._topic, self._decoder) for each in merged[:_MAX_KEY_HINTS])
+        if doubted := [each for each in self._sought if each.suspect]:
+            yield from (
+                describe_suspect(each, self._topic, self._decoder) for each in doubted[:_MAX_KEY_HINTS]
+            )
+            return
         test = max(self._sought, key=lambda test: test.is_impossible, default=None)
         is_surveyed = not (
             has_matches or (self._decodes_keys and any(each.example for each in self._key_tests))

@@ -152,6 +152,13 @@ class PartReader:
         is_noted = bool(self.reasons) and not self._has_schemas
         return is_noted or not has_schema_prefix(data) or self._sample.is_surely_long(data)
 
+    def _are_more_integers(self, keys: Sequence[bytes]) -> bool:
+        """Return `_is_another_integer` for all the keys. Small numbers, which start with zeros, need only one test."""
+        largest = max(keys)
+        if len(set(map(len, keys))) == 1 and not any(largest[:-3]):
+            return self._is_another_integer(largest)
+        return all(map(self._is_another_integer, keys))
+
     def _may_be_number(self, data: bytes) -> bool:
         """Return whether the topic's sample could show printable data to be a number."""
         return len(data) in (4, 8) and bool(self._sample.scalars)
@@ -175,9 +182,11 @@ class PartReader:
         inner = None if reading is None else reading._inner or reading
         if inner is not None and inner.is_by_schema:
             return
+        if not has_header and (inner or self.form is DataFormat.TEXT) and self._sample.is_hash(data):
+            return
         has_schema = has_header or has_schema_prefix(data)
         if inner is not None and inner.form is not TextForm.HEX and not has_header:
-            if has_schema and inner.form is TextForm.INT64 and not self._sample.is_surely_long(data):
+            if has_schema and inner.form is TextForm.INT64 and not self._sample.is_among_longs(data):
                 self.reasons[f"some may use a schema; {suggest_format(self.part, inner)} if they do not"] += 1
         elif (
             has_schema

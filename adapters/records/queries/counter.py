@@ -13,6 +13,7 @@ from typing import Final, cast
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.formats import format_limit
+from ktui.adapters.records.queries._stored_keys import StoredKey, lookalikes, row_value
 from ktui.adapters.records.queries.field_reader import time_ms, time_value
 from ktui.adapters.records.queries.json_values import Selected
 from ktui.adapters.records.query_spec import Absence, FieldValue, GroupCount, RecordCounts, RecordField
@@ -32,7 +33,7 @@ class GroupCounter:
         self._counts: dict[tuple[Selected, ...], int] = {}
         self._literals: set[str] = set()
         self._bytes = self._total = 0
-        self._has_overlap = self._has_undecodable = False
+        self._has_overlap = self._has_undecodable = self._has_decoded_keys = False
 
     def add(self, rows: Iterable[tuple[Selected, ...]]) -> None:
         """Count one record for each row. Raises ConfigError if the groups exceed the memory limit."""
@@ -56,7 +57,10 @@ class GroupCounter:
                         f"{format_limit(MAX_GROUP_BYTES)}. Narrow the search, or export it as CSV and count in a "
                         "database."
                     )
-                self._literals.update(value for value in values if isinstance(value, str) and value[0] != '"')
+                self._literals.update(
+                    str(value) for value in values if isinstance(value, str) and value[0] != '"'
+                )
+                self._has_decoded_keys |= StoredKey in map(type, values)
                 self._has_undecodable |= Absence.UNDECODABLE in values
             self._counts[values] = self._counts.get(values, 0) + records
 
@@ -64,7 +68,9 @@ class GroupCounter:
         """Yield what is needed to read the rows correctly."""
         if self._has_overlap:
             yield "The rows overlap, because some records have several values."
-        if self._has_undecodable:
+        if self._has_undecodable and any(field.source == "key-path" for field in self._fields):
+            yield "Some keys or values could not be decoded. Use a schema or a decoder command."
+        elif self._has_undecodable:
             yield "Some values are not JSON. Decode them with --value-format, a schema or a decoder command."
 
     def result(self) -> RecordCounts:
@@ -73,6 +79,8 @@ class GroupCounter:
         counts = cast("dict[tuple[FieldValue, ...], int]", self._counts)
         groups = [GroupCount(values, records) for values, records in counts.items()]
         for index in reversed(range(len(self._fields))):
+            if self._has_decoded_keys and self._fields[index].source == "key":
+                groups = list(_with_distinct_keys(groups, index))
             groups.sort(key=partial(_text_at, index))
         groups.sort(key=attrgetter("records"), reverse=True)
         time = next((index for index, field in enumerate(self._fields) if field.source == "time"), None)
@@ -81,6 +89,14 @@ class GroupCounter:
         if len(self._fields) == 1 and self._fields[0].interval_ms:
             groups = list(_with_empty_intervals(groups, self._fields[0].interval_ms))
         return RecordCounts(self._total, groups, frozenset(self._literals))
+
+
+def _with_distinct_keys(groups: Sequence[GroupCount], index: int) -> Iterator[GroupCount]:
+    ambiguous = lookalikes(group.values[index] for group in groups)
+    for values, records, _ in groups:
+        yield GroupCount(
+            (*values[:index], row_value(values[index], ambiguous), *values[index + 1 :]), records
+        )
 
 
 def _text_at(index: int, group: GroupCount) -> str:

@@ -3,19 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from copy import copy
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from json.encoder import encode_basestring
 from typing import Final
 
 from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import TYPE_FIELD, DecodedText, RecordPart, TextForm
+from ktui.adapters.common.exact_json import dump_exact_json
 from ktui.adapters.common.masking import MASK
 from ktui.adapters.parsing.json_fields import FieldPath
+from ktui.adapters.records._key_values import field_views, key_value
+from ktui.adapters.records.decoding._binary_keys import in_hex
 from ktui.adapters.records.decoding._stray_bytes import has_stray_bytes, repair_json, text_or_hex
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.formats import as_json, is_text
 from ktui.adapters.records.lazy_records import LazyRecords
+from ktui.adapters.records.queries._stored_keys import StoredKey
 from ktui.adapters.records.queries.json_values import (
     Selected,
     one_or_many,
@@ -37,23 +43,28 @@ _MAX_BULK_BYTES: Final = 1 << 20
 class FieldReader:
     """A reader of chosen fields."""
 
-    def __init__(self, fields: Sequence[RecordField], decoder: Decoder) -> None:
+    def __init__(
+        self, fields: Sequence[RecordField], decoder: Decoder, *, _identifies_keys: bool = False
+    ) -> None:
         self.fields = fields
+        self._identifies_keys = _identifies_keys
         self._decoder = decoder
-        self._has_paths = any(field.path is not None for field in fields)
-        firsts = [next(iter(field.path.steps), None) for field in fields if field.path is not None]
+        self._paths = [None if field.source == "key-path" else field.path for field in fields]
+        """Each field's path in the value."""
+        self._has_paths = any(path is not None for path in self._paths)
+        firsts = [next(iter(path.steps), None) for path in self._paths if path is not None]
         names = [name for name in firsts if isinstance(name, str) and name.isidentifier()]
         self._names = frozenset((*names, "schema")) if names == firsts else None
         """The top-level fields to parse, or None for all. `schema` reveals Connect's envelope."""
-        self._decodes = any(field.source in ("path", "key", "value") for field in fields)
+        self._decodes = any(field.source in ("path", "key", "key-path", "value") for field in fields)
 
     def row(self, record: Record) -> tuple[Selected, ...]:
         """Return the fields of a record that the decoder has prepared."""
         reading = self._decode(record, RecordPart.VALUE) if self._has_paths else None
         document = _document(record, reading) if self._has_paths else None
         return tuple(
-            self._read(field, record) if field.path is None else _select(field.path, document, reading)
-            for field in self.fields
+            self._read(field, record) if path is None else _select(path, document, reading)
+            for field, path in zip(self.fields, self._paths, strict=True)
         )
 
     async def rows(self, records: Sequence[Record]) -> Iterator[tuple[Selected, ...]]:
@@ -64,8 +75,8 @@ class FieldReader:
         if documents is None:
             return map(self.row, records)
         columns = [
-            self._column(field, records) if field.path is None else select_all(field.path, documents)
-            for field in self.fields
+            self._column(field, records) if path is None else select_all(path, documents)
+            for field, path in zip(self.fields, self._paths, strict=True)
         ]
         return zip(*columns, strict=True)
 
@@ -104,6 +115,8 @@ class FieldReader:
                 return (
                     Absence.MISSING if record.key is None else self._whole(record, RecordPart.KEY, record.key)
                 )
+            case "key-path":
+                return self._key_field(field.path or _WHOLE, record)
             case "value" if record.value is not None:
                 return self._whole(record, RecordPart.VALUE, record.value)
             case "value":
@@ -126,7 +139,30 @@ class FieldReader:
         is_guess = reading.note and self._decoder.formats.of(part) is not DataFormat.AUTO
         if reading.shows_bytes and (is_undecoded or is_guess):
             return _bytes_value(data, is_value=is_value)
-        return select(_WHOLE, parse_document(as_json(reading)))
+        value = select(_WHOLE, parse_document(as_json(in_hex(reading, data))))
+        # Rows must not tell masked keys apart.
+        is_identified = self._identifies_keys and not is_value and reading.shows_bytes
+        return StoredKey(value, data) if is_identified and isinstance(value, str) else value
+
+    def _key_field(self, path: FieldPath, record: Record) -> Selected:
+        if not record.key:
+            return Absence.MISSING
+        reading = self._key_decoder.read_part(record, RecordPart.KEY)
+        if reading.note or (reading._inner or reading).form is TextForm.HEX:
+            return Absence.UNDECODABLE
+        content = key_value(reading)
+        found = (
+            _select(path, parse_document(dump_exact_json(view)), reading) for view in field_views(content)
+        )
+        return next((value for value in found if value is not Absence.MISSING), Absence.MISSING)
+
+    @cached_property
+    def _key_decoder(self) -> Decoder:
+        """Return a decoder that detects the format of keys, because text has no fields."""
+        decoder = copy(self._decoder)
+        if decoder.formats.key is DataFormat.TEXT:
+            decoder.formats = replace(decoder.formats, key=DataFormat.AUTO)
+        return decoder
 
     def _header(self, value: bytes | None) -> str:
         if value is None:

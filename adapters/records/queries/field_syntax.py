@@ -10,7 +10,9 @@ from ktui.adapters.parsing.json_field_syntax import parse_field_path
 from ktui.adapters.records.query_spec import RecordField
 
 BUILT_IN_FIELDS: Final = ("key", "value", "topic", "partition", "offset", "time", "size")
-_CHOICES: Final = f"use {', '.join(BUILT_IN_FIELDS)}, time:5m, header.NAME, or a JSON path such as .status"
+_CHOICES: Final = (
+    f"use {', '.join(BUILT_IN_FIELDS)}, time:5m, key.FIELD, header.NAME, or a JSON path such as .status"
+)
 _SEPARATOR: Final = re.compile(r"\s*,\s*|\s+")
 
 
@@ -28,12 +30,13 @@ def parse_fields(text: str) -> tuple[RecordField, ...]:
 
 def _parse_first(text: str) -> RecordField:
     name = _SEPARATOR.split(text, 1)[0]
-    if text.startswith((".", "[", "$.", "$[")):
+    is_in_key = text[:4].lower() in ("key.", "key[")
+    if is_in_key or text.startswith((".", "[", "$.", "$[")):
         try:
-            path, end = parse_field_path(text, 0)
+            path, end = parse_field_path(text, len("key") * is_in_key)
         except ValueError:
             raise ValueError(f"invalid JSON path {name!r}; use a form such as .items[0].sku") from None
-        return RecordField(text[:end], "path", path)
+        return RecordField(text[:end], "key-path" if is_in_key else "path", path)
     if name.lower() in BUILT_IN_FIELDS:
         return RecordField(name, name.lower())
     if header := re.fullmatch(r"(?i)headers?\.(.+)", name):

@@ -72,11 +72,18 @@ class LatestRecords:
     def __iter__(self) -> Iterator[Record]:
         """Return the matches in the order of a tail: by timestamp, and by offset within a partition."""
         return heapq.merge(
-            *(self._unpack(*place) for place in sorted(self._partitions)), key=attrgetter("timestamp")
+            *(self._unpack(*place, self._partitions[place]) for place in sorted(self._partitions)),
+            key=attrgetter("timestamp"),
         )
 
-    def _unpack(self, topic: str, partition: int) -> Iterator[Record]:
-        for key, packed in self._partitions[topic, partition].items():
+    def _matches_in(self, topic: str) -> Iterator[Record]:
+        """Yield the matches of one topic, which may be added again meanwhile."""
+        for place, held in self._partitions.items():
+            if place[0] == topic:
+                yield from self._unpack(*place, held.copy())
+
+    def _unpack(self, topic: str, partition: int, held: dict[bytes, bytes | None]) -> Iterator[Record]:
+        for key, packed in held.items():
             if packed:
                 offset, timestamp, kind, value, headers = marshal.loads(packed)
                 yield Record(topic, partition, offset, timestamp, TimestampType(kind), key, value, headers)

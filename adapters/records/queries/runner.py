@@ -12,12 +12,14 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.formats import plural
+from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.filters.conditions import KEY_CONDITIONS
+from ktui.adapters.records.filters.conditions import KEY_CONDITIONS, AllOf, AnyOf, Condition, KeyIs
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.matching.matcher import DisplayMatcher
+from ktui.adapters.records.queries._stored_keys import is_in_row
 from ktui.adapters.records.queries.counter import GroupCounter
 from ktui.adapters.records.queries.field_reader import FieldReader
 from ktui.adapters.records.queries.latest import LatestRecords
@@ -67,11 +69,12 @@ class QueryRunner:
         self.state = context(with_rack(_scan_spec(spec), cluster.target), _Forwarder(self._receive))
         decoder._samples = self.state._sampler.samples
         self._registry = registry_for(cluster.target)
-        self._fields = FieldReader(query.count_by or (), decoder)
-        self._group_fields = FieldReader([field for field, _ in query.group], decoder)
+        self._fields = FieldReader(query.count_by or (), decoder, _identifies_keys=True)
+        self._group_fields = FieldReader([field for field, _ in query.group], decoder, _identifies_keys=True)
         self._counter = GroupCounter(query.count_by or ())
         start_ms = spec.start.at_ms if isinstance(spec.start, Since) else 0
-        latest = LatestRecords(keeps_records=not _is_total(spec), start_ms=start_ms)
+        self._names_keys = any(map(_names_key, spec.filter.conditions))
+        latest = LatestRecords(keeps_records=self._names_keys or not _is_total(spec), start_ms=start_ms)
         self._latest = latest if query.latest_per_key else None
         self._filters: dict[str, Filter] = {}
         self._selects = query.latest_per_key or bool(query.group)
@@ -126,19 +129,24 @@ class QueryRunner:
         if self._error is not None:
             return
         try:
-            await (self._emit(records) if self._latest is None else self._retain(self._latest, records))
+            await (
+                self._emit(records)
+                if self._latest is None
+                else self._retain(self._latest, records, self._filter_for(records[0].topic))
+            )
         except (AdapterError, OSError, RegexTimeoutError) as error:
             # `run` raises it, because a broker's reader would take it for a failed fetch.
             self._error = AdapterError(str(error)) if isinstance(error, RegexTimeoutError) else error
             self.state.finish(StopReason.FAILED, str(error))
 
-    async def _retain(self, latest: LatestRecords, records: Sequence[Record]) -> None:
-        """Test the records of one partition, and let each replace the previous record of its key."""
-        wanted = self._filter_for(records[0].topic)
+    async def _retain(self, latest: LatestRecords, records: Sequence[Record], wanted: Filter) -> None:
+        """Test the records of one topic, and let each replace the previous record of its key."""
         for index, record in enumerate(records):
             while True:
                 try:
-                    latest.add(record, is_match=record.value is not None and wanted.holds(record))
+                    # A tombstone is no result, but it shows that a key exists exactly as typed.
+                    is_match = (self._names_keys or record.value is not None) and wanted.holds(record)
+                    latest.add(record, is_match=is_match and record.value is not None)
                     break
                 except EvaluationPendingError as pending:
                     matcher = wanted.interpreter
@@ -154,9 +162,25 @@ class QueryRunner:
             self._filters[topic] = adapt(Filter(rest))
         return self._filters[topic]
 
+    async def _prefer_exact_keys(self, latest: LatestRecords) -> None:
+        """Drop the keys that only resemble a typed key, in each topic where that key exists exactly as typed."""
+        before = sum(latest.matches.values())
+        for topic, rest in self._filters.items():
+            for wanted in self.topic_context(topic).filter, rest:
+                if isinstance(matcher := wanted.interpreter, DisplayMatcher) and matcher._prefer_exact_keys():
+                    for batch in in_batches(latest._matches_in(topic)):
+                        await self._retain(latest, batch, wanted)
+                        await asyncio.sleep(0)
+        if dropped := before - sum(latest.matches.values()):
+            self._hints += (
+                f"Left out {counted(dropped, 'similar key')}, because the key exists exactly as typed.",
+            )
+
     async def _emit_latest(self, latest: LatestRecords) -> None:
         self._hints = tuple(latest.hints())
-        if _is_total(self._spec):
+        if self._names_keys:
+            await self._prefer_exact_keys(latest)
+        elif _is_total(self._spec):
             self._matches.update(latest.matches)
             self._older = latest.count_older()
             return
@@ -187,7 +211,7 @@ class QueryRunner:
             for batch in in_batches(records)
             for record, row in zip(batch, await self._group_fields.rows(batch), strict=True)
             if all(
-                wanted in value if isinstance(value, tuple) else wanted == value
+                wanted in value if isinstance(value, tuple) else is_in_row(value, wanted)
                 for (_, wanted), value in zip(self._spec.query.group, row, strict=True)
             )
         ]
@@ -243,6 +267,15 @@ def in_batches(records: Iterable[Record]) -> Iterator[list[Record]]:
             batch, size = [], 0
     if batch:
         yield batch
+
+
+def _names_key(condition: Condition) -> bool:
+    """Return whether a condition selects records by a whole key."""
+    return (
+        any(map(_names_key, condition.parts))
+        if isinstance(condition, AllOf | AnyOf)
+        else isinstance(condition, KeyIs)
+    )
 
 
 def _is_total(spec: TailSpec) -> bool:

@@ -129,8 +129,8 @@ _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of t
     "--fields",
     metavar="FIELD,...",
     multiple=True,
-    help="Print only these fields: key, value, topic, partition, offset, time, size, header.NAME, or a JSON path "
-    "such as .status.",
+    help="Print only these fields: key, value, topic, partition, offset, time, size, key.FIELD, header.NAME, or "
+    "a JSON path such as .status.",
 )
 @click.option("--count", is_flag=True, help="Print the number of matching records.")
 @click.option(

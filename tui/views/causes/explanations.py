@@ -28,6 +28,7 @@ from ktui.adapters.groups.causes.finding import (
 )
 from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
 from ktui.adapters.groups.causes.stalls import has_paused, is_off_by_one
+from ktui.adapters.records.decoding._binary_keys import is_mostly_printable, read_binary
 from ktui.adapters.records.decoding.formats import is_text, read_scalar
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.text._subscriptions import subscription_terms
@@ -295,10 +296,10 @@ def _explain_throughput(observed: ThroughputEvidence, finding: Finding) -> str:
 def _format_key(key: bytes) -> str:
     """Decode a record key for display, and truncate it if it is too long."""
     # Without a sample, a key that starts like a schema ID cannot be told from a large Long.
-    if not has_schema_prefix(key) and (scalar := read_scalar(key)):
+    if not (has_schema_prefix(key) or is_mostly_printable(key)) and (scalar := read_scalar(key)):
         return scalar.text
     start = key[: _MAX_KEY_LENGTH + 1]
-    text = safe(start.decode("utf-8", "backslashreplace")) if is_text(key) else f"0x{start.hex()}"
+    text = safe(start.decode("utf-8", "backslashreplace") if is_text(key) else read_binary(start).text)
     return text if len(text) <= _MAX_KEY_LENGTH else f"{text[:_MAX_KEY_LENGTH]}…"
 
 

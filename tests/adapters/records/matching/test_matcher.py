@@ -231,7 +231,7 @@ async def test_miss_shows_a_stored_key_and_is_certain_only_if_the_type_fits(
 ) -> None:
     view = (await search(text, [record(0, key)])).view()
     assert (view.counts.matched, view.has_undecoded) == (0, not is_certain)
-    assert view.hints[-1].endswith(key.decode())
+    assert key.decode() in view.hints[-1]
 
 
 async def test_miss_is_certain_if_only_the_latest_keys_have_the_type() -> None:
@@ -248,3 +248,14 @@ async def test_text_search_decodes_only_the_keys_that_could_match(
     with patch.object(Decoder, "_decode", autospec=True, side_effect=Decoder._decode) as decode:
         assert offsets(await search(text, records)) == [7]
     assert decode.call_count <= 2
+
+
+@pytest.mark.parametrize(
+    ("text", "write"),
+    [("key=1007", lambda n: b'{"id":%d}' % n), ("key*=1007", lambda n: n.to_bytes(8))],
+)
+async def test_number_search_tests_only_the_batches_whose_keys_have_the_digits(text, write):
+    records = [record(n, write(n), b"at 1007" if text == "key=1007" else b"v") for n in range(2_000)]
+    with patch.object(Filter, "holds", autospec=True, side_effect=Filter.holds) as holds:
+        assert offsets(await search(text, records)) == [1007]
+    assert holds.call_count < 1_020
