@@ -33,15 +33,16 @@ _CONTROLLERS_GRACE_S: Final = 1.5
 _COMBINED_GRACE_S: Final = 3.0
 _ARCHIVE_GRACE_S: Final = 60.0
 _POLL_INTERVAL_S: Final = 0.05
+_PREVIOUS_SESSION: Final = "NodeExistsException"
+"""The log message of a broker that found its own previous ZooKeeper session, which lasts until its timeout."""
 _TRANSIENT_ERRORS: Final = (
-    "NodeExistsException",
     "waiting for the controller to acknowledge that we are caught up",
     "which is inconsistent with current leader",
 )
 """The log messages of startup failures that a retry fixes.
 
-The node found its own previous ZooKeeper session, was stuck on a controller that had lost an election, or came
-back with an empty disk while the other voters still took it for the leader.
+The node was stuck on a controller that had lost an election, or came back with an empty disk while the other
+voters still took it for the leader.
 """
 _STOP_ORDER: Final = (Role.CONNECT, Role.BROKER, Role.CONTROLLER, Role.ZOOKEEPER)
 """The order of shutdown. Workers commit offsets to brokers, brokers notify a controller, and ZooKeeper-mode
@@ -168,6 +169,8 @@ def _restart_or_raise(
     """Restart a server that exited with a transient error. Otherwise raise `NodeFailedError` with a log excerpt."""
     log = log_file(data_dir, server.node)
     output = read_log_tail(log, server.log_start)
+    if _PREVIOUS_SESSION in output:
+        return replace(start_again(server), retries=server.retries)
     if server.retries and any(message in output for message in _TRANSIENT_ERRORS):
         return replace(start_again(server), retries=server.retries - 1)
     is_port_taken = "Address already in use" in output or "BindException" in output
