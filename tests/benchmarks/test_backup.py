@@ -16,8 +16,9 @@ import pytest
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.benchmarks.measured_runs import Run, measure
 from tests.benchmarks.targets import judge
-from tests.integration.backups import create, producer, started
+from tests.integration.backups import create, producer
 from tests.integration.real import Real
+from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ktui
@@ -52,7 +53,7 @@ producer.flush()
 @pytest.fixture
 def real(tmp_path: Path) -> Iterator[Real]:
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", brokers=1, controllers=1, is_combined=True)
-    with started(spec) as sandbox:
+    with running_sandbox(spec) as sandbox:
         yield Real.of(sandbox, tmp_path)
     for file in tmp_path.glob("*.gz"):
         file.unlink()

@@ -17,6 +17,7 @@ from tests.benchmarks.process_costs import core_share
 from tests.integration.offset_commits import commit
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.broker_probe import BrokerProbe
+from tests.support.clusters.factory import discard, new_sandbox
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.team import TEAM_SIZE, Team
@@ -33,9 +34,6 @@ MEASURED_S: Final = 40.0
 KAFKA_DEFAULTS: Final = {
     "num.io.threads": "8",
     "num.network.threads": "3",
-    "broker.heartbeat.interval.ms": "2000",
-    "broker.session.timeout.ms": "9000",
-    "replica.lag.time.max.ms": "30000",
     "log.retention.check.interval.ms": "300000",
     "log.cleaner.backoff.ms": "15000",
 }
@@ -47,7 +45,7 @@ def sandbox(tmp_path: Path) -> Iterator[Sandbox]:
     spec = SandboxSpec(
         SandboxMode.KRAFT, tmp_path / "cluster", 1, properties=KAFKA_DEFAULTS, is_combined=True
     )
-    made = Sandbox(spec, is_guarded=True)
+    made = new_sandbox(spec, has_faults=True)
     try:
         client = Librdkafka(made.up().bootstrap_servers)
         for topic in TOPICS:
@@ -56,7 +54,7 @@ def sandbox(tmp_path: Path) -> Iterator[Sandbox]:
             commit(made, *group_and_topic(number), dict.fromkeys(range(PARTITIONS), 0))
         yield made
     finally:
-        made.down(deletes_data=True, at_once=True)
+        discard(made)
 
 
 def group_and_topic(number: int) -> tuple[str, str]:

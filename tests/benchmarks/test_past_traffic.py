@@ -15,11 +15,11 @@ import pytest
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.benchmarks.targets import judge
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.big_cluster import BigCluster
+from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -46,12 +46,8 @@ print(time.perf_counter() - began)
 @pytest.fixture(scope="module")
 def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """Start a broker with 200 topics, of which `day` has a record per minute in each partition."""
-    directory, properties = tmp_path_factory.mktemp("kafka"), {"broker.session.timeout.ms": "30000"}
-    sandbox = Sandbox(
-        SandboxSpec(SandboxMode.KRAFT, directory, 1, 1, properties, is_combined=True), is_guarded=True
-    )
-    try:
-        sandbox.up()
+    directory = tmp_path_factory.mktemp("kafka")
+    with running_sandbox(SandboxSpec(SandboxMode.KRAFT, directory, 1, 1, is_combined=True)) as sandbox:
         settings = {"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0}
         admin, producer = AdminClient(settings), Producer({**settings, "enable.idempotence": True})
         topics = [NewTopic("day", PARTITIONS, 1), *(NewTopic(f"idle-{n:03}", 1, 1) for n in range(199))]
@@ -64,8 +60,6 @@ def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
             if minutes % 50 == 0:
                 assert producer.flush(120) == 0
         yield sandbox.bootstrap_servers
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 def timed(*command: str) -> tuple[float, str]:

@@ -20,6 +20,7 @@ from tests.benchmarks.socket_bytes import SS, SocketBytes
 from tests.benchmarks.targets import assert_below
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.steady_producer import SteadyProducers
+from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -43,9 +44,6 @@ CALM: Final = {
     "log.retention.check.interval.ms": "300000",
     "log.cleaner.backoff.ms": "60000",
     "replica.high.watermark.checkpoint.interval.ms": "60000",
-    "replica.lag.time.max.ms": "30000",
-    "broker.heartbeat.interval.ms": "2000",
-    "broker.session.timeout.ms": "18000",
     "replica.fetch.min.bytes": "1000000",
     "replica.fetch.wait.max.ms": "1000",
     "num.replica.fetchers": "16",
@@ -64,14 +62,10 @@ def big() -> Iterator[Sandbox]:
     """Start three real brokers with 10,000 partitions of three replicas each."""
     with pytest.MonkeyPatch.context() as patch, tempfile.TemporaryDirectory(dir=IN_MEMORY) as folder:
         patch.setitem(launch.HEAP_MB, Role.BROKER, HEAP_MB)
-        sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, Path(folder), properties=CALM), is_guarded=True)
-        try:
-            sandbox.up()
+        with running_sandbox(SandboxSpec(SandboxMode.KRAFT, Path(folder), properties=CALM)) as sandbox:
             fill(sandbox.bootstrap_servers)
             time.sleep(BROKERS_SETTLE_S)
             yield sandbox
-        finally:
-            sandbox.down(deletes_data=True)
 
 
 def name_of(number: int) -> str:

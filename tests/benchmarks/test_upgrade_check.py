@@ -25,7 +25,7 @@ pytestmark = [pytest.mark.bench, pytest.mark.timeout(1_800)]
 TOPICS: Final = [f"topic-{number:05}" for number in range(10_000)]
 BATCH: Final = 500
 ROUNDS: Final = 3
-PROPERTIES: Final = {"log.index.size.max.bytes": "1024", "broker.session.timeout.ms": "60000"}
+PROPERTIES: Final = {"log.index.size.max.bytes": "1024"}
 
 
 def test_upgrade_check_takes_at_most_twice_as_long_as_reading_the_status_and_topic_configs(
@@ -36,7 +36,7 @@ def test_upgrade_check_takes_at_most_twice_as_long_as_reading_the_status_and_top
     spec = SandboxSpec(
         SandboxMode.KRAFT, tmp_path / "kafka", 1, is_combined=True, kafka_version="3.9", properties=PROPERTIES
     )
-    with running(spec) as cluster:
+    with running(spec, has_faults=False) as cluster:
         servers = cluster.sandbox.bootstrap_servers
         admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})
         for start in range(0, len(TOPICS), BATCH):

@@ -17,8 +17,6 @@ from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress
-from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import retry_transient, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
@@ -26,16 +24,6 @@ from tests.support.programs.terminal import ktui
 
 DAY_MS: Final = 86_400_000
 _RECORD_END: Final = "<end of record>"
-
-
-@contextmanager
-def started(spec: SandboxSpec) -> Iterator[Sandbox]:
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
-        yield sandbox
-    finally:
-        sandbox.down(deletes_data=True)
 
 
 def create(real: Real, partitions: int = 1, replicas: int = 1, **configs: str) -> str:

@@ -11,20 +11,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
 MB: Final = 1_000_000
-PATIENT: Final = {
-    "replica.lag.time.max.ms": "30000",
-    "broker.session.timeout.ms": "9000",
-    "zookeeper.session.timeout.ms": "9000",
-    "initial.broker.registration.timeout.ms": "120000",
-}
-"""Longer timeouts. With the sandbox's defaults, a busy machine drops healthy replicas and brokers."""
 RUN_S: Final = 4 * SERVER_PATIENCE_S
 
 
@@ -32,13 +25,9 @@ RUN_S: Final = 4 * SERVER_PATIENCE_S
 def own_cluster(
     mode: SandboxMode, brokers: int, folder: Path, *, controllers: int = 1, version: str | None = None
 ) -> Iterator[Real]:
-    spec = SandboxSpec(mode, folder / "cluster", brokers, controllers, PATIENT, kafka_version=version)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    spec = SandboxSpec(mode, folder / "cluster", brokers, controllers, kafka_version=version)
+    with running_sandbox(spec, has_faults=True) as sandbox:
         yield Real.of(sandbox, folder)
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 @dataclass

@@ -16,6 +16,7 @@ from tests.integration.cluster_profiles import configured
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.readers import KINDS, MemberBehaviour
 from tests.support.clients.unhealthy_groups import UnhealthyGroups
+from tests.support.clusters.factory import discard, new_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.tui.clusters.known_clusters import profile
@@ -46,14 +47,14 @@ def three_clusters(directory: Path) -> Iterator[list[Sandbox]]:
         SandboxSpec(SandboxMode.KRAFT, directory / str(at), brokers=1 + (at == 0), controllers=1)
         for at in range(3)
     ]
-    sandboxes = [Sandbox(spec, is_guarded=True) for spec in specs]
+    sandboxes = [new_sandbox(spec, has_faults=True) for spec in specs]
     try:
         with ThreadPoolExecutor() as pool:
             list(pool.map(Sandbox.up, sandboxes))
         yield sandboxes
     finally:
         for sandbox in sandboxes:
-            sandbox.down(deletes_data=True, at_once=True)
+            discard(sandbox)
 
 
 def fail_and_recover(three: list[Sandbox], directory: Path) -> dict[str, tuple[float, float]]:

@@ -21,6 +21,7 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.secured import Secured
 from tests.support.clients import independent
 from tests.support.clients.independent import Librdkafka
+from tests.support.clusters.factory import discard, new_sandbox
 from tests.support.programs.recorder import Recorder
 
 HERE: Final = Path(__file__).parent
@@ -39,7 +40,10 @@ TOPOLOGIES: Final = {
     "combined": SandboxSpec(SandboxMode.KRAFT, Path(), controllers=1, is_combined=True),
     "zookeeper": SandboxSpec(SandboxMode.ZOOKEEPER, Path()),
 }
-"""The shared clusters by their test IDs. Each has three brokers. `combined` needs three JVMs instead of six."""
+"""The shared clusters by their test IDs. Each has three brokers.
+
+`combined` needs three JVMs instead of six, and has long timeouts. The other two also serve the tests with faults.
+"""
 
 
 class SharedSandboxes:
@@ -74,7 +78,7 @@ class SharedSandboxes:
         if self._current is None or self._has_failed or topology != self._topology:
             self.stop()
             spec = replace(TOPOLOGIES[topology], data_dir=self._directory / topology)
-            self._current = Sandbox(spec, is_guarded=True)
+            self._current = new_sandbox(spec, has_faults=not spec.is_combined)
             self._topology = topology
             self._current.up()
             if self._are_recorded:
@@ -95,7 +99,7 @@ class SharedSandboxes:
             self._recorder.end(signal.SIGKILL)
             self._recorder = None
         if self._current is not None:
-            self._current.down(deletes_data=True)
+            discard(self._current)
             self._current = None
             self._has_failed = False
 
@@ -109,11 +113,11 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         return
     named = [mode for mode in SandboxMode if metafunc.definition.get_closest_marker(mode)]
     # Faults need dedicated controllers: killing a combined node would also take away the quorum.
-    is_combined = (
-        metafunc.definition.get_closest_marker("combined_nodes") and "healed" not in metafunc.fixturenames
+    is_dedicated = "healed" in metafunc.fixturenames or metafunc.definition.get_closest_marker(
+        "dedicated_controllers"
     )
     topologies = {
-        SandboxMode.KRAFT: "combined" if is_combined else "kraft",
+        SandboxMode.KRAFT: "kraft" if is_dedicated else "combined",
         SandboxMode.ZOOKEEPER: "zookeeper",
     }
     kinds = [
@@ -205,12 +209,13 @@ def sandboxes(
 )
 def secured(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
     """Provide a cluster with users, an authorizer and a listener for every security protocol."""
-    made = Secured(request.param, tmp_path_factory.mktemp("secured"), tmp_path_factory.mktemp("state"))
+    directories = tmp_path_factory.mktemp("secured"), tmp_path_factory.mktemp("state")
+    made = Secured(request.param, *directories, has_faults=True)  # Renewing a certificate needs a restart.
     try:
         made.sandbox.up()
         yield made
     finally:
-        made.sandbox.down(deletes_data=True)
+        discard(made.sandbox)
 
 
 @pytest.fixture(autouse=True)

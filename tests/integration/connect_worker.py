@@ -16,6 +16,7 @@ from ktui.adapters.sandbox.connect.sample_connectors import TOPIC
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
 
@@ -78,12 +79,8 @@ class WithConnect:
     def running(cls, folder: Path, state: Path) -> Iterator[WithConnect]:
         """Run one broker and one Connect worker with sample connectors, for use in fixtures."""
         spec = SandboxSpec(SandboxMode.KRAFT, folder, 1, 1, connect_workers=1)
-        sandbox = Sandbox(spec, is_guarded=True)
-        try:
-            sandbox.up()
+        with running_sandbox(spec) as sandbox:
             yield cls(sandbox, spec, Real.of(sandbox, state))
-        finally:
-            sandbox.down(deletes_data=True)
 
     def wait_until_shared(self) -> None:
         """Wait until both workers have an assignment."""

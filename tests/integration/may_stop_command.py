@@ -4,19 +4,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from typing import Any, Final
+from typing import Any
 
 from tests.integration.real import Real
-
-PATIENT: Final = {
-    "replica.lag.time.max.ms": "30000",
-    "broker.session.timeout.ms": "9000",
-    "initial.broker.registration.timeout.ms": "120000",
-    "controller.quorum.fetch.timeout.ms": "5000",
-    "controller.quorum.election.timeout.ms": "2000",
-    "controller.quorum.request.timeout.ms": "4000",
-}
-"""Longer timeouts. With the sandbox's defaults, a busy machine loses healthy replicas, brokers and elections."""
 
 
 def stop_verdicts(real: Real, *words: str) -> Mapping[int, Any]:

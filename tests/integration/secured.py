@@ -21,6 +21,7 @@ from ktui.adapters.sandbox.spec import SandboxMode, SandboxSecurity, SandboxSpec
 from ktui.adapters.sandbox.state import SandboxState, load_state
 from tests.integration.real import ROOT
 from tests.support.clients.independent import Librdkafka
+from tests.support.clusters.factory import new_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
 PLAINTEXT: Final = "PLAINTEXT"
@@ -38,13 +39,14 @@ class Secured:
     properties: Mapping[str, str] = field(default_factory=dict)
     """Server properties that override the sandbox's."""
     brokers: int = 1
+    has_faults: bool = False
 
     @cached_property
     def sandbox(self) -> Sandbox:
         spec = SandboxSpec(
             self.mode, self.folder, self.brokers, 1, self.properties, security=SandboxSecurity.ALL
         )
-        return Sandbox(spec, is_guarded=True)
+        return new_sandbox(spec, has_faults=self.has_faults)
 
     @cached_property
     def client(self) -> Librdkafka:

@@ -31,7 +31,6 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.oneshot import open_cluster
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.adapters.client.connections.scripted_link import build_entity
 from tests.integration.authorizers import AUTHORIZERS, KINDS
@@ -39,6 +38,7 @@ from tests.integration.real import WITHIN_S, Real
 from tests.integration.security_node import ALICE
 from tests.integration.single_node import single_node
 from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.clusters.java_class import ALTER_CONFIG_POLICY, CREATE_TOPIC_POLICY, write_refusing_policy
 from tests.support.live import target
 from tests.support.programs.terminal import Terminal, ktui
@@ -197,9 +197,7 @@ def test_topic_delete_error_names_the_broker_config_if_topic_deletion_is_disable
     mode: SandboxMode, tmp_path: Path
 ) -> None:
     properties = {"delete.topic.enable": "false"}
-    sandbox = Sandbox(SandboxSpec(mode, tmp_path / "sandbox", 1, 1, properties), is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(SandboxSpec(mode, tmp_path / "sandbox", 1, 1, properties)) as sandbox:
         real = Real.of(sandbox, tmp_path)
         real.client.create("kept")
         refusal = real.refused(1, "topic", "delete", "kept", "--confirm", "kept")
@@ -212,8 +210,6 @@ def test_topic_delete_error_names_the_broker_config_if_topic_deletion_is_disable
             terminal.wait_for("delete.topic.enable=false", 30)
             confirm(terminal, "kept", "topic deletion is disabled")
         assert real.client.topic("kept")
-    finally:
-        sandbox.down(deletes_data=True)
 
 
 @contextmanager
@@ -252,9 +248,7 @@ async def set_mutation_quota(servers: str) -> None:
 def test_topic_changes_fail_with_a_quota_error_if_the_controller_mutation_quota_is_exceeded(
     mode: SandboxMode, tmp_path: Path
 ) -> None:
-    sandbox = Sandbox(SandboxSpec(mode, tmp_path / "sandbox", 1, 1), is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(SandboxSpec(mode, tmp_path / "sandbox", 1, 1)) as sandbox:
         real = Real.of(sandbox, tmp_path)
         asyncio.run(set_mutation_quota(sandbox.bootstrap_servers))
 
@@ -280,15 +274,13 @@ def test_topic_changes_fail_with_a_quota_error_if_the_controller_mutation_quota_
                 confirm(terminal, "yes", "controller mutation quota")
         assert real.client.metadata().topics == before
         assert len(real.client.topic("some0")) == 5
-    finally:
-        sandbox.down(deletes_data=True)
 
 
 @pytest.mark.kraft
 def test_only_a_stopped_broker_can_be_unregistered(tmp_path: Path) -> None:
-    sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path / "sandbox", 3, 1), is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(
+        SandboxSpec(SandboxMode.KRAFT, tmp_path / "sandbox", 3, 1), has_faults=True
+    ) as sandbox:
         real = Real.of(sandbox, tmp_path)
         assert "it is still up" in real.refused(1, "broker", "unregister", "3", "--confirm", "3")
         sandbox.inject_fault(FaultAction.STOP, "broker-3")
@@ -301,8 +293,6 @@ def test_only_a_stopped_broker_can_be_unregistered(tmp_path: Path) -> None:
         sandbox.inject_fault(FaultAction.STOP, "broker-3")
         wait_until(lambda: real.client.brokers() == {1, 2}, WITHIN_S, "broker 3 is gone")
         assert real.done("broker", "unregister", "3", "--confirm", "3") == "Unregistered broker 3.\n"
-    finally:
-        sandbox.down(deletes_data=True)
 
 
 def unregister_by_keyboard(real: Real) -> None:
@@ -323,13 +313,9 @@ def unregister_by_keyboard(real: Real) -> None:
 
 @pytest.mark.zookeeper
 def test_unregister_broker_is_refused_in_zookeeper_mode(tmp_path: Path) -> None:
-    sandbox = Sandbox(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "sandbox", 1, 1), is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "sandbox", 1, 1)) as sandbox:
         refusal = Real.of(sandbox, tmp_path).refused(1, "broker", "unregister", "9", "--confirm", "9")
         assert "in ZooKeeper mode, a broker is unregistered automatically when it stops" in refusal
-    finally:
-        sandbox.down(deletes_data=True)
 
 
 @MODES

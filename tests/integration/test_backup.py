@@ -37,13 +37,13 @@ from tests.integration.backups import (
     next_records,
     producer,
     seeded_topic,
-    started,
     transaction,
 )
 from tests.integration.real import Real
 from tests.integration.single_node import SingleNode, single_node
 from tests.support.backups import FORMAT_1, FORMAT_1_DELETION, stored, write_backup
 from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.network.cutting_proxy import CuttingProxy
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
@@ -146,7 +146,9 @@ def test_restored_topic_matches_the_original_and_its_groups_resume_at_the_same_r
 def test_backup_from_a_zookeeper_cluster_on_kafka_2_8_restores_to_kraft_and_vice_versa(
     real: Real, file: str, tmp_path: Path
 ) -> None:
-    with started(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "old", 1, kafka_version="2.8")) as sandbox:
+    with running_sandbox(
+        SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "old", 1, kafka_version="2.8")
+    ) as sandbox:
         old = Real.of(sandbox, tmp_path)
         topic, groups = seeded_topic(old, 3, is_compacted=True)
         obsolete = ("message.format.version=2.8-IV1", "leader.replication.throttled.replicas=0:1")

@@ -15,11 +15,10 @@ from tests.integration.backups import (
     contents,
     next_records,
     seeded_topic,
-    started,
 )
-from tests.integration.balance_runs import PATIENT
 from tests.integration.conftest import heal
 from tests.integration.real import Real
+from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [
@@ -36,8 +35,8 @@ pytestmark = [
 def test_backup_and_restore_copy_every_record_if_a_partition_leader_is_killed_midway(
     mode: SandboxMode, tmp_path: Path
 ) -> None:
-    with started(
-        SandboxSpec(mode, tmp_path / "cluster", brokers=2, controllers=1, properties=PATIENT)
+    with running_sandbox(
+        SandboxSpec(mode, tmp_path / "cluster", brokers=2, controllers=1), has_faults=True
     ) as sandbox:
         real, file = Real.of(sandbox, tmp_path), tmp_path / "topic.jsonl.gz"
 

@@ -17,7 +17,7 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import running
 from tests.support.clients.independent import wait_until
-from tests.support.clusters.reconfiguration import DEFAULT_TIMEOUTS, add_listener
+from tests.support.clusters.reconfiguration import add_listener
 from tests.support.live import Live, target
 from tests.support.network.slow_link import SlowLink
 from tests.support.patience import SERVER_PATIENCE_S
@@ -30,7 +30,7 @@ NETWORK_STEPS = ("check its network", "check its quorum access", "check advertis
 
 
 def two_brokers(mode: SandboxMode, directory: Path) -> SandboxSpec:
-    return SandboxSpec(mode, directory / "cluster", brokers=2, controllers=1, properties=DEFAULT_TIMEOUTS)
+    return SandboxSpec(mode, directory / "cluster", brokers=2, controllers=1)
 
 
 @pytest.mark.parametrize("mode", list(SandboxMode))

@@ -15,6 +15,7 @@ from ktui.adapters.sandbox.security.authority import CertificateAuthority, Certi
 from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode
 from tests.integration.rotation import wait_for_output, wait_until_blind, wait_until_up, watch_profiles
 from tests.integration.secured import Secured
+from tests.support.clusters.factory import discard
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
 CLIENT: Final = CertificateSpec("rotated", ADMIN)
@@ -22,12 +23,12 @@ CLIENT: Final = CertificateSpec("rotated", ADMIN)
 
 @pytest.fixture
 def broker(tmp_path: Path) -> Iterator[Secured]:
-    secured = Secured(SandboxMode.KRAFT, tmp_path / "cluster", tmp_path)
+    secured = Secured(SandboxMode.KRAFT, tmp_path / "cluster", tmp_path, has_faults=True)
     try:
         secured.sandbox.up()
         yield secured
     finally:
-        secured.sandbox.down(deletes_data=True, at_once=True)
+        discard(secured.sandbox)
 
 
 def install(identity: Path, directory: Path) -> None:

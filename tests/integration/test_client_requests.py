@@ -57,6 +57,8 @@ from tests.support.clients.independent import (
 )
 from tests.support.patience import SERVER_PATIENCE_S
 
+pytestmark = pytest.mark.dedicated_controllers
+
 TIMEOUT_S = 30.0
 PAUSE_S = 0.05
 T = TypeVar("T")

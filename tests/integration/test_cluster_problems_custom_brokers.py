@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 import shutil
 from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
@@ -22,6 +21,7 @@ from tests.integration.custom_broker import cut_off, run_custom_broker
 from tests.integration.secured import Secured
 from tests.integration.watching import Watcher, row, watching, watching_brokers
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.network import remote_network
 from tests.support.patience import SERVER_PATIENCE_S
@@ -139,7 +139,7 @@ def test_mixed_kafka_versions_are_reported_until_all_brokers_run_the_same_versio
 ) -> None:
     older, newer = VERSIONS[mode]
     spec = SandboxSpec(mode, tmp_path / "cluster", 2, 1, kafka_version=older)
-    with _up(spec) as cluster:
+    with running_sandbox(spec, has_faults=True) as cluster:
         for watcher in watching_brokers(cluster, tmp_path, report):
             level = {"inter.broker.protocol.version": older} if mode is SandboxMode.ZOOKEEPER else {}
             with run_custom_broker(cluster, 2, level, version=newer):
@@ -152,16 +152,6 @@ def test_mixed_kafka_versions_are_reported_until_all_brokers_run_the_same_versio
                 "they are the same",
                 lambda view: not view.counted_problems and "versions-differ" not in view.by_key,
             )
-
-
-@contextmanager
-def _up(spec: SandboxSpec) -> Iterator[Sandbox]:
-    cluster = Sandbox(spec, is_guarded=True)
-    try:
-        cluster.up()
-        yield cluster
-    finally:
-        cluster.down(deletes_data=True)
 
 
 def test_expiring_broker_certificate_is_a_warning_with_20_days_left_and_critical_with_3(

@@ -25,6 +25,7 @@ from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSp
 from tests.integration.custom_broker import run_custom_broker
 from tests.integration.watching import Watcher, watching_brokers
 from tests.support.clients.independent import becomes_true, quorum_leader, wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.live import Live, is_fully_loaded
 from tests.support.network.non_kafka_servers import Forwarder
@@ -42,16 +43,6 @@ STATIC_QUORUM: Final = "3.8"
 
 
 @contextmanager
-def started(spec: SandboxSpec) -> Iterator[Sandbox]:
-    cluster = Sandbox(spec, is_guarded=True)
-    try:
-        cluster.up()
-        yield cluster
-    finally:
-        cluster.down(deletes_data=True, at_once=True)
-
-
-@contextmanager
 def observing(cluster: Sandbox, report: Report) -> Iterator[tuple[Watcher, Webhook, WatchProcess]]:
     """Follow a cluster with a console's feed, and with a `ktui watch` process that posts to the webhook."""
     home, options = cluster.status().data_dir.parent, ("-b", cluster.bootstrap_servers, "--interval", "5s")
@@ -62,7 +53,7 @@ def observing(cluster: Sandbox, report: Report) -> Iterator[tuple[Watcher, Webho
 
 @contextmanager
 def observed(spec: SandboxSpec, report: Report) -> Iterator[tuple[Watcher, Webhook, WatchProcess]]:
-    with started(spec) as cluster, observing(cluster, report) as observers:
+    with running_sandbox(spec, has_faults=True) as cluster, observing(cluster, report) as observers:
         yield observers
 
 
@@ -131,7 +122,7 @@ def test_broker_is_reported_as_flapping_after_recovering_from_its_fourth_outage(
         for drop in range(4):
             watcher.wait(f"no problem after {drop} drops")
             process.wait_for({"kafka_brokers": 2})
-            time.sleep(_MIN_UP_S)  # The sandbox's sessions are so short that an earlier drop would not count.
+            time.sleep(_MIN_UP_S)  # An earlier drop might not count.
             watcher.real.cluster.inject_fault(FaultAction.HANG, "broker-2")
             watcher.live.wait(lambda snapshot: snapshot.brokers[1].state is not BrokerState.UP)
             process.wait_for({"kafka_brokers": 1})
@@ -251,7 +242,11 @@ def test_a_broker_that_is_cut_off_from_the_quorum_is_not_shown_as_up(
     brokers: int, expected: str, tmp_path: Path, report: Report
 ) -> None:
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", brokers, 1, release_version=STATIC_QUORUM)
-    with started(spec) as cluster, ExitStack() as to_controller, ExitStack() as running:
+    with (
+        running_sandbox(spec, has_faults=True) as cluster,
+        ExitStack() as to_controller,
+        ExitStack() as running,
+    ):
         controller = str(cluster.bootstrap_controllers)
         path = to_controller.enter_context(Forwarder(controller))
         running.enter_context(

@@ -22,10 +22,10 @@ from confluent_kafka.admin import (
     ResourceType,
 )
 
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Seen, Terminal, ktui
 
@@ -81,14 +81,10 @@ class KeyCounter:
 def real(tmp_path: Path) -> Iterator[Real]:
     """Start four brokers, so that one can be drained of topics with three replicas."""
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", 4, 1, security=SandboxSecurity.ALL)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(spec, has_faults=True) as sandbox:
         made = Real.of(sandbox, tmp_path)
         fill(made)
         yield made
-    finally:
-        sandbox.down(deletes_data=True)
 
 
 def fill(real: Real) -> None:

@@ -13,11 +13,11 @@ import pytest
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.connectors import problems
 from ktui.adapters.problems.model import Problem, SuggestedAction
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.connect_worker import WithConnect
 from tests.integration.connector_settings import TEXT
+from tests.support.clusters.factory import new_sandbox
 from tests.support.figures import Report
 from tests.support.live import Live, target
 from tests.support.patience import SERVER_PATIENCE_S
@@ -99,7 +99,7 @@ def test_connectors_of_a_dead_connect_worker_are_reported_until_another_worker_t
     """The problems become critical if the worker does not return, and no new ones appear."""
     monkeypatch.setattr(problems, "RESTART_GRACE_S", GONE_S)
     connect.real.done("connector", "edit", FAILING_SINK, TEXT, *connect.at)
-    two = Sandbox(replace(connect.spec, connect_workers=2))
+    two = new_sandbox(replace(connect.spec, connect_workers=2))
     two.up()
     connect.wait_until_shared()
     console.wait("two workers share them")

@@ -10,10 +10,10 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK, SINK, SOURCE, TOPIC
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.connect_worker import WithConnect
+from tests.support.clusters.factory import new_sandbox
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
@@ -189,7 +189,7 @@ def test_connector_list_succeeds_while_one_of_two_connect_workers_hangs(
     # The second worker may get only this connector, and a failed task would hide "worker gone".
     connect.real.done("connector", "edit", FAILING_SINK, TEXT, *connect.at)
     console.wait_for(row(SOURCE, "running"))
-    two = Sandbox(replace(connect.spec, connect_workers=2))
+    two = new_sandbox(replace(connect.spec, connect_workers=2))
     two.up()
     connect.wait_until_shared()
     two.inject_fault(FaultAction.KILL, "connect-2")

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.benchmarks.process_costs import resident_mb
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.big_cluster import FIRST_SIMULATED_ID, BigCluster
+from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
@@ -51,9 +51,7 @@ def test_console_memory_stays_flat_when_a_broker_is_repeatedly_killed_and_restar
 ) -> None:
     """A real broker is killed and restarted while the console polls it."""
     held_mb = []
-    sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path), is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path), has_faults=True) as sandbox:
         client = Librdkafka(sandbox.bootstrap_servers)
         client.create("some", 80, 3)
         with Terminal(ktui("-b", sandbox.bootstrap_servers)) as terminal:
@@ -66,8 +64,6 @@ def test_console_memory_stays_flat_when_a_broker_is_repeatedly_killed_and_restar
                 if number % (KILLED // 3) == 0:
                     held_mb.append(resident_mb(terminal.pid))
                     report(f"resident after a real broker was killed {number} times", f"{held_mb[-1]:.0f} MB")
-    finally:
-        sandbox.down(deletes_data=True)
     assert held_mb[-1] - held_mb[0] < KILLED * LEFT_MB
 
 

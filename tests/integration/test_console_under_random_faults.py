@@ -20,12 +20,12 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, NodeStatus
 from tests.integration.fault_topologies import SEED, TOPOLOGIES
 from tests.integration.real import NO_LIMIT, Real
 from tests.support.clients import independent
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.outages import checks, health_checks, workloads
 from tests.support.outages.ground_truth import FLAPPING_DROPS, ClusterTruth
@@ -54,10 +54,10 @@ BACKLOG_TOPICS: Final = ("backlog", "archive")
 THROTTLED_TOPICS: Final = ("moving", *BACKLOG_TOPICS)
 PROPERTIES: Final = {
     "replica.fetch.max.bytes": "65536",  # A throttle lets one fetch through every ten seconds.
+    # Shorter than Kafka's, because every step waits for them.
     "broker.heartbeat.interval.ms": "1000",
     "broker.session.timeout.ms": "6000",
     "zookeeper.session.timeout.ms": "6000",
-    "controller.quorum.fetch.timeout.ms": "4000",
     "replica.lag.time.max.ms": "10000",
     "auto.leader.rebalance.enable": "false",
 }
@@ -94,10 +94,8 @@ def test_console_matches_the_real_cluster_state_under_random_faults(
     spec = replace(
         spec, data_dir=tmp_path / "cluster", brokers=3, properties={**spec.properties, **PROPERTIES}
     )
-    sandbox = Sandbox(spec, is_guarded=True)
     with ExitStack() as stack:
-        stack.callback(sandbox.down, deletes_data=True, at_once=True)
-        sandbox.up()
+        sandbox = stack.enter_context(running_sandbox(spec, has_faults=True))
         real, truth = Real.of(sandbox, tmp_path / "state"), ClusterTruth(sandbox)
         for writer in create_topics(real, truth, chance):
             truth.writers.append(writer)

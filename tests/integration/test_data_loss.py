@@ -19,12 +19,12 @@ from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.groups.health import FAR_BEHIND_S
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.last_writes import fetch_last_writes
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.locked_jars import LockedJar
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.integration.review_helpers import DAY_S, HOUR_S, Json, Writer, findings
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.live import Live, target
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.maven import cached_artifact
@@ -55,18 +55,13 @@ def real(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Real]:
         "rlmm.config.remote.log.metadata.topic.replication.factor": "1",
         "rlmm.config.remote.log.metadata.topic.num.partitions": "1",
         "log.message.timestamp.after.max.ms": str(2**63 - 1),
-        "broker.session.timeout.ms": "30000",
     }
     directory = tmp_path_factory.mktemp("kafka")
     spec = SandboxSpec(
         SandboxMode.KRAFT, directory, 1, 1, properties, kafka_version=STORAGE.version, is_combined=True
     )
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(spec) as sandbox:
         yield Real.of(sandbox, tmp_path_factory.mktemp("state"))
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 @pytest.fixture
@@ -107,13 +102,8 @@ def start_after_retention(real: Real, topic: str) -> int:
 
 
 def test_lowering_the_replication_factor_below_min_isr_is_refused_on_kafka_3_6(tmp_path: Path) -> None:
-    patient = {"broker.session.timeout.ms": "30000"}
-    spec = SandboxSpec(
-        SandboxMode.KRAFT, tmp_path / "kafka", 2, 1, patient, kafka_version="3.6.2", is_combined=True
-    )
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "kafka", 2, 1, kafka_version="3.6.2", is_combined=True)
+    with running_sandbox(spec) as sandbox:
         old = Real.of(sandbox, tmp_path / "state")
         old.client.create("orders", assignment=[[1, 2]], settings={"min.insync.replicas": "2"})
         change = ("partition", "reassign", "--topic", "orders", "--replication-factor", "1", "--execute")
@@ -124,8 +114,6 @@ def test_lowering_the_replication_factor_below_min_isr_is_refused_on_kafka_3_6(t
         producer.produce("orders", b"x", on_delivery=lambda error, _: errors.append(error))
         producer.flush(SERVER_PATIENCE_S)
         assert [error.code() for error in errors] == [KafkaError.NOT_ENOUGH_REPLICAS]
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 async def test_topic_has_a_last_write_time_and_readable_records_if_all_its_segments_are_remote(

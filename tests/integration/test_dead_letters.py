@@ -33,7 +33,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.killed_in_batch import STEPS
 from tests.support.programs.terminal import Terminal, ktui
 
-pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes]
+pytestmark = pytest.mark.integration
 NewTopic = Callable[..., str]
 TRACE: Final = ("traceparent", b"00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
 ONCE: Final = ("ktui-sent-back", b"1")

@@ -23,16 +23,12 @@ pytestmark = [pytest.mark.matrix, pytest.mark.kraft, pytest.mark.timeout(900)]
 
 ELECT = ("partition", "elect", "--unclean")
 STOP, KILL, START = FaultAction.STOP, FaultAction.KILL, FaultAction.RESTART
-STEADY_ISR = dict.fromkeys(
-    ("broker.session.timeout.ms", "zookeeper.session.timeout.ms", "replica.lag.time.max.ms"), "9000"
-)
-"""Timeouts with which only the injected faults change an ISR."""
 
 
 @contextmanager
 def three_brokers(sandboxes: SharedSandboxes, mode: SandboxMode, directory: Path) -> Iterator[Real]:
     sandboxes.stop()
-    with running(SandboxSpec(mode, directory / "kafka", 3, 1, STEADY_ISR)) as cluster:
+    with running(SandboxSpec(mode, directory / "kafka", 3, 1)) as cluster:
         yield cluster.real
 
 

@@ -19,6 +19,8 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.line_reader import Document, LineReader
 from tests.support.programs.terminal import ktui
 
+pytestmark = pytest.mark.dedicated_controllers
+
 WITHIN_S = SERVER_PATIENCE_S
 AWAY = {"broker-left", "broker-fenced"}
 BROKER = 2

@@ -22,6 +22,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.broker_probe import BrokerProbe
+from tests.support.clusters.factory import discard, new_sandbox
 from tests.support.network.non_kafka_servers import LocalServer, pump_both
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.team import TEAM_SIZE, Team
@@ -87,12 +88,12 @@ class WatchedCluster:
         )
 
 
-def new_sandbox(directory: Path, overrides: dict[str, str] | None = None) -> Sandbox:
-    defaults = {"num.io.threads": str(HANDLERS), "zookeeper.session.timeout.ms": "18000"}
+def single_broker(directory: Path, overrides: dict[str, str] | None = None) -> Sandbox:
+    defaults = {"num.io.threads": str(HANDLERS)}
     spec = SandboxSpec(
         SandboxMode.ZOOKEEPER, directory / "cluster", 1, properties=defaults | (overrides or {})
     )
-    return Sandbox(spec, is_guarded=True)
+    return new_sandbox(spec, has_faults=True)
 
 
 @contextmanager
@@ -101,7 +102,7 @@ def running(sandbox: Sandbox, zookeeper: str | None = None) -> Iterator[WatchedC
         sandbox.up()
         yield WatchedCluster(sandbox, zookeeper or str(sandbox.zookeeper))
     finally:
-        sandbox.down(deletes_data=True, at_once=True)
+        discard(sandbox)
 
 
 @contextmanager
@@ -129,7 +130,7 @@ def behind_firewall(directory: Path, handlers: int = HANDLERS) -> Iterator[Watch
     listener = socket.create_server(("127.0.0.1", 0))
     with LocalServer(forward, listener) as proxy, pytest.MonkeyPatch.context() as patch:
         patch.setattr(properties, "MANAGED_PROPERTIES", properties.MANAGED_PROPERTIES - {"zookeeper.connect"})
-        sandbox = new_sandbox(
+        sandbox = single_broker(
             directory, {"num.io.threads": str(handlers), "zookeeper.connect": proxy.address}
         )
         with running(sandbox, proxy.address) as cluster, dropping_new_connections(listener):
@@ -164,7 +165,7 @@ def assert_outage_is_harmless(cluster: WatchedCluster, team: Team, latecomers: S
 
 @pytest.mark.parametrize("fault", [FaultAction.KILL, FaultAction.HANG])
 def test_team_blocks_no_handler_when_a_readable_zookeeper_fails(tmp_path: Path, fault: FaultAction) -> None:
-    with running(new_sandbox(tmp_path)) as cluster, Team(tmp_path) as team:
+    with running(single_broker(tmp_path)) as cluster, Team(tmp_path) as team:
         both = [cluster.with_z, cluster.without_z]
         open_consoles(team, both, showing=RETENTION)
         cluster.sandbox.inject_fault(fault, "zookeeper-1")

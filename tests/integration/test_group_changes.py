@@ -13,7 +13,7 @@ from tests.integration.consumer_group import Group
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import wait_until
 
-pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes]
+pytestmark = pytest.mark.integration
 
 
 @pytest.fixture

@@ -15,7 +15,7 @@ from tests.integration.consumer_group import Group
 from tests.integration.offset_tool import reset_with_tool
 from tests.integration.real import WITHIN_S, Real
 
-pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes]
+pytestmark = pytest.mark.integration
 
 
 @pytest.fixture

@@ -21,7 +21,7 @@ from tests.support.clients.unhealthy_groups import UnhealthyGroups
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes]
+pytestmark = pytest.mark.integration
 
 QUICK_S = 2.0
 

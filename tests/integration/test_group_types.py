@@ -25,6 +25,7 @@ from tests.integration.secured import PLAINTEXT, Secured
 from tests.integration.single_node import single_node
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.share_and_streams_members import ShareMember, StreamsMember
+from tests.support.clusters.factory import discard
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 kraft = pytest.mark.kraft
@@ -54,7 +55,7 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
         made.sandbox.up()
         yield made
     finally:
-        made.sandbox.down(deletes_data=True, at_once=True)
+        discard(made.sandbox)
 
 
 @pytest.fixture(scope="module")

@@ -38,13 +38,13 @@ from ktui.adapters.client.requests.produce import add_partitions, end_transactio
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live.oneshot import open_cluster
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity, SandboxSpec
 from ktui.tui.cli.exits import exit_code_for
 from ktui.tui.cli.transactions.reading import list_transactions
 from tests.benchmarks.peers.tools import kafka_tools
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import discard, new_sandbox
 from tests.support.live import Live
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -63,10 +63,6 @@ PROPERTIES: Final = {
     "transaction.partition.verification.enable": "false",
     "transactional.id.expiration.ms": str(ID_EXPIRATION_S * 1_000),
     "transaction.remove.expired.transaction.cleanup.interval.ms": "2000",
-    # Brokers only leave when a test stops them, even on a busy machine.
-    "broker.session.timeout.ms": "15000",
-    "zookeeper.session.timeout.ms": "10000",
-    "replica.lag.time.max.ms": "30000",
 }
 
 
@@ -260,7 +256,7 @@ def abort_of(row: Any) -> AbortTransaction:
 
 def start_cluster(spec: SandboxSpec, state: Path) -> Iterator[Cluster]:
     secured = Secured(spec.mode, spec.data_dir, state)
-    secured.sandbox = Sandbox(spec, is_guarded=True)
+    secured.sandbox = new_sandbox(spec, has_faults=True)
     try:
         secured.sandbox.up()
         for name in (STATE, OFFSETS):
@@ -270,7 +266,7 @@ def start_cluster(spec: SandboxSpec, state: Path) -> Iterator[Cluster]:
         cluster.hang(EXPIRED)
         yield cluster
     finally:
-        secured.sandbox.down(deletes_data=True, at_once=True)
+        discard(secured.sandbox)
 
 
 def on(mode: SandboxMode, version: str) -> Any:

@@ -15,7 +15,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.tails import TrackingProducer
 
-pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes]
+pytestmark = pytest.mark.integration
 WITHIN_S: Final = 60.0
 CONTROL_SEQUENCES: Final = (
     "\x1b]0;owned\x07\x1b[2J\x1b[31mred\x1b]52;c;b3duZWQ=\x07\x1bP+q\x1b\\\x9b5n\x9d8;;http://owned\x9c"

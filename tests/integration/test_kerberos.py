@@ -25,6 +25,7 @@ from tests.integration.rotation import (
 )
 from tests.integration.secured import Secured
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import discard
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -81,7 +82,7 @@ def kerberized(running_kdc: Kdc, tmp_path_factory: pytest.TempPathFactory) -> It
             made.sandbox.up()
             yield made
         finally:
-            made.sandbox.down(deletes_data=True, at_once=True)
+            discard(made.sandbox)
 
 
 def config(secured: Secured, options: str, name: str) -> Path:

@@ -11,12 +11,12 @@ import pytest
 from confluent_kafka import KafkaError, KafkaException, Producer
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
-from tests.integration.may_stop_command import PATIENT, affected_partitions, stop_verdicts
+from tests.integration.may_stop_command import affected_partitions, stop_verdicts
 from tests.integration.real import Real
 from tests.support.clients.client_impact import probe_client_impact
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -27,7 +27,6 @@ TOPICS: Final = 30
 BROKERS: Final = (1, 2, 3, 4, 5)
 BATCH_BYTES: Final = 5_000
 HELD_BACK: Final = {
-    **PATIENT,
     "replication.quota.window.size.seconds": "600",
     "replica.fetch.max.bytes": str(BATCH_BYTES),
 }
@@ -52,12 +51,10 @@ class RandomTopic(NamedTuple):
 
 @pytest.fixture
 def five(tmp_path: Path) -> Iterator[Real]:
-    sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path / "five", 5, 3, HELD_BACK), is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(
+        SandboxSpec(SandboxMode.KRAFT, tmp_path / "five", 5, 3, HELD_BACK), has_faults=True
+    ) as sandbox:
         yield Real.of(sandbox, tmp_path)
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 def random_topics() -> Iterator[RandomTopic]:
@@ -166,11 +163,9 @@ def test_controller_is_reported_as_unsafe_to_stop_if_the_quorum_would_lose_its_m
     tmp_path: Path, controllers: int
 ) -> None:
     """The active controller is killed each time, and may-stop runs during the election."""
-    sandbox = Sandbox(
-        SandboxSpec(SandboxMode.KRAFT, tmp_path / "few", 1, controllers, PATIENT), is_guarded=True
-    )
-    try:
-        sandbox.up()
+    with running_sandbox(
+        SandboxSpec(SandboxMode.KRAFT, tmp_path / "few", 1, controllers), has_faults=True
+    ) as sandbox:
         real = Real.of(sandbox, tmp_path)
         killed: list[int] = []
         for _ in range((controllers - 1) // 2):
@@ -192,8 +187,6 @@ def test_controller_is_reported_as_unsafe_to_stop_if_the_quorum_would_lose_its_m
             futures["undecided"].result()
         assert refused.value.args[0].code() in (KafkaError.REQUEST_TIMED_OUT, KafkaError._TIMED_OUT)
         assert "undecided" not in real.client.metadata().topics
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 def active_controller(real: Real, killed: Collection[int]) -> int:

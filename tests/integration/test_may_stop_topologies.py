@@ -12,11 +12,11 @@ import pytest
 
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.live.oneshot import open_cluster
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
-from tests.integration.may_stop_command import PATIENT, stop_verdicts
+from tests.integration.may_stop_command import stop_verdicts
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -25,19 +25,13 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
 @contextmanager
 def running(spec: SandboxSpec) -> Iterator[Real]:
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(spec, has_faults=True) as sandbox:
         yield Real.of(sandbox, spec.data_dir.parent)
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 async def test_combined_nodes_are_reported_missing_when_their_death_breaks_the_quorum(tmp_path: Path) -> None:
     """No controller is left to fence them, so the surviving broker keeps listing them."""
-    with running(
-        SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", properties=PATIENT, is_combined=True)
-    ) as real:
+    with running(SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", is_combined=True)) as real:
         nodes = stop_verdicts(real, "--wait", "2m")
         assert [(node["role"], node["answer"]) for node in nodes.values()] == [("both", "yes")] * 3
         async with open_cluster(target(real.cluster.bootstrap_servers)) as cluster:
@@ -55,10 +49,7 @@ async def test_combined_nodes_are_reported_missing_when_their_death_breaks_the_q
 def test_broker_is_not_safe_to_stop_during_a_migration_if_the_kraft_controller_is_down(
     tmp_path: Path,
 ) -> None:
-    patient = {"zookeeper.session.timeout.ms": "10000", **PATIENT}
-    with running(
-        SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "cluster", brokers=1, properties=patient)
-    ) as real:
+    with running(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "cluster", brokers=1)) as real:
         real.client.create("orders")
         status = real.cluster.migrate()
         assert stop_verdicts(real, "1")[1]["unverified"] == ["controller"]

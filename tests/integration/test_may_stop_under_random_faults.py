@@ -26,6 +26,7 @@ from tests.integration.may_stop_command import affected_partitions
 from tests.integration.real import Real
 from tests.support.clients import independent
 from tests.support.clients.independent import Librdkafka, becomes_true, wait_until
+from tests.support.clusters.factory import discard, new_sandbox
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -54,7 +55,7 @@ def test_stopping_a_node_reported_as_safe_to_stop_causes_no_outage_under_random_
     topology: str, tmp_path: Path, report: Report, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(independent, "is_on_zookeeper", topology == "zookeeper")
-    sandbox = Sandbox(replace(TOPOLOGIES[topology], data_dir=tmp_path / "cluster"), is_guarded=True)
+    sandbox = new_sandbox(replace(TOPOLOGIES[topology], data_dir=tmp_path / "cluster"), has_faults=True)
     answers: Counter[str] = Counter()
     try:
         plans = fault_plans(random.Random(f"{SEED} {topology}"), sandbox.up().nodes)
@@ -70,7 +71,7 @@ def test_stopping_a_node_reported_as_safe_to_stop_causes_no_outage_under_random_
             answers.update(check_and_stop(real, chance, partitions))
             heal(sandbox)
     finally:
-        sandbox.down(deletes_data=True, at_once=True)
+        discard(sandbox)
     counts = ", ".join(f"{answers[answer]} {answer}" for answer in EXIT_CODES)
     report(f"may-stop under random faults, {topology}, seed {SEED}", counts)
     assert answers["yes"] > 0

@@ -28,7 +28,7 @@ from tests.support.clusters.log_workload import LogWorkload
 from tests.support.clusters.simulated_brokers import ControllerSocket, create_topics
 from tests.support.live import Live
 
-pytestmark = [pytest.mark.integration, pytest.mark.kraft]
+pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.dedicated_controllers]
 
 ATTEMPTS: Final = 5
 
@@ -174,7 +174,7 @@ def _append_while_hung(live: Live, sandbox: Sandbox, others: list[str], port: in
     """Create a topic on the leader while the others hang, and return whether ktui read it uncommitted.
 
     The others have a fetch in flight when they are stopped, so the next record, a no-op, still reaches them. Only
-    later records are the leader's alone. The leader resigns after 1.5 s without followers.
+    later records are the leader's alone. The leader resigns after 3 s without followers.
     """
     follower = live.feed.cluster.sources[0]._follower  # type: ignore[union-attr]
     for node in others:

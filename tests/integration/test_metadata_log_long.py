@@ -21,6 +21,7 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import heal
 from tests.integration.metadata_log_helpers import collect_events, is_followed, log_target, wait_until_equal
 from tests.support.clients.independent import quorum_leader, wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.clusters.log_workload import LogWorkload
 from tests.support.live import Live
 
@@ -42,12 +43,8 @@ CLEANED_S: Final = 200.0
 def busy(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
     folder = tmp_path_factory.mktemp(request.param)
     spec = SandboxSpec(SandboxMode.KRAFT, folder, 3, 3, FREQUENT_SNAPSHOTS, kafka_version=request.param)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(spec, has_faults=True) as sandbox:
         yield sandbox
-    finally:
-        sandbox.down(deletes_data=True)
 
 
 def test_state_read_from_the_metadata_log_stays_correct_through_repeated_node_failures(busy: Sandbox) -> None:

@@ -17,6 +17,7 @@ from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.support.clients.independent import Librdkafka, PlainZooKeeper
 from tests.support.clients.raw_quorum import RawQuorum
+from tests.support.clusters.factory import discard, new_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -29,12 +30,14 @@ TAKE_OVER_S = 90.0
 def migrating(sandboxes: SharedSandboxes, tmp_path: Path) -> Iterator[Sandbox]:
     """Two brokers and a ZooKeeper with a topic, and a KRaft controller that is about to take over."""
     sandboxes.stop()
-    sandbox = Sandbox(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "migration", brokers=2), is_guarded=True)
+    sandbox = new_sandbox(
+        SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "migration", brokers=2), has_faults=True
+    )
     sandbox.up()
     Librdkafka(sandbox.bootstrap_servers).create("before", 3, 2)
     sandbox.migrate()
     yield sandbox
-    sandbox.down(deletes_data=True)
+    discard(sandbox)
 
 
 def status(*arguments: str) -> dict[str, Any]:

@@ -27,7 +27,7 @@ from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import Upgrading, running
 from tests.support.clients.independent import becomes_true, wait_until
 from tests.support.clients.raw_quorum import RawQuorum
-from tests.support.clusters.reconfiguration import DEFAULT_TIMEOUTS, roll_back_migration, zookeeper_client
+from tests.support.clusters.reconfiguration import roll_back_migration, zookeeper_client
 from tests.support.live import Live, target
 from tests.support.patience import SERVER_PATIENCE_S, patient
 from tests.support.programs.fork_server import Command, ForkServer
@@ -235,7 +235,7 @@ def test_commands_consoles_and_watchers_follow_a_migration_and_its_rollback(
     sandboxes: SharedSandboxes, tmp_path: Path
 ) -> None:
     sandboxes.stop()
-    spec = SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "cluster", brokers=2, properties=DEFAULT_TIMEOUTS)
+    spec = SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "cluster", brokers=2)
     with running(spec) as cluster, ExitStack() as stack:
         cluster.client.create(TOPIC, assignment=[[1, 2], [2, 1]])
         sandbox, seen = cluster.sandbox, Observers(cluster, tmp_path, stack)

@@ -26,9 +26,10 @@ from kio.schema.alter_client_quotas.v1 import response as quota_response
 from kio.static.primitive import f64
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import SandboxSpec
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.authorizers import AUTHORIZERS, CLUSTER, KINDS
 from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.clusters.simulated_brokers import ControllerSocket
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
@@ -47,17 +48,15 @@ def guarded(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
         "allow.everyone.if.no.acl.found": "true",
     }
     folder = tmp_path_factory.mktemp("guarded")
-    sandbox = Sandbox(SandboxSpec(request.param, folder, 1, 1, properties), is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(
+        SandboxSpec(request.param, folder, 1, 1, properties, is_combined=request.param is SandboxMode.KRAFT)
+    ) as sandbox:
         Librdkafka(sandbox.bootstrap_servers).create(GUARDED, 1, 1)
         deny(sandbox, ResourceType.TOPIC, GUARDED, AclOperation.DELETE)
         deny(sandbox, ResourceType.TOPIC, NEW, AclOperation.CREATE)
         # The permission on the cluster would cover every topic.
         deny(sandbox, ResourceType.BROKER, CLUSTER, AclOperation.CREATE, AclOperation.DELETE)
         yield sandbox
-    finally:
-        sandbox.down(deletes_data=True)
 
 
 def deny(sandbox: Sandbox, kind: ResourceType, name: str, *operations: AclOperation) -> None:

@@ -22,6 +22,7 @@ from tests.integration.rotation import (
 from tests.integration.secured import Secured
 from tests.integration.token_issuer import AUDIENCE, VALID_ASSERTION, TokenIssuer, encode
 from tests.support.clients.independent import becomes_true, wait_until
+from tests.support.clusters.factory import discard
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess
 
@@ -51,6 +52,7 @@ def broker(issuer: TokenIssuer, tmp_path_factory: pytest.TempPathFactory) -> Ite
         tmp_path_factory.mktemp("oauth"),
         tmp_path_factory.mktemp("state"),
         properties=properties,
+        has_faults=True,
     )
     with pytest.MonkeyPatch.context() as patch:
         allowed = f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={issuer.url}"
@@ -60,7 +62,7 @@ def broker(issuer: TokenIssuer, tmp_path_factory: pytest.TempPathFactory) -> Ite
             secured.sandbox.up()
             yield secured
         finally:
-            secured.sandbox.down(deletes_data=True, at_once=True)
+            discard(secured.sandbox)
 
 
 def config(broker: Secured, url: str, scope: str = "long", extra: str = "") -> Path:

@@ -21,6 +21,7 @@ from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
 from tests.support.clients.unhealthy_groups import Transaction
+from tests.support.clusters.factory import discard
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
@@ -47,7 +48,7 @@ def broker(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
         Producer(settings).init_transactions(SERVER_PATIENCE_S)  # Creates __transaction_state.
         yield made
     finally:
-        made.sandbox.down(deletes_data=True)
+        discard(made.sandbox)
 
 
 @pytest.fixture

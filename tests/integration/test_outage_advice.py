@@ -18,6 +18,7 @@ from tests.integration.conftest import heal
 from tests.integration.real import NO_LIMIT, Real
 from tests.support.clients.independent import Librdkafka, ObservedPartition, wait_until
 from tests.support.clients.ledger import RECORD_BYTES, Ledger
+from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
@@ -129,16 +130,12 @@ class Outage:
 @pytest.fixture(scope="module", params=[pytest.param(mode, id=mode.value) for mode in SandboxMode])
 def sandbox(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
     """Provide a cluster of its own, because Kafka does not fully recover from an erased ELR."""
-    made = Sandbox(
-        SandboxSpec(request.param, tmp_path_factory.mktemp("outages"), controllers=1), is_guarded=True
-    )
-    try:
-        made.up()
+    with running_sandbox(
+        SandboxSpec(request.param, tmp_path_factory.mktemp("outages"), controllers=1), has_faults=True
+    ) as made:
         # Its note suggests a third replica, which needs all brokers.
         Librdkafka(made.bootstrap_servers).create("single", assignment=[[1]], settings={MIN_ISR: "2"})
         yield made
-    finally:
-        made.down(deletes_data=True)
 
 
 @pytest.fixture

@@ -32,13 +32,14 @@ from ktui.tui.actions.permissions import (
 )
 from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
 from tests.integration.acl_grants import PRINCIPAL, GuestPermissions
-from tests.integration.balance_runs import MB, PATIENT
+from tests.integration.balance_runs import MB
 from tests.integration.real import NO_LIMIT
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.backups import FORMAT_1
 from tests.support.clients.independent import wait_until
 from tests.support.clients.ledger import Ledger
 from tests.support.clients.unhealthy_groups import Transaction
+from tests.support.clusters.factory import discard
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -337,7 +338,7 @@ def name_of(grant: RequiredPermission) -> str:
 @pytest.fixture
 def guest_of_two_brokers(tmp_path: Path) -> Iterator[Guest]:
     """Start a cluster whose second broker is empty."""
-    secured = Secured(SandboxMode.KRAFT, tmp_path / "cluster", tmp_path, properties=PATIENT, brokers=2)
+    secured = Secured(SandboxMode.KRAFT, tmp_path / "cluster", tmp_path, brokers=2)
     try:
         secured.sandbox.up()
         secured.client.create(TOPIC, assignment=[[1]] * 4)
@@ -346,7 +347,7 @@ def guest_of_two_brokers(tmp_path: Path) -> Iterator[Guest]:
             ledger.fill(TOPIC, index, 8 * MB)
         yield Guest(secured)
     finally:
-        secured.sandbox.down(deletes_data=True, at_once=True)
+        discard(secured.sandbox)
 
 
 def interrupt_a_balance(guest: Guest) -> None:

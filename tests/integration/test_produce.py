@@ -28,7 +28,7 @@ from tests.integration.produced_topics import (
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes]
+pytestmark = pytest.mark.integration
 
 
 @pytest.fixture

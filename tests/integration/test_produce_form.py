@@ -7,14 +7,10 @@ import re
 from pathlib import Path
 from typing import Final
 
-import pytest
-
 from ktui.adapters.records.partitioning.partitioners import partition_for_key
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.produced_topics import OwnTopic, compacted_by_librdkafka, new_topic
 from tests.support.programs.terminal import Terminal, ktui
-
-pytestmark = pytest.mark.combined_nodes
 
 WITHIN_S: Final = 60.0
 NEXT_CHOICE: Final = "→"

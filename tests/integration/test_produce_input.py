@@ -21,7 +21,7 @@ from tests.support.patience import SERVER_PATIENCE_S as WITHIN_S
 from tests.support.programs.terminal import Terminal
 from tests.support.random_text import random_text
 
-pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes, pytest.mark.kraft]
+pytestmark = [pytest.mark.integration, pytest.mark.kraft]
 
 DOCUMENT = '{\n  "id": 1\n}'
 SEEDS = [0, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in (1, 2))]

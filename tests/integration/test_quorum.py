@@ -16,7 +16,6 @@ from confluent_kafka import Producer
 
 from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity, SandboxSpec
 from ktui.tui.actions.permissions import RequiredPermission
 from tests.benchmarks.peers.tools import kafka_tools
@@ -24,13 +23,12 @@ from tests.integration.acl_grants import GuestPermissions
 from tests.integration.real import Real
 from tests.integration.secured import Secured
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft]
 
 TOPIC: Final = "traffic"
-PATIENT: Final = {"broker.session.timeout.ms": "18000", "controller.quorum.fetch.timeout.ms": "3000"}
-"""Timeouts under which a busy machine causes no elections of its own."""
 DESCRIBE, ALTER = (
     RequiredPermission(each, ResourceKind.CLUSTER) for each in (AclOperation.DESCRIBE, AclOperation.ALTER)
 )
@@ -38,13 +36,9 @@ DESCRIBE, ALTER = (
 
 @contextmanager
 def running(tmp_path: Path, brokers: int, controllers: int, **options: Any) -> Iterator[Real]:
-    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", brokers, controllers, PATIENT, **options)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", brokers, controllers, **options)
+    with running_sandbox(spec, has_faults=True) as sandbox:
         yield Real.of(sandbox, tmp_path)
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 @contextmanager

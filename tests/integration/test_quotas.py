@@ -18,7 +18,7 @@ from tests.support.clients.dead_letters import connect_headers
 from tests.support.clients.independent import retry_transient, wait_until
 from tests.support.tails import TrackingProducer
 
-pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes]
+pytestmark = pytest.mark.integration
 
 
 @pytest.fixture

@@ -11,10 +11,10 @@ from contextlib import closing, suppress
 import pytest
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from ktui.tui.actions.screens import SCREENS
 from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import PROCESS_PATIENCE_S, SERVER_PATIENCE_S
 from tests.support.programs.random_input import Run
 from tests.support.shards import TESTS
@@ -73,7 +73,6 @@ def play(sandbox, topic, directory, **options):
     return reached["dialogs"]
 
 
-@pytest.mark.combined_nodes
 def test_console_survives_brief_random_input_on_every_screen(cluster, new_topic, tmp_path):
     assert play(cluster, new_topic(3), tmp_path / "home", seed=0, actions=170, applies_changes=False)
 
@@ -84,9 +83,7 @@ def test_console_survives_brief_random_input_on_every_screen(cluster, new_topic,
 def test_console_survives_long_random_input_with_real_changes(seed, tmp_path):
     seed += LONG_RUNS * int(os.environ.get("KTUI_TEST_SEED", "0"))
     spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", brokers=1, controllers=1, is_combined=True)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(spec) as sandbox:
         client = Librdkafka(sandbox.bootstrap_servers)
         for name in (LONG_NAME, LONG_NAME.replace("west-1", "west-2"), "x" * 249):
             client.create(name, 3, 1)
@@ -95,5 +92,3 @@ def test_console_survives_long_random_input_with_real_changes(seed, tmp_path):
         )
         assert len(dialogs) >= 5
         assert any((tmp_path / "home").rglob("audit*")), "no change was applied"
-    finally:
-        sandbox.down()

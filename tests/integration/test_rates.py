@@ -30,8 +30,6 @@ from tests.support.clients.steady_producer import Acknowledged, SteadyProducers
 from tests.support.live import is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = pytest.mark.combined_nodes
-
 RATES: Final = {"slow": 10.0, "medium": 1_000.0, "fast": 20_000.0}
 SECONDS: Final = 13.0
 SPAN_S: Final = 10.0

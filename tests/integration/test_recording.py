@@ -47,7 +47,7 @@ from tests.support.live import Live, is_fully_loaded
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.recorder import Recorder, end_of, recording
 
-pytestmark = pytest.mark.integration
+pytestmark = [pytest.mark.integration, pytest.mark.dedicated_controllers]
 
 POLL_S: Final = 0.1
 CI_S: Final = 120.0

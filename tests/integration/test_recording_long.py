@@ -23,13 +23,13 @@ from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.recordings.directories.files import list_recordings
 from ktui.adapters.recordings.directories.tape import open_directory_tape
 from ktui.adapters.recordings.player import Player
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK, TOPIC
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.traffic import Traffic
 from tests.integration.connect_worker import WithConnect
 from tests.integration.real import Real
 from tests.integration.recording_helpers import PLANTED, stable_fields, target_of, unpacked
+from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.live import Live, is_fully_loaded
 from tests.support.patience import SERVER_PATIENCE_S
@@ -54,10 +54,8 @@ LEAKY: Final = "leaky"
 def busy(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[WithConnect]:
     """Start three brokers, a Connect worker, producers, and a healthy, a slow and a stuck group."""
     spec = SandboxSpec(request.param, tmp_path / "cluster", len(NODES), 1, connect_workers=1)
-    sandbox = Sandbox(spec, is_guarded=True)
     with ExitStack() as stack:
-        stack.callback(sandbox.down, deletes_data=True)
-        sandbox.up()
+        sandbox = stack.enter_context(running_sandbox(spec, has_faults=True))
         traffic = Traffic(sandbox.bootstrap_servers, len(NODES))
         stack.callback(traffic.stop)
         traffic.start()

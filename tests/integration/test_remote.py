@@ -17,6 +17,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import retry_transient, wait_until
+from tests.support.clusters.factory import discard
 from tests.support.network.slow_link import SlowLink
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
@@ -81,7 +82,11 @@ def _fill(cluster: Secured) -> None:
 )
 def remote(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Remote]:
     cluster = Secured(
-        request.param, tmp_path_factory.mktemp("remote"), tmp_path_factory.mktemp("state"), brokers=3
+        request.param,
+        tmp_path_factory.mktemp("remote"),
+        tmp_path_factory.mktemp("state"),
+        brokers=3,
+        has_faults=True,
     )
     try:
         cluster.sandbox.up()
@@ -90,7 +95,7 @@ def remote(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
             servers = link.route(cluster.at("SASL"), pem=cluster.file("server.pem"))
             yield Remote(cluster, link, ["-b", servers, "-c", str(cluster.way("scram-sha-512"))])
     finally:
-        cluster.sandbox.down(deletes_data=True)
+        discard(cluster.sandbox)
 
 
 def test_status_reports_a_healthy_cluster_with_no_unknown_values_over_a_slow_network(remote: Remote) -> None:

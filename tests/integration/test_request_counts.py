@@ -96,25 +96,25 @@ def _was_held_up(request: Exchange, exchanges: list[Exchange]) -> bool:
 
 
 @pytest.fixture
-def counted(healed: Sandbox, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Counted]:
+def counted(cluster: Sandbox, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Counted]:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     names = [f"counted-{uuid4().hex[:8]}" for _ in range(COUNT)]
-    config = {"bootstrap.servers": healed.bootstrap_servers, "log_level": 0}
+    config = {"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0}
     admin, producer = AdminClient(config), Producer({**config, "enable.idempotence": True})
     topics = [NewTopic(name, 1, 1, config={"min.insync.replicas": "1"}) for name in names]
     try:
         for created in admin.create_topics(topics).values():
             created.result(PROCESS_PATIENCE_S)
-        Librdkafka(healed.bootstrap_servers).wait_for_leaders(names[-1], 1)
+        Librdkafka(cluster.bootstrap_servers).wait_for_leaders(names[-1], 1)
         for name in names * RECORDS:
             producer.produce(name, b"value", b"key", partition=0)
         assert not producer.flush(PROCESS_PATIENCE_S)
-        commit(healed, names[0], names[0], {0: 1})  # waits for the offsets topic
+        commit(cluster, names[0], names[0], {0: 1})  # waits for the offsets topic
         for name in names:
             offsets = [ConsumerGroupTopicPartitions(name, [TopicPartition(name, 0, 1)])]
             admin.alter_consumer_group_offsets(offsets)[name].result(PROCESS_PATIENCE_S)
         with SlowLink() as link:
-            yield Counted(link, link.route(healed.bootstrap_servers).split(",")[0], names)
+            yield Counted(link, link.route(cluster.bootstrap_servers).split(",")[0], names)
     finally:
         for deleting in (admin.delete_consumer_groups(names), admin.delete_topics(names)):
             for deleted in deleting.values():
@@ -122,10 +122,10 @@ def counted(healed: Sandbox, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
 
 
 def test_status_and_topic_commands_batch_their_requests_instead_of_sending_one_per_topic(
-    counted: Counted, healed: Sandbox
+    counted: Counted, cluster: Sandbox
 ) -> None:
     # In ZooKeeper mode, the brokers' ISRs are compared with the controller's.
-    comparisons = BROKERS if healed.zookeeper else 0
+    comparisons = BROKERS if cluster.zookeeper else 0
     limits = {"Metadata": 2 + comparisons, "DescribeConfigs": BROKERS + 4, "DescribeLogDirs": BROKERS}
     counted.run("status", limits={**limits, "DescribeLogDirs": 2 * BROKERS}, uncounted=HEALTH)
     listed = json.loads(counted.run("topic", "list", "--json", limits=limits, uncounted=HEALTH))["topics"]

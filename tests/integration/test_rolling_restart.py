@@ -12,12 +12,12 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
-from tests.integration.may_stop_command import PATIENT, affected_partitions, stop_verdicts
+from tests.integration.may_stop_command import affected_partitions, stop_verdicts
 from tests.integration.real import ROOT, Real
 from tests.support.clients.independent import wait_until
 from tests.support.clients.rolling_restart import ActiveClients
+from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -31,12 +31,8 @@ RECORD_BYTES: Final = 2_000
 
 @pytest.fixture
 def five(tmp_path: Path) -> Iterator[Real]:
-    sandbox = Sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path / "five", 5, 3, PATIENT), is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(SandboxSpec(SandboxMode.KRAFT, tmp_path / "five", 5, 3), has_faults=True) as sandbox:
         yield Real.of(sandbox, tmp_path)
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 def run(real: Real, loop: str, nodes: Sequence[int]) -> subprocess.CompletedProcess[str]:

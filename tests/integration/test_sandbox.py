@@ -19,7 +19,7 @@ from ktui.adapters.sandbox.spec import FaultAction, NodeState
 from ktui.adapters.sandbox.traffic import SAMPLE_TOPICS, write_burst
 from tests.integration.sandbox_command import WAIT_S, environment, ktui_sandbox, wait_for
 
-pytestmark = pytest.mark.integration
+pytestmark = [pytest.mark.integration, pytest.mark.dedicated_controllers]
 
 
 def brokers_seen(sandbox: Sandbox) -> set[int]:

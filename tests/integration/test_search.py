@@ -19,7 +19,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.tails import TrackingProducer
 
-pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes]
+pytestmark = pytest.mark.integration
 TRACE: Final = "4bf92f3577b34da6a3ce929d0e0e4736"
 HEADERS: Final = (
     ("traceparent", f"00-{TRACE}-{'1' * 16}-01"),

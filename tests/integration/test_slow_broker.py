@@ -21,12 +21,12 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.latency.model import BrokerLatency, Doubt
 from ktui.adapters.problems.model import ProblemKind
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, MetricsAgent, NodeState, SandboxMode, SandboxSpec
 from ktui.tui.cli.metrics_option import with_metrics
 from tests.integration.conftest import heal
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.live import Live, target
 from tests.support.network.slow_exporter import slow_exporter
@@ -37,27 +37,15 @@ from tests.support.programs.watch_process import WatchProcess, Webhook, fetch
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(1_200)]
 
 BROKERS: Final = (1, 2, 3)
-PRODUCTION_TIMEOUTS: Final = {
-    "broker.session.timeout.ms": "9000",
-    "broker.heartbeat.interval.ms": "2000",
-    "zookeeper.session.timeout.ms": "18000",
-    "replica.lag.time.max.ms": "30000",
-}
 
 
 @contextmanager
 def started(mode: SandboxMode, directory: Path) -> Iterator[Real]:
-    spec = SandboxSpec(
-        mode, directory / "kafka", 3, 1, PRODUCTION_TIMEOUTS, metrics_agents=tuple(MetricsAgent)
-    )
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    spec = SandboxSpec(mode, directory / "kafka", 3, 1, metrics_agents=tuple(MetricsAgent))
+    with running_sandbox(spec, has_faults=True) as sandbox:
         real = Real.of(sandbox, directory)
         real.client.create("orders", assignment=[[1, 2, 3], [2, 3, 1], [3, 1, 2]])
         yield real
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 @pytest.fixture(scope="module")

@@ -24,6 +24,8 @@ from tests.support.clients.independent import (
 from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
 
+pytestmark = pytest.mark.dedicated_controllers
+
 Partitions = dict[tuple[str, int], ObservedPartition]
 
 

@@ -15,8 +15,6 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.sample_records import write_varied_records
 from tests.support.tails import TrackingProducer, Watched, as_sent, assert_same, read, whole
 
-pytestmark = pytest.mark.combined_nodes
-
 
 @pytest.mark.both_kinds
 def test_tail_reads_every_record_exactly_as_produced(cluster: Sandbox, new_topic: Callable[..., str]) -> None:

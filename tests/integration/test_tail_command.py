@@ -26,7 +26,7 @@ from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.tails import Sent, TrackingProducer, as_sent, assert_same, read, whole
 
-pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes]
+pytestmark = pytest.mark.integration
 
 
 def as_bytes(reported: Any) -> bytes | None:

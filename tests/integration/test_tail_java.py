@@ -21,6 +21,7 @@ from ktui.adapters.sandbox.launch import Runtime, java_command, server_environme
 from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.tails import TrackingProducer, Watched, as_sent, assert_same, read, whole
 
 RECORDS: Final = 300
@@ -80,9 +81,7 @@ def test_tail_fetches_from_a_follower_in_its_rack_until_that_broker_dies(tmp_pat
     spec = SandboxSpec(
         SandboxMode.KRAFT, tmp_path / "racks", controllers=1, properties={"replica.selector.class": selector}
     )
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(spec, has_faults=True) as sandbox:
         Librdkafka(sandbox.bootstrap_servers).create("racked", assignment=[[1, 2, 3], [2, 3, 1]])
         pen = TrackingProducer(sandbox.bootstrap_servers, "racked")
         for number in range(200):
@@ -99,5 +98,3 @@ def test_tail_fetches_from_a_follower_in_its_rack_until_that_broker_dies(tmp_pat
             view = watched.wait(lambda view: view.counts.matched == 400)
             assert_same(view, pen.sent)
             wait_until(lambda: {p.broker for p in watched.view.places} <= {1, 2}, 30, "others are read")
-    finally:
-        sandbox.down(deletes_data=True)

@@ -21,8 +21,6 @@ from tests.support.clients.independent import Librdkafka
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.tails import Sent, TrackingProducer, Watched, as_sent, assert_same, read, whole
 
-pytestmark = pytest.mark.combined_nodes
-
 KEYS = 500
 WANTED = next(
     key

@@ -34,7 +34,6 @@ from tests.support.tails import TrackingProducer
 
 pytestmark = [
     pytest.mark.integration,
-    pytest.mark.combined_nodes,
     pytest.mark.skipif(shutil.which("kcat") is None, reason="needs kcat"),
 ]
 LATEST: Final = "(select *, max(offset) from records where key is not null group by partition, key)"

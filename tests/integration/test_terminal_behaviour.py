@@ -155,7 +155,7 @@ def test_console_reports_the_outage_and_stays_responsive_after_zookeeper_is_kill
         leave(terminal)
 
 
-@pytest.mark.thorough_except("kraft-15-143")
+@pytest.mark.thorough_except("combined-15-143")
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 143), (signal.SIGHUP, 129)])
 def test_console_restores_the_terminal_and_exits_143_on_sigterm_or_129_on_sighup(
     cluster: Sandbox, number: signal.Signals, code: int

@@ -30,10 +30,10 @@ from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.rates.past.history import TrafficHistory, TrafficQuery
 from ktui.adapters.review.facts import TopicFacts
 from ktui.adapters.review.offsets import OffsetReader
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -49,8 +49,6 @@ SETUPS: Final = [
     )
 ]
 PROPERTIES: Final = {
-    "broker.session.timeout.ms": "30000",
-    "zookeeper.session.timeout.ms": "30000",
     # Retention would remove the deleted segments.
     "log.retention.check.interval.ms": "3600000",
 }
@@ -206,14 +204,10 @@ def logs(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
     version, mode = request.param
     directory, is_combined = tmp_path_factory.mktemp("kafka"), mode is SandboxMode.KRAFT
     spec = SandboxSpec(mode, directory, 1, 1, PROPERTIES, kafka_version=version, is_combined=is_combined)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(spec) as sandbox:
         logs = Logs(Real.of(sandbox, tmp_path_factory.mktemp("state")))
         logs.prepare()
         yield logs
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 @pytest.mark.parametrize("name", CONFIGS)

@@ -24,6 +24,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.topic_checks import try_create_topic
 from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -254,14 +255,10 @@ async def test_create_topic_finds_the_new_controller_after_a_failover(fault_targ
 def test_querying_a_topic_never_auto_creates_it(mode: SandboxMode, tmp_path: Path) -> None:
     properties = {"auto.create.topics.enable": "true"}
     spec = SandboxSpec(mode, tmp_path / "sandbox", brokers=1, controllers=1, properties=properties)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(spec) as sandbox:
         real = Real.of(sandbox, tmp_path)
         for words in (["describe", "ghost"], ["delete", "ghost", "--confirm", "ghost"]):
             assert real.ktui(*words).returncode == 1
         made = real.ktui("create", "ghost2", "--validate-only")
         assert made.returncode == 0, made.stderr
         assert real.client.metadata().topics == frozenset()
-    finally:
-        sandbox.down(deletes_data=True)

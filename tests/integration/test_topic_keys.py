@@ -20,8 +20,6 @@ from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.tails import CODECS, TrackingProducer
 
-pytestmark = pytest.mark.combined_nodes
-
 NewTopic = Callable[..., str]
 
 

@@ -24,13 +24,13 @@ from confluent_kafka.admin import (  # type: ignore[attr-defined]
     ResourceType,
 )
 
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.authorizers import AUTHORIZERS, CLUSTER
 from tests.integration.real import Real
 from tests.integration.review_helpers import DAY_S, HOUR_S, Json, Writer, findings
 from tests.support.clients.independent import wait_until
 from tests.support.clients.share_and_streams_members import ShareMember
+from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(900)]
@@ -45,10 +45,6 @@ SETUPS: Final = [
 ]
 PROPERTIES: Final = {
     "allow.everyone.if.no.acl.found": "true",
-    # Brokers only leave when a test stops them, even on a busy machine.
-    "broker.session.timeout.ms": "15000",
-    "zookeeper.session.timeout.ms": "10000",
-    "replica.lag.time.max.ms": "30000",
     "log.message.timestamp.after.max.ms": str(2**63 - 1),
 }
 SHORT_RETENTION: Final = {"retention.ms": "5000", "segment.ms": "1000"}
@@ -136,10 +132,8 @@ def kafka(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
     properties = {**PROPERTIES, "authorizer.class.name": AUTHORIZERS[mode]}
     directory, is_combined = tmp_path_factory.mktemp("kafka"), mode is SandboxMode.KRAFT
     spec = SandboxSpec(mode, directory, 2, 1, properties, kafka_version=version, is_combined=is_combined)
-    sandbox = Sandbox(spec, is_guarded=True)
     with ExitStack() as stack:
-        stack.callback(sandbox.down, deletes_data=True, at_once=True)
-        sandbox.up()
+        sandbox = stack.enter_context(running_sandbox(spec, has_faults=True))
         sandbox.set_broker_properties({"log.cleaner.enable": "false"})
         sandbox.inject_fault(FaultAction.RESTART, "broker-2")
         real = Real.of(sandbox, tmp_path_factory.mktemp("state"))

@@ -16,10 +16,10 @@ import pytest
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(900)]
@@ -116,17 +116,11 @@ class Topics:
 def kafka(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Topics]:
     version, mode = request.param
     directory, is_combined = tmp_path_factory.mktemp("kafka"), mode is SandboxMode.KRAFT
-    # The broker must not be fenced on a busy machine.
-    properties = {"broker.session.timeout.ms": "30000", "zookeeper.session.timeout.ms": "30000"}
-    spec = SandboxSpec(mode, directory, 1, 1, properties, kafka_version=version, is_combined=is_combined)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    spec = SandboxSpec(mode, directory, 1, 1, kafka_version=version, is_combined=is_combined)
+    with running_sandbox(spec) as sandbox:
         topics = Topics(Real.of(sandbox, tmp_path_factory.mktemp("state")))
         topics.prepare()
         yield topics
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 @pytest.fixture(scope="module")

@@ -15,6 +15,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.command_bar import type_into_bar
 from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = pytest.mark.integration
@@ -54,12 +55,8 @@ def watched(
     folder = tmp_path_factory.mktemp("keyboard")
     is_combined = request.param is SandboxMode.KRAFT
     spec = SandboxSpec(request.param, folder, BROKERS, 1, properties, is_combined=is_combined)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(spec) as sandbox:
         yield WatchedCluster(sandbox, Librdkafka(sandbox.bootstrap_servers))
-    finally:
-        sandbox.down(deletes_data=True)
 
 
 @pytest.fixture

@@ -26,13 +26,13 @@ from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.connectors.offsets import parse_offsets
 from ktui.adapters.connectors.worker import ConnectWorker
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.adapters.changes.in_memory_groups import READ
 from tests.integration.connect_worker import WithConnect
 from tests.integration.real import Real
 from tests.integration.review_helpers import DAY_S, Writer
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft, pytest.mark.timeout(900)]
@@ -43,16 +43,11 @@ def connect(tmp_path_factory: pytest.TempPathFactory) -> Iterator[WithConnect]:
     properties = {
         "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
         "super.users": "User:ANONYMOUS",
-        "broker.session.timeout.ms": "30000",
     }
     directory = tmp_path_factory.mktemp("kafka")
     spec = SandboxSpec(SandboxMode.KRAFT, directory, 2, 1, properties, connect_workers=1, is_combined=True)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(spec) as sandbox:
         yield WithConnect(sandbox, spec, Real.of(sandbox, tmp_path_factory.mktemp("state")))
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 @pytest.fixture

@@ -65,7 +65,11 @@ def guide_properties(data_dir: Path, state: SandboxState, node: Node, _: object)
     if (zookeeper := role_addresses(state, Role.ZOOKEEPER)) and not node.is_migrated:
         file["zookeeper.connect"] = zookeeper
         file |= {"zookeeper.metadata.migration.enable": "true"} if state.is_migrating else {}
-    return properties_text(file | state.overrides(node))
+    file |= state.overrides(node)
+    del file[
+        "zookeeper.session.timeout.ms"
+    ]  # It is Kafka's default, and would be left over after the migration.
+    return properties_text(file)
 
 
 def format_standalone(runtime: Runtime, data_dir: Path, state: SandboxState) -> None:

@@ -13,6 +13,7 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.integration.upgrading import Upgrading, findings, running
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.reconfiguration import remove_property
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.matrix, pytest.mark.zookeeper, pytest.mark.timeout(1_500)]
@@ -92,6 +93,7 @@ def upgrade(cluster: Upgrading) -> None:
     assert cluster.check("--to", "3.9")["steps"] == []
     assert [*findings(cluster.expect("upgrade-nodes"), "warning")] == ["zookeeper-config"]
     cluster.sandbox.set_broker_properties(MIN_ISR)
+    remove_property(cluster.sandbox, "zookeeper.session.timeout.ms")
     cluster.wait_until_in_sync()
     cluster.sandbox.upgrade("4.4", ["controller-101", "broker-1"])
     cluster.expect("upgrade-nodes")

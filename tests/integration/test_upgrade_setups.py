@@ -18,7 +18,9 @@ def test_upgrade_check_tells_an_old_zookeeper_cluster_to_upgrade_to_3_9_first(
     sandboxes: SharedSandboxes, tmp_path: Path
 ) -> None:
     sandboxes.stop()
-    with running(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "kafka", 1, kafka_version="2.8")) as cluster:
+    with running(
+        SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "kafka", 1, kafka_version="2.8"), has_faults=False
+    ) as cluster:
         cluster.client.create("orders")
         assert len(cluster.expect("upgrade-to-3.9", "zookeeper-release")["steps"]) == 7
         assert "none (ZooKeeper mode)" in cluster.real.done("upgrade", "features")
@@ -38,7 +40,7 @@ def test_min_isr_is_unchanged_after_finalizing_an_upgrade_on_a_combined_kraft_no
         release_version="3.8",
         broker_properties=properties,
     )
-    with running(spec) as cluster:
+    with running(spec, has_faults=False) as cluster:
         cluster.client.create("orders")
         assert cluster.expect("finalize-features")["findings"] == []
         assert [*findings(cluster.check("--to", "5.0"), "unknown")] == ["unknown-release"]
@@ -65,7 +67,7 @@ def test_upgrade_check_reports_readiness_as_unknown_if_the_principal_lacks_permi
         kafka_version="3.9",
         security=SandboxSecurity.ALL,
     )
-    with running(spec) as cluster:
+    with running(spec, has_faults=False) as cluster:
         cluster.client.create("small", settings={"segment.bytes": "10000"})
         cluster.expect("upgrade-nodes", "segment-bytes")
         guest = next(method for method in cluster.sandbox.status().ways if method.name == "guest")

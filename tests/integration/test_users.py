@@ -16,7 +16,7 @@ from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.combined_nodes]
+pytestmark = pytest.mark.integration
 NAME = "carol, of =1"
 """SCRAM escapes commas and equals signs in user names."""
 

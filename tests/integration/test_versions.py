@@ -12,7 +12,6 @@ import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.sandbox.artifacts.downloads import class_path
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.locked_jars import release_name
 from ktui.adapters.sandbox.releases import VERSIONS
@@ -20,6 +19,7 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxSpec
 from tests.integration.authorizers import AUTHORIZERS
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
@@ -48,12 +48,10 @@ def real(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
         "replica.fetch.max.bytes": "20000",
     }
     folder = tmp_path_factory.mktemp("cluster")
-    sandbox = Sandbox(SandboxSpec(mode, folder, 2, 1, properties, kafka_version=version), is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(
+        SandboxSpec(mode, folder, 2, 1, properties, kafka_version=version), has_faults=True
+    ) as sandbox:
         yield Real.of(sandbox, tmp_path_factory.mktemp("state"))
-    finally:
-        sandbox.down(deletes_data=True)
 
 
 @pytest.fixture

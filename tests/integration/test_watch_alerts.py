@@ -30,6 +30,7 @@ from tests.integration.real import Real
 from tests.integration.secured import Secured
 from tests.support.clients.independent import becomes_true, quorum_leader, wait_until
 from tests.support.clients.unhealthy_groups import UnhealthyGroups
+from tests.support.clusters.factory import discard, running_sandbox
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.prometheus import alertmanager
@@ -90,16 +91,14 @@ class Pager:
 @pytest.fixture
 def connect(tmp_path: Path) -> Iterator[WithConnect]:
     """Start a healthy cluster with three brokers, three controllers and a Connect worker."""
-    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", connect_workers=1)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    # Alerts are timed from the fault, so Kafka must notice it well within the slack.
+    short_session = {"broker.heartbeat.interval.ms": "500", "broker.session.timeout.ms": "3000"}
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path / "cluster", properties=short_session, connect_workers=1)
+    with running_sandbox(spec, has_faults=True) as sandbox:
         made = WithConnect(sandbox, spec, Real.of(sandbox, tmp_path))
         made.real.done("connector", "edit", FAILING_SINK, TEXT, *made.at)
         made.wait_for(FAILING_SINK, "RUNNING", "RUNNING")
         yield made
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 def configuration(connect: WithConnect, expected: str = "") -> str:
@@ -253,4 +252,4 @@ def test_restarting_ktui_watch_does_not_reset_the_backoff_after_failed_authentic
             assert hook.alerts == [("firing", BLIND), ("resolved", BLIND)]
             assert watch.end(signal.SIGTERM) == 128 + signal.SIGTERM
     finally:
-        secured.sandbox.down(deletes_data=True)
+        discard(secured.sandbox)

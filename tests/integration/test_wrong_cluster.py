@@ -39,6 +39,7 @@ from tests.integration.single_node import SingleNode, single_node
 from tests.support.backups import FORMAT_1
 from tests.support.clients.dead_letters import connect_headers
 from tests.support.clients.independent import Librdkafka, retry_transient, wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.live import target
 from tests.support.network.switchable_forward import SwitchableForward
 from tests.support.patience import SERVER_PATIENCE_S
@@ -192,10 +193,10 @@ def clusters(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFa
         "transaction.state.log.replication.factor": "1",
         "transaction.state.log.min.isr": "1",
     }
-    b = Sandbox(SandboxSpec(mode, tmp_path_factory.mktemp("b"), 1, 1, properties), is_guarded=True)
     with contextlib.ExitStack() as stack:
-        stack.callback(b.down, deletes_data=True)
-        b.up()
+        b = stack.enter_context(
+            running_sandbox(SandboxSpec(mode, tmp_path_factory.mktemp("b"), 1, 1, properties))
+        )
         a = stack.enter_context(
             single_node(mode, tmp_path_factory.mktemp("a"), properties, is_outer_elsewhere=True)
         )

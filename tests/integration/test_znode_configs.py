@@ -13,11 +13,11 @@ from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.live.broker_lookup import create_broker_lookup
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.releases import VERSIONS
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.zookeeper]
@@ -53,12 +53,8 @@ DYNAMIC = (
 @pytest.fixture(params=[version for version, modes in VERSIONS.items() if SandboxMode.ZOOKEEPER in modes])
 def real(request, tmp_path):
     spec = SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "cluster", 1, 1, STATIC, kafka_version=request.param)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(spec) as sandbox:
         yield Real.of(sandbox, tmp_path / "state")
-    finally:
-        sandbox.down(deletes_data=True)
 
 
 async def read(target, names, role):

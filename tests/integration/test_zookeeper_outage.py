@@ -18,6 +18,7 @@ from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.sandbox_command import environment
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.broker_probe import BrokerProbe
+from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.programs.watch_process import WatchProcess
@@ -36,13 +37,9 @@ def sandbox(tmp_path: Path) -> Iterator[Sandbox]:
     spec = SandboxSpec(
         SandboxMode.ZOOKEEPER, tmp_path / "cluster", len(BROKERS), properties={"num.io.threads": "2"}
     )
-    made = Sandbox(spec, is_guarded=True)
-    try:
-        made.up()
+    with running_sandbox(spec, has_faults=True) as made:
         Librdkafka(made.bootstrap_servers).create(TOPIC, assignment=[[1, 2], [2, 1]])
         yield made
-    finally:
-        made.down(deletes_data=True)
 
 
 def assert_brokers_serve(sandbox: Sandbox) -> None:

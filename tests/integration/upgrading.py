@@ -15,6 +15,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import Librdkafka, retry_transient, wait_until
+from tests.support.clusters.factory import new_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
 
 EXIT_CODES = {True: 0, False: 1, None: 2}
@@ -100,9 +101,9 @@ def findings(report: dict[str, Any], severity: str) -> dict[str, list[dict[str, 
 
 
 @contextmanager
-def running(spec: SandboxSpec) -> Iterator[Upgrading]:
+def running(spec: SandboxSpec, *, has_faults: bool = True) -> Iterator[Upgrading]:
     """Start a sandbox, and kill it on exit. Its logs stay in the data directory."""
-    sandbox = Sandbox(spec, is_guarded=True)
+    sandbox = new_sandbox(spec, has_faults=has_faults)
     try:
         sandbox.up()
         yield Upgrading(sandbox, Real.of(sandbox, spec.data_dir.parent / "state"))

@@ -16,11 +16,11 @@ from urllib.request import Request, urlopen
 import pytest
 from confluent_kafka import Consumer, KafkaException, TopicPartition
 
-from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.factory import running_sandbox
 from tests.support.network.slow_link import SlowLink
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.kafka_java import java
@@ -49,18 +49,11 @@ def one_broker(
     mode: SandboxMode = SandboxMode.KRAFT,
     properties: Mapping[str, str] | None = None,
 ) -> Iterator[Real]:
-    """Run a cluster of one broker, which is not fenced when the machine is busy."""
+    """Run a cluster of one broker."""
     is_kraft = mode is SandboxMode.KRAFT
-    timeout = {"broker.session.timeout.ms" if is_kraft else "zookeeper.session.timeout.ms": "30000"}
-    spec = SandboxSpec(
-        mode, factory.mktemp("kafka"), 1, 1, {**timeout, **(properties or {})}, is_combined=is_kraft
-    )
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    spec = SandboxSpec(mode, factory.mktemp("kafka"), 1, 1, properties or {}, is_combined=is_kraft)
+    with running_sandbox(spec) as sandbox:
         yield Real.of(sandbox, factory.mktemp("state"))
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 @contextmanager

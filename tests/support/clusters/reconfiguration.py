@@ -17,14 +17,6 @@ from ktui.adapters.sandbox.spec import HOST, FaultAction, Role
 from ktui.adapters.sandbox.state import save_state
 from tests.support.patience import SERVER_PATIENCE_S
 
-DEFAULT_TIMEOUTS = {
-    "zookeeper.session.timeout.ms": "18000",
-    "broker.session.timeout.ms": "9000",
-    "replica.lag.time.max.ms": "30000",
-    "initial.broker.registration.timeout.ms": "60000",
-}
-"""Kafka's own timeouts. With those of the sandbox, a busy machine would cause real faults."""
-
 
 @contextmanager
 def zookeeper_client(sandbox: Sandbox) -> Iterator[KazooClient]:
@@ -65,3 +57,10 @@ def add_listener(sandbox: Sandbox, name: str) -> str:
     finally:
         sandbox.set_broker_properties(state.broker_properties)
     return f"{HOST}:{port}"
+
+
+def remove_property(sandbox: Sandbox, name: str) -> None:
+    """Remove a property that all nodes have. Each node loses it at its next restart."""
+    state = sandbox._require_state()
+    kept = {key: value for key, value in state.properties.items() if key != name}
+    save_state(sandbox.status().data_dir, replace(state, properties=kept))

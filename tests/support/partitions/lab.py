@@ -19,6 +19,7 @@ from ktui.adapters.sandbox.releases import resolve_version
 from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import ProcessIdentity, load_state
 from tests.support.clients.independent import Librdkafka
+from tests.support.clusters.factory import new_sandbox
 from tests.support.network.firewall import GROUPS, Firewall, in_group, private_network, skip_reason
 from tests.support.partitions import probes
 from tests.support.partitions.faults import KTUI, Faults, broker_name
@@ -32,13 +33,10 @@ MODES: Final = [
 ]
 POLL_S: Final = 0.7
 _PROPERTIES: Final = {
-    # Longer than the sandbox's, so that a burst of commands on a busy machine does not look like a fault.
+    # Shorter than Kafka's, because a shard waits for them dozens of times.
     "broker.heartbeat.interval.ms": "1000",
     "broker.session.timeout.ms": "5000",
     "zookeeper.session.timeout.ms": "6000",
-    "controller.quorum.fetch.timeout.ms": "3000",
-    "controller.quorum.election.timeout.ms": "1000",
-    "controller.quorum.request.timeout.ms": "2000",
     "replica.lag.time.max.ms": "4000",
     # Shorter than Kafka's, which waits for 30 seconds on a link that drops packets.
     "request.timeout.ms": "5000",
@@ -154,7 +152,7 @@ def running_lab(mode: SandboxMode, directory: Path, quorum_size: int) -> Iterato
         firewall = stack.enter_context(private_network())
         stack.enter_context(pytest.MonkeyPatch.context()).setattr(processes, "spawn", spawn_in_group)
         forks = stack.enter_context(closing(ForkServer(directory, groups[KTUI])))
-        sandbox = Sandbox(spec, is_guarded=True)
+        sandbox = new_sandbox(spec, has_faults=True)
         stack.callback(sandbox.down, at_once=True)
         sandbox.up()
         yield Lab(sandbox, firewall, groups, forks)

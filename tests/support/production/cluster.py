@@ -9,21 +9,13 @@ from typing import Final
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from tests.support.clusters import factory
 
-DEFAULT_TIMEOUTS: Final = {
-    "broker.heartbeat.interval.ms": "2000",
-    "broker.session.timeout.ms": "9000",
-    "controller.quorum.election.backoff.max.ms": "1000",
-    "controller.quorum.election.timeout.ms": "1000",
-    "controller.quorum.fetch.timeout.ms": "2000",
-    "controller.quorum.request.timeout.ms": "2000",
+DEFAULT_TIMEOUTS: Final = factory.DEFAULT_TIMEOUTS | {
     "group.initial.rebalance.delay.ms": "3000",
-    "initial.broker.registration.timeout.ms": "60000",
     "log.cleaner.backoff.ms": "15000",
     "log.retention.check.interval.ms": "300000",
-    "replica.lag.time.max.ms": "30000",
     "num.io.threads": "8",
-    "zookeeper.session.timeout.ms": "18000",
 }
 """Kafka's defaults for the timeouts and handler threads that the sandbox reduces."""
 
@@ -31,12 +23,8 @@ DEFAULT_TIMEOUTS: Final = {
 @contextmanager
 def production_cluster(mode: SandboxMode, directory: Path) -> Iterator[Sandbox]:
     spec = SandboxSpec(mode, directory, properties=DEFAULT_TIMEOUTS, is_combined=mode is SandboxMode.KRAFT)
-    sandbox = Sandbox(spec, print, is_guarded=True)
-    try:
-        sandbox.up()
+    with factory.running_sandbox(spec, has_faults=True, progress=print) as sandbox:
         yield sandbox
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 def connection_options(sandbox: Sandbox) -> list[str]:
