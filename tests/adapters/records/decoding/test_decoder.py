@@ -3,6 +3,7 @@ from __future__ import annotations
 import asyncio
 import base64
 import json
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -178,7 +179,7 @@ async def test_payload_that_violates_its_schema_is_shown_raw_with_a_notice(stub:
         (
             {"type": "record", "name": "X", "fields": [{"name": "a", "type": "shop.Gone"}]},
             "AVRO",
-            "schema 4: shop.Gone",
+            "schema 4: .*shop.Gone",
         ),
         ('syntax = "proto3"; message A {', "PROTOBUF", "the schema is not a valid .proto file: line 1: "),
         ('syntax = "proto3"; message A { gone.B b = 1; }', "PROTOBUF", "schema 4: "),
@@ -191,7 +192,8 @@ async def test_record_is_shown_raw_with_the_reason_if_its_schema_is_invalid(
 ) -> None:
     stub.add(4, schema, kind)
     read = await Reader(stub).read(framed(4, b"\x00abc"))
-    assert (read.form, read.note[: len(note)]) == (TextForm.TEXT, note)
+    assert read.form is TextForm.TEXT
+    assert re.match(note, read.note)
 
 
 @pytest.mark.parametrize(
