@@ -36,3 +36,18 @@ def refused_addresses(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[tuple[st
     yield refused
     if refused:
         pytest.fail(f"the test does not own {sorted(set(refused))}. Use closed_port() or a stub server")
+
+
+@pytest.fixture(autouse=True, scope="session")
+def no_resolver() -> Iterator[None]:
+    """Fail lookups of `.invalid` names at once. A real resolver may be unreachable, or have an answer for any name."""
+    look_up = socket.getaddrinfo
+
+    def getaddrinfo(host, *arguments, **options):
+        if isinstance(host, str) and host.endswith(".invalid"):
+            raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+        return look_up(host, *arguments, **options)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(socket, "getaddrinfo", getaddrinfo)
+        yield

@@ -67,9 +67,9 @@ def test_status_reports_a_connect_failure_for_each_unreachable_bootstrap_server(
 
 
 def test_status_reports_a_name_resolution_failure_for_an_unresolvable_host() -> None:
-    done = ktui("status", "-b", "no-such-host.invalid:9092", "--timeout", "5")
+    done = ktui("status", "-b", "no..such.invalid:9092", "--timeout", "5")
     assert done.returncode == 2
-    assert "no-such-host.invalid:9092: name: " in done.stderr
+    assert "no..such.invalid:9092: name: " in done.stderr
 
 
 @pytest.mark.thorough_except("-b")
