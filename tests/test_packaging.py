@@ -133,7 +133,7 @@ def outline(path: Path) -> Outline:
 
 
 def test_package_imports_only_the_standard_library_and_declared_dependencies() -> None:
-    extras = PROJECT["optional-dependencies"].values()
+    extras = [lines for name, lines in PROJECT["optional-dependencies"].items() if name != "dev"]
     declared = {re.split(r"[<>=]", line)[0] for line in chain(PROJECT["dependencies"], *extras)}
     known = {IMPORTED_AS.get(name, name) for name in declared} | sys.stdlib_module_names | {"ktui"}
     strays = {f"{in_repository(path)}: {name}" for path in PACKAGE for name in outline(path).imports - known}
