@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
+from types import SimpleNamespace
 
 import pytest
 
 from tests.support.patience import SERVER_PATIENCE_S
-from tests.support.scheduling import Batch, batch_of, next_batch
+from tests.support.scheduling import Batch, batch_of, next_batch, pytest_xdist_auto_num_workers
 from tests.support.shards import TESTS
 
 KRAFT, ZOOKEEPER, UNIT = Batch("kraft", "a.py"), Batch("zookeeper", "a.py"), Batch(None, "b.py")
@@ -28,30 +30,46 @@ def test_scheduler_reads_the_required_cluster_from_the_test_id(nodeid, cluster):
 
 
 def test_scheduler_prefers_tests_that_can_reuse_the_running_cluster():
-    assert next_batch([KRAFT, UNIT, ZOOKEEPER], "zookeeper", [], 2) == ZOOKEEPER
+    assert next_batch([KRAFT, UNIT, ZOOKEEPER], "zookeeper", []) == ZOOKEEPER
 
 
 def test_scheduler_starts_a_duplicate_cluster_only_if_no_other_test_is_left():
-    assert next_batch([KRAFT, UNIT, ZOOKEEPER], None, ["kraft"], 2) == ZOOKEEPER
-    assert next_batch([KRAFT, UNIT], None, ["kraft"], 2) == UNIT
-    assert next_batch([KRAFT], None, ["kraft"], 2) == KRAFT
+    assert next_batch([KRAFT, ZOOKEEPER, UNIT], None, ["kraft"]) == ZOOKEEPER
+    assert next_batch([KRAFT, UNIT], None, ["kraft"]) == UNIT
+    assert next_batch([KRAFT], None, ["kraft"]) == KRAFT
+    assert next_batch([KRAFT, last := Batch("kraft", "z.py")], None, ["kraft"]) == last
 
 
-def test_three_workers_run_every_test_once_and_only_two_run_integration_tests(pytester, monkeypatch):
+def test_four_workers_run_every_test_once_and_only_two_run_integration_tests(pytester, monkeypatch):
     monkeypatch.setenv("PYTHONPATH", str(TESTS.parent))
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
     source = """
         import pytest
 
+        with open("imports", "a") as imports:
+            print(__name__, file=imports)
+
         @pytest.mark.parametrize("cluster", ["kraft", "combined", "zookeeper"])
         def test_it(cluster): ...
     """
     pytester.makepyfile(
-        **{f"tests/integration/test_{number}": source for number in range(4)}, test_unit=source
+        **{f"tests/integration/test_{number}": source for number in range(4)},
+        **{f"test_unit{number}": source for number in range(6)},
     )
-    options = ["-p", "xdist", "-p", "tests.support.scheduling", "-n", "3", "--dist", "loadscope", "-v"]
+    options = ["-p", "xdist", "-p", "tests.support.scheduling", "-n", "4", "--dist", "loadscope", "-v"]
 
     result = pytester.runpytest_subprocess(*options, timeout=SERVER_PATIENCE_S)
 
-    result.assert_outcomes(passed=15)
+    result.assert_outcomes(passed=30)
+    imports = Counter((pytester.path / "imports").read_text().split())
+    assert set(imports.values()) == {1, 2}
     assert len(set(re.findall(r"\[(gw\d)\].* PASSED tests/integration", result.stdout.str()))) == 2
+
+
+@pytest.mark.parametrize(
+    ("paths", "has_workers"),
+    [("test_shards.py::a test_shards.py::b", False), ("test_shards.py test_frozen.py", True), ("tui", True)],
+)
+def test_only_a_single_file_runs_without_workers(paths, has_workers):
+    config = SimpleNamespace(args=paths.split(), invocation_params=SimpleNamespace(dir=TESTS))
+    assert bool(pytest_xdist_auto_num_workers(config)) is has_workers

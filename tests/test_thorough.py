@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from tests.support.thorough import UNMATCHED
-
 CASES = """
 import pytest
 
@@ -17,14 +15,10 @@ def test_unlisted_cases(size): pass
 """
 
 
-def test_every_pattern_in_a_thorough_marker_matches_at_least_one_test_case(pytestconfig):
-    assert pytestconfig.stash[UNMATCHED] == []
-
-
 def test_individual_test_cases_can_be_marked_as_thorough_by_id(pytester):
     pytester.makeini("[pytest]\nmarkers =\n thorough\n thorough_cases\n thorough_except")
     pytester.makepyfile(test_cases=CASES)
-    collected, _ = pytester.inline_genitems("-p", "tests.support.thorough", "-p", "no:asyncio")
+    collected, hooks = pytester.inline_genitems("-p", "tests.support.thorough", "-p", "no:asyncio")
     items = [item for item in collected if item.get_closest_marker("thorough")]
     assert [item.name for item in items] == [
         "test_listed_cases[1]",
@@ -32,4 +26,6 @@ def test_individual_test_cases_can_be_marked_as_thorough_by_id(pytester):
         "test_unlisted_cases[20]",
         "test_unlisted_cases[3]",
     ]
-    assert items[0].config.stash[UNMATCHED] == ["test_cases.py::test_unlisted_cases[9]"]
+    assert [report.nodeid for report in hooks.getfailedcollections()] == [
+        "test_cases.py::test_unlisted_cases[9]"
+    ]

@@ -14,8 +14,6 @@ import pytest
 
 MARKERS = {"thorough_cases": True, "thorough_except": False}
 """For each marker, whether it selects the cases that match."""
-UNMATCHED = pytest.StashKey[list[str]]()
-"""Patterns that match no collected case of their test."""
 
 
 def case_id(item):
@@ -24,7 +22,7 @@ def case_id(item):
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
-    """Add the marker before `-m` selects by it."""
+    """Add the marker before `-m` selects by it. A pattern that matches no case is a collection error."""
     is_matched = defaultdict(bool)
     for item in items:
         for mark in item.iter_markers():
@@ -35,4 +33,9 @@ def pytest_collection_modifyitems(config, items):
                 is_matched[f"{item.nodeid.partition('[')[0]}[{pattern}]"] |= pattern in matching
             if bool(matching) is MARKERS[mark.name]:
                 item.add_marker(pytest.mark.thorough)
-    config.stash[UNMATCHED] = [pattern for pattern, matched in is_matched.items() if not matched]
+    if config.getoption("lf", False) or any("::" in argument for argument in config.args):
+        return  # Only some cases were collected.
+    for pattern, matched in is_matched.items():
+        if not matched:
+            reason = f"the thorough marker's pattern matches no case: {pattern}"
+            config.hook.pytest_collectreport(report=pytest.CollectReport(pattern, "failed", reason, []))
