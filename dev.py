@@ -215,6 +215,16 @@ def exec_module(module: str, *arguments: str) -> None:
         exec_command([PYTHON, "-m", module, *arguments])
 
 
+def exec_tests(*arguments: str) -> None:
+    """Replace this process with pytest. ktui is compiled first, or all workers would do that at the same time."""
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+    with locked_venv():
+        run_captured(
+            [PYTHON, "-m", "compileall", "-q", "-j0", *(ROOT / name for name in LINKS)], "compiling ktui"
+        )
+    exec_module("pytest", *PARALLEL_OPTIONS, *arguments)
+
+
 def run_check(what: str, *command: object) -> None:
     """Run a check with its output visible. Raises DevError with the message `what` if it fails."""
     code = subprocess.run([str(part) for part in command], cwd=ROOT, check=False).returncode
@@ -275,18 +285,22 @@ def command_workload(arguments: list[str]) -> None:
 
 def command_test(arguments: list[str]) -> None:
     """Run the tests, including those on a KRaft and a ZooKeeper cluster"""
+    log_step(
+        "all tests take about 13 minutes on two cores. To run fewer, name a file or directory, as in "
+        "`python3 dev.py test tests/widgets`"
+    )
     markers = "not thorough and not matrix and not bench"
-    exec_module("pytest", *PARALLEL_OPTIONS, "--durations=40", "-m", markers, *arguments)
+    exec_tests("--durations=40", "-m", markers, *arguments)
 
 
 def command_unit(arguments: list[str]) -> None:
     """Run the tests that need no servers"""
-    exec_module("pytest", *PARALLEL_OPTIONS, *arguments)
+    exec_tests(*arguments)
 
 
 def command_test_all(arguments: list[str]) -> None:
     """Run all but the soak tests on all Kafka versions and setups (--shard NAME runs one part)"""
-    exec_module("pytest", *PARALLEL_OPTIONS, "-m", "not bench", *arguments)
+    exec_tests("-m", "not bench", *arguments)
 
 
 def command_bench(arguments: list[str]) -> None:
@@ -423,7 +437,7 @@ def command_lock(arguments: list[str]) -> None:
         for path, choice in (
             (PROGRAM_LOCK, []),
             (RUN_LOCK, ["--extra", "sandbox", "--group", "editable", *base]),
-            (DEVELOPER_LOCK, [*bundled, "--extra=sandbox", "--extra=serve", "--group", "dev", *run]),
+            (DEVELOPER_LOCK, ["--extra=dev", *run]),
             (BUNDLE_LOCK, [*bundled, *developer]),
             (MUTATION_LOCK, ["--group", "mutation", *developer]),
         ):

@@ -21,12 +21,14 @@ from ktui.widgets.text._labels import KNOWN_NAMES
 from tests.support import patience
 from tests.support.idle_loop import use_idle_detection
 from tests.support.parsed_styles import parse_styles_once
+from tests.support.programs.commands import enable_forks
 
 pytest_plugins = [
     "pytester",
     "tests.support.figures",
     "tests.support.own_ports",
     "tests.support.scheduling",
+    "tests.support.preflight",
     "tests.support.shards",
     "tests.support.thorough",
 ]
@@ -114,8 +116,12 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         if needs_servers(item) and not item.get_closest_marker("timeout"):
             item.add_marker(pytest.mark.timeout(REAL_SERVERS_TIMEOUT_S))
     # Files that start their own clusters come last in each phase, so that the shared one can stop before them.
-    sharing = {item.path for item in items if "cluster" in item.fixturenames and needs_servers(item)}
-    items.sort(key=lambda item: (PHASES.index(phase_of(item)), item.path not in sharing))
+    sharing = {
+        (phase_of(item), item.path)
+        for item in items
+        if "cluster" in item.fixturenames and needs_servers(item)
+    }
+    items.sort(key=lambda item: (PHASES.index(phase_of(item)), (phase_of(item), item.path) not in sharing))
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -158,6 +164,12 @@ def isolated_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatc
     parse_styles_once(monkeypatch)
     # fsync is slow, and only a power failure could show the difference.
     monkeypatch.setattr(os, "fsync", lambda descriptor: None)
+
+
+@pytest.fixture(autouse=True, scope="session")
+def forked_commands(pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFactory) -> None:
+    own = tmp_path_factory.getbasetemp()
+    enable_forks((own.parent if hasattr(pytestconfig, "workerinput") else own) / "commands")
 
 
 def use_empty_home(parent: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -18,6 +18,7 @@ from confluent_kafka.admin import AdminClient
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from tests.conftest import phase_of
 from tests.integration.secured import Secured
 from tests.support.clients import independent
 from tests.support.clients.independent import Librdkafka
@@ -182,7 +183,8 @@ def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> 
 
 def _file_uses_shared_cluster(item: pytest.Item) -> bool:
     return item.path.is_relative_to(HERE) and any(
-        other.parent is item.parent and "cluster" in other.fixturenames for other in item.session.items
+        other.parent is item.parent and "cluster" in other.fixturenames and phase_of(other) == phase_of(item)
+        for other in item.session.items
     )
 
 

@@ -7,14 +7,13 @@ import subprocess
 from typing import Any
 
 from ktui.adapters.sandbox.cluster import Sandbox
+from tests.support.programs.commands import run_command
 from tests.support.programs.terminal import ktui
 
 
 def shell(cluster: Sandbox, *words: str) -> subprocess.CompletedProcess[str]:
     command = ktui("group", *words, "-b", cluster.bootstrap_servers)
-    return subprocess.run(
-        command, capture_output=True, text=True, timeout=120, stdin=subprocess.DEVNULL, check=False
-    )
+    return run_command(command, timeout=120)
 
 
 def described(cluster: Sandbox, name: str) -> dict[str, Any]:

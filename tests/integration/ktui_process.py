@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.sandbox.cluster import Sandbox
+from tests.support.programs.commands import run_command
 
 ROOT: Final = Path(__file__).resolve().parents[2]
 
@@ -22,9 +23,7 @@ def environment() -> dict[str, str]:
 
 
 def run(cluster: Sandbox, *words: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        tail(cluster, *words), env=environment(), capture_output=True, text=True, timeout=120, check=False
-    )
+    return run_command(tail(cluster, *words), env=environment(), timeout=120)
 
 
 def begin(cluster: Sandbox, *words: str) -> subprocess.Popen[str]:

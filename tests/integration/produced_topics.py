@@ -16,6 +16,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.commands import run_command
 
 ROOT: Final = Path(__file__).resolve().parents[2]
 PARTITIONS: Final = 4
@@ -44,10 +45,7 @@ class OwnTopic:
 
     def produce(self, data: bytes, *words: str, topic: str | None = None) -> subprocess.CompletedProcess[str]:
         command, env = self.command("produce", topic or self.topic, *words)
-        done = subprocess.run(command, input=data, env=env, capture_output=True, timeout=120, check=False)
-        return subprocess.CompletedProcess(
-            command, done.returncode, done.stdout.decode(), done.stderr.decode()
-        )
+        return run_command(command, input=data, env=env, timeout=120)
 
     def read(self) -> list[Stored]:
         """Read all records, one partition at a time."""

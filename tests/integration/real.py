@@ -23,6 +23,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka, retry_transient, wait_until
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.commands import run_command
 
 ROOT: Final = Path(__file__).resolve().parents[2]
 WITHIN_S: Final = SERVER_PATIENCE_S
@@ -48,14 +49,11 @@ class Real:
         return self.ktui_at(self.cluster.bootstrap_servers, *words, typed=typed)
 
     def ktui_at(self, servers: str, *words: str, typed: str = "") -> subprocess.CompletedProcess[str]:
-        return subprocess.run(
+        return run_command(
             [sys.executable, "-m", "ktui", *words, "-b", servers],
             env=self.env,
             input=typed,
-            capture_output=True,
-            text=True,
             timeout=2 * SERVER_PATIENCE_S,
-            check=False,
         )
 
     def done(self, *words: str, typed: str = "") -> str:

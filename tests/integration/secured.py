@@ -23,6 +23,7 @@ from tests.integration.real import ROOT
 from tests.support.clients.independent import Librdkafka
 from tests.support.clusters.factory import new_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.commands import run_command
 
 PLAINTEXT: Final = "PLAINTEXT"
 
@@ -101,14 +102,11 @@ class Secured:
     def ktui(
         self, listener: str, config: Path | None, *words: str, typed: str = ""
     ) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(
+        return run_command(
             [sys.executable, "-m", "ktui", *words, *self.words(listener, config)],
             env=self.env,
             input=typed,
-            capture_output=True,
-            text=True,
             timeout=SERVER_PATIENCE_S,
-            check=False,
         )
 
     def done(self, listener: str, config: Path | None, *words: str, typed: str = "") -> str:

@@ -32,6 +32,7 @@ from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.factory import running_sandbox
 from tests.support.clusters.simulated_brokers import ControllerSocket
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.commands import run_command
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = pytest.mark.integration
@@ -80,14 +81,7 @@ def run(sandbox: Sandbox, *words: str) -> subprocess.CompletedProcess[str]:
 
 def shell(sandbox: Sandbox, *words: str) -> subprocess.CompletedProcess[str]:
     command = ktui(*words, "-b", sandbox.bootstrap_servers)
-    return subprocess.run(
-        command,
-        capture_output=True,
-        text=True,
-        timeout=SERVER_PATIENCE_S,
-        stdin=subprocess.DEVNULL,
-        check=False,
-    )
+    return run_command(command, timeout=SERVER_PATIENCE_S)
 
 
 def test_delete_topic_without_permission_is_refused_and_changes_nothing(guarded: Sandbox) -> None:

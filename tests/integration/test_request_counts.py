@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import subprocess
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -21,6 +20,7 @@ from tests.integration.offset_commits import commit
 from tests.support.clients.independent import Librdkafka
 from tests.support.network.slow_link import Exchange, SlowLink
 from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.programs.commands import run_command
 from tests.support.programs.terminal import ktui
 
 pytestmark = pytest.mark.integration
@@ -55,9 +55,7 @@ class Counted:
         """Run a command, check that it sends no more than `limits` allows, and return its output."""
         self.link.exchanges.clear()
         command = ktui(*arguments, "-b", self.server, "--timeout", "60")
-        done = subprocess.run(
-            command, input="record\n", capture_output=True, text=True, check=False, timeout=PROCESS_PATIENCE_S
-        )
+        done = run_command(command, input="record\n")
         assert done.returncode == 0, done.stdout + done.stderr
         exchanges = list(self.link.exchanges)
         requests = [each for each in exchanges if not _was_held_up(each, exchanges)]

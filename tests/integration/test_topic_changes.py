@@ -27,6 +27,7 @@ from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.factory import running_sandbox
 from tests.support.live import target
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.commands import run_command
 
 pytestmark = pytest.mark.integration
 ROOT = Path(__file__).resolve().parents[2]
@@ -46,14 +47,10 @@ class Real:
         return Real(cluster, state, Librdkafka(cluster.bootstrap_servers))
 
     def ktui(self, *words: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(
+        return run_command(
             [sys.executable, "-m", "ktui", "topic", *words, "-b", self.cluster.bootstrap_servers],
             env={**os.environ, "PYTHONPATH": str(ROOT / "src"), "XDG_STATE_HOME": str(self.state)},
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
             timeout=2 * SERVER_PATIENCE_S,
-            check=False,
         )
 
     def replicas(self) -> dict[tuple[str, int], tuple[int, ...]]:
@@ -109,7 +106,7 @@ def test_deleting_a_topic_saves_its_partition_count_and_configs_to_a_file(real: 
     assert (spec.partitions, spec.replication_factor, spec.configs) == (4, 2, {"cleanup.policy": "compact"})
 
 
-@pytest.mark.thorough_except("kraft-words[0479]-*")
+@pytest.mark.thorough_except("combined-words[0479]-*")
 @pytest.mark.parametrize(
     ("words", "code", "sentence"),
     [

@@ -11,23 +11,30 @@ import signal
 import subprocess
 import sys
 import tempfile
-from collections.abc import Sequence
+import threading
+import time
+from collections.abc import Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
 from ktui.adapters.client.connections.blocking._persistence import MARKER, has_persistent_state
 
 ROOT: Final = Path(__file__).resolve().parents[3]
+_POLL_S: Final = 0.002
 
 
 class ForkServer:
     """The process that forks the commands. It kills them when it is closed, or when the tests die."""
 
-    def __init__(self, directory: Path, group: int) -> None:
+    def __init__(
+        self, directory: Path, group: int | None = None, env: Mapping[str, str] = os.environ
+    ) -> None:
         self._directory = directory
+        self._lock = threading.Lock()
         self._process = subprocess.Popen(
             [sys.executable, "-m", __name__],
-            env={**os.environ, "PYTHONPATH": f"{ROOT / 'src'}{os.pathsep}{ROOT}"},
+            env={**env, "PYTHONPATH": f"{ROOT / 'src'}{os.pathsep}{ROOT}"},
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             text=True,
@@ -37,10 +44,34 @@ class ForkServer:
     def start(self, *words: str) -> Command:
         return Command(self, Path(tempfile.mkdtemp(prefix="ktui-", dir=self._directory)), words)
 
+    def run(
+        self, words: Sequence[str], env: dict[str, str], data: bytes, timeout_s: float
+    ) -> subprocess.CompletedProcess[bytes]:
+        """Run a command in the current directory with pipes for its streams. Raises TimeoutExpired."""
+        with tempfile.TemporaryDirectory(dir=self._directory) as directory, ThreadPoolExecutor(3) as threads:
+            pipes = [Path(directory, name) for name in ("stdin", "stdout", "stderr")]
+            for pipe in pipes:
+                os.mkfifo(pipe)
+            pid = self.request("run", words, env, str(Path.cwd()), list(map(str, pipes)))
+            threads.submit(pipes[0].write_bytes, data)  # This fails if the command does not read it all.
+            outputs = [threads.submit(pipe.read_bytes) for pipe in pipes[1:]]
+            try:
+                if wait(outputs, timeout_s).not_done:
+                    raise subprocess.TimeoutExpired(words, timeout_s)
+                while (code := self.request("poll", pid)) is None:
+                    time.sleep(_POLL_S)
+            except BaseException:
+                self.request("kill", pid)
+                for pipe in pipes:  # Release the threads if the command had not opened its ends yet.
+                    os.close(os.open(pipe, os.O_RDWR))
+                raise
+            return subprocess.CompletedProcess(words, code, *(output.result() for output in outputs))
+
     def request(self, *request: object) -> int | None:
-        self._process.stdin.write(json.dumps(request) + "\n")
-        self._process.stdin.flush()
-        return json.loads(self._process.stdout.readline())
+        with self._lock:
+            self._process.stdin.write(json.dumps(request) + "\n")
+            self._process.stdin.flush()
+            return json.loads(self._process.stdout.readline())
 
     def close(self) -> None:
         self._process.communicate()
@@ -54,7 +85,7 @@ class Command:
         self.code: int | None = None
         for name in ("stdout", "stderr"):
             (home / name).touch()
-        self._pid = server.request("start", str(home), words)
+        self._pid = server.request("start", words, str(home))
 
     def has_exited(self) -> bool:
         if self.code is None:
@@ -82,14 +113,31 @@ class Command:
         return f"$ ktui {' '.join(self.words)}\n{self.stdout[-2_000:]}{self.stderr}[exit {self.code}]"
 
 
-def _run_ktui(home: str, words: Sequence[str]) -> NoReturn:
+def _enter_home(home: str) -> None:
+    os.chdir(home)
+    os.environ.update(XDG_STATE_HOME=home, XDG_CONFIG_HOME=home)
+    has_persistent_state()
+    os.utime(Path(home, "ktui", MARKER), (0, 0))  # An operator's machine, not a new container.
+    _redirect((os.devnull, "stdout", "stderr"))
+
+
+def _inherit(env: Mapping[str, str], directory: str, streams: Sequence[str]) -> None:
+    _redirect(streams)
+    os.chdir(directory)
+    os.environ.clear()
+    os.environ.update(env)
+
+
+def _redirect(streams: Sequence[str]) -> None:
+    for descriptor, path in enumerate(streams):
+        opened = os.open(path, os.O_WRONLY if descriptor else os.O_RDONLY)
+        os.dup2(opened, descriptor)
+        os.close(opened)
+
+
+def _run_ktui(action: str, words: Sequence[str], *setting: Any) -> NoReturn:
     try:
-        os.chdir(home)
-        os.environ.update(XDG_STATE_HOME=home, XDG_CONFIG_HOME=home)
-        has_persistent_state()
-        os.utime(Path(home, "ktui", MARKER), (0, 0))  # An operator's machine, not a new container.
-        for descriptor, path in enumerate((os.devnull, "stdout", "stderr")):
-            os.dup2(os.open(path, os.O_RDWR), descriptor)
+        (_enter_home if action == "start" else _inherit)(*setting)
         sys.argv = ["ktui", *words]
         importlib.import_module("ktui.tui.cli").main()
     finally:
@@ -98,8 +146,8 @@ def _run_ktui(home: str, words: Sequence[str]) -> NoReturn:
 
 def _respond(request: list[Any], children: set[int]) -> int | None:
     action, *arguments = request
-    if action == "start":
-        children.add(pid := os.fork() or _run_ktui(*arguments))
+    if action in ("start", "run"):
+        children.add(pid := os.fork() or _run_ktui(*request))
         return pid
     if action == "kill":
         os.kill(arguments[0], signal.SIGKILL)
@@ -109,13 +157,15 @@ def _respond(request: list[Any], children: set[int]) -> int | None:
 
 
 def main() -> None:
+    gc.disable()  # As ktui does during its own imports.
     for package in ("ktui.adapters", "ktui.tui.cli"):
         for module in pkgutil.walk_packages(importlib.import_module(package).__path__, f"{package}."):
             importlib.import_module(module.name)
     gc.freeze()
     children: set[int] = set()
     try:
-        for line in sys.stdin:
+        # A reader of its own leaves `sys.stdin` unused for the commands.
+        for line in os.fdopen(0, closefd=False):
             os.write(1, json.dumps(_respond(json.loads(line), children)).encode() + b"\n")
     finally:
         for pid in children:

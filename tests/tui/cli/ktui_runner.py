@@ -6,16 +6,8 @@ import os
 import subprocess
 import sys
 
-from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.programs.commands import run_command
 
 
 def ktui(*arguments: str, **environment: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        [sys.executable, "-m", "ktui", *arguments],
-        capture_output=True,
-        text=True,
-        timeout=PROCESS_PATIENCE_S,
-        env={**os.environ, **environment},
-        stdin=subprocess.DEVNULL,
-        check=False,
-    )
+    return run_command([sys.executable, "-m", "ktui", *arguments], env={**os.environ, **environment})

@@ -28,6 +28,7 @@ from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.cli.exits import ExitCode, exit_code_for
 from tests.support.clusters.foreign import BROKERS, CLUSTER_ID, MISSING, OPTIONAL, TOPIC, Foreign, refusing
 from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.programs.commands import run_command
 from tests.support.programs.terminal import Terminal, ktui
 
 UNSUPPORTED_VERSION: Final = 35
@@ -164,14 +165,7 @@ async def test_all_topics_and_brokers_are_read_even_if_the_server_throttles_requ
 
 def shell(address: Address, *words: str) -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-m", "ktui", *words, "-b", str(address)]
-    return subprocess.run(
-        command,
-        capture_output=True,
-        text=True,
-        timeout=PROCESS_PATIENCE_S,
-        stdin=subprocess.DEVNULL,
-        check=False,
-    )
+    return run_command(command)
 
 
 def test_unsupported_api_is_a_one_line_error_with_exit_code_1() -> None:

@@ -12,7 +12,7 @@ import pytest
 
 from tests.adapters.connectors.stub_worker import CLUSTER, StubWorker
 from tests.adapters.schemas.stateful_registry import StatefulRegistry
-from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.programs.commands import run_command
 from tests.support.programs.terminal import ktui
 
 Run = Callable[..., subprocess.CompletedProcess[str]]
@@ -24,14 +24,7 @@ def run(tmp_path: Path) -> Run:
     environment = {**kept, "XDG_STATE_HOME": str(tmp_path), "XDG_CONFIG_HOME": str(tmp_path)}
 
     def run(*words: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(
-            ktui(*words),
-            env=environment,
-            capture_output=True,
-            text=True,
-            check=False,
-            timeout=PROCESS_PATIENCE_S,
-        )
+        return run_command(ktui(*words), env=environment)
 
     return run
 

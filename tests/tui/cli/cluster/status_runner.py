@@ -6,7 +6,7 @@ import os
 import subprocess
 from pathlib import Path
 
-from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.programs.commands import run_command
 from tests.support.programs.terminal import ktui
 
 
@@ -14,6 +14,4 @@ def status(directory: Path, config: str, *words: str, **env: str) -> subprocess.
     (directory / "ktui").mkdir(exist_ok=True)
     (directory / "ktui" / "config.toml").write_text(config)
     environment = {**os.environ, "XDG_CONFIG_HOME": str(directory), **env}
-    return subprocess.run(
-        ktui(*words), env=environment, capture_output=True, text=True, timeout=PROCESS_PATIENCE_S, check=False
-    )
+    return run_command(ktui(*words), env=environment)

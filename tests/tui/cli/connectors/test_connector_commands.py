@@ -15,6 +15,7 @@ from ktui.adapters.groups.model import GroupDetail, GroupPartition
 from ktui.tui.cli.connectors.reading import lag_texts
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.support.network.non_kafka_servers import closed_port
+from tests.support.programs.commands import run_command
 
 
 @pytest.fixture
@@ -27,14 +28,7 @@ def stub() -> Iterator[StubWorker]:
 
 def ktui(*words: str, home: Path | None = None) -> subprocess.CompletedProcess[str]:
     environment = os.environ | ({} if home is None else {"XDG_CONFIG_HOME": str(home)})
-    return subprocess.run(
-        [sys.executable, "-m", "ktui", *words],
-        capture_output=True,
-        text=True,
-        timeout=60,
-        check=False,
-        env=environment,
-    )
+    return run_command([sys.executable, "-m", "ktui", *words], timeout=60, env=environment)
 
 
 def test_connector_list_shows_running_and_failed_task_counts_in_text_and_json(stub: StubWorker) -> None:

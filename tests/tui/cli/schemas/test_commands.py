@@ -15,7 +15,7 @@ from ktui.tui.cli.schemas.reading import schema_lines
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.schemas.stateful_registry import StatefulRegistry
 from tests.support.network.non_kafka_servers import closed_port
-from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.programs.commands import run_command
 from tests.support.programs.terminal import ktui
 
 ID = {"name": "id", "type": "int"}
@@ -36,13 +36,7 @@ def stub() -> Iterator[StubRegistry]:
 
 
 def run(stub: StubRegistry | StatefulRegistry, *words: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        ktui("schema", *words, "--schema-registry", stub.url),
-        capture_output=True,
-        text=True,
-        check=False,
-        timeout=PROCESS_PATIENCE_S,
-    )
+    return run_command(ktui("schema", *words, "--schema-registry", stub.url))
 
 
 def document(stub: StubRegistry | StatefulRegistry, *words: str) -> object:
@@ -242,9 +236,7 @@ def test_schema_list_reports_why_a_registry_request_failed(stub: StubRegistry) -
 
 
 def test_schema_list_exits_2_if_no_schema_registry_is_configured() -> None:
-    done = subprocess.run(
-        ktui("schema", "list"), capture_output=True, text=True, check=False, timeout=PROCESS_PATIENCE_S
-    )
+    done = run_command(ktui("schema", "list"))
     assert done.returncode == 2
     assert done.stderr.startswith("ktui: no Schema Registry specified. Use --schema-registry URL")
 

@@ -5,7 +5,6 @@ import itertools
 import json
 import os
 import shlex
-import subprocess
 import sys
 import time
 from collections.abc import Mapping
@@ -38,7 +37,7 @@ from ktui.tui.cli.topics.changing import delete_topics
 from ktui.tui.cli.topics.commands import create_topic
 from ktui.tui.cli.topics.reading import TopicListOptions, describe_topics, list_topics
 from tests.support.network.non_kafka_servers import closed_port
-from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.programs.commands import run_command
 from tests.tui.cli.topics.topic_stage import ID, Stage, stage
 
 __all__ = ["stage"]
@@ -408,14 +407,8 @@ def test_topic_description_lists_its_leaderless_partitions() -> None:
 def test_failed_topic_command_prints_a_one_line_error_and_exits_nonzero(
     words: list[str], code: int, message: str
 ) -> None:
-    done = subprocess.run(
-        [sys.executable, "-m", "ktui", *words],
-        env={**os.environ, "PYTHONPATH": str(ROOT / "src")},
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        timeout=PROCESS_PATIENCE_S,
-        check=False,
+    done = run_command(
+        [sys.executable, "-m", "ktui", *words], env={**os.environ, "PYTHONPATH": str(ROOT / "src")}
     )
     assert done.returncode == code, done.stderr
     assert message in done.stderr
