@@ -15,10 +15,14 @@ from typing import Any
 
 import pytest
 
+# This comes first, because ktui binds clocks as default arguments.
+from tests.support.virtual_clock import CLOCK
+
+# isort: split
 from ktui.adapters.common import _running_work
 from ktui.adapters.common.gc_tuning import collect_with_short_pauses
 from ktui.widgets.text._labels import KNOWN_NAMES
-from tests.support import patience
+from tests.support import other_work, patience
 from tests.support.idle_loop import use_idle_detection
 from tests.support.parsed_styles import parse_styles_once
 from tests.support.programs.commands import enable_forks
@@ -41,6 +45,7 @@ HIDDEN_PREFIXES = ("KTUI_", "TEXTUAL", "CLICOLOR", "KAFKA_OPTS", "KAFKA_HOME", "
 HIDDEN = ("NO_COLOR", "FORCE_COLOR", "COLORTERM", "COLORFGBG", "COLUMNS", "LINES")
 XDG_VARIABLES = ("XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME", "XDG_RUNTIME_DIR")
 temporary_root = pytest.StashKey[Path]()
+current_file = pytest.StashKey[Path]()
 directory_numbers = itertools.count()
 
 
@@ -128,6 +133,20 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 def pytest_runtest_setup(item: pytest.Item) -> None:
     """Choose how long waits may take, before fixtures of any scope start servers."""
     patience.uses_servers = needs_servers(item)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
+    """Run a test without servers, and its fixtures, on virtual time."""
+    if not other_work.IS_SUPPORTED:
+        return (yield)
+    if item.config.stash.get(current_file, None) != item.path:
+        item.config.stash[current_file] = item.path
+        other_work.ignore_existing()
+    if needs_servers(item) or item.get_closest_marker("real_time"):
+        return (yield)
+    with CLOCK.virtual():
+        return (yield)
 
 
 @pytest.hookimpl(wrapper=True)

@@ -11,6 +11,8 @@ from typing import Final
 
 import pytest
 
+from tests.support.virtual_clock import real_monotonic
+
 _LOOK_S: Final = 1e-5
 
 
@@ -38,6 +40,8 @@ class LoopSliceProfiler:
 
         patch.setattr(Handle, "_run", counted)
         patch.setattr("ktui.adapters.common.steps.perf_counter", self._read_clock)
+        # On virtual time, computing would never end a combined step.
+        patch.setattr("ktui.adapters.common.steps.monotonic", real_monotonic)
 
     def _read_clock(self) -> float:
         self._clock += self.look_s

@@ -1,9 +1,8 @@
-"""An event loop with a simulated clock, which jumps to the next timer whenever the loop is idle."""
+"""Runs a simulation on the virtual clock, without threads and from time zero, so that its durations are exact."""
 
 from __future__ import annotations
 
 import asyncio
-import selectors
 import time
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
@@ -11,34 +10,13 @@ from typing import Any, TypeVar
 import pytest
 
 from ktui.adapters.common import daemon_thread
+from tests.support.virtual_clock import CLOCK
 
 T = TypeVar("T")
 
 
-class _Selector(selectors.SelectSelector):
-    """A selector that reports its timeout instead of waiting."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.now = 0.0
-
-    def select(self, timeout: float | None = None) -> Any:
-        ready = super().select(0)
-        if not ready:
-            assert timeout is not None, "nothing would ever happen"
-            self.now += timeout
-        return ready
-
-
-class VirtualLoop(asyncio.SelectorEventLoop):
-    """A loop on simulated time. Executor jobs run inline instead of in threads."""
-
-    def __init__(self) -> None:
-        self._own = _Selector()
-        super().__init__(self._own)
-
-    def time(self) -> float:
-        return self._own.now
+class _InlineLoop(asyncio.SelectorEventLoop):
+    """A loop whose executor jobs run inline instead of in threads."""
 
     def run_in_executor(self, executor: Any, func: Callable[..., T], *args: Any) -> asyncio.Future[T]:
         future: asyncio.Future[T] = self.create_future()
@@ -74,10 +52,9 @@ async def _run_and_clean_up(work: Coroutine[Any, Any, T]) -> T:
 
 def run_virtual(work: Coroutine[Any, Any, T], monkeypatch: pytest.MonkeyPatch) -> T:
     """Run `work` on simulated time and return its result."""
-    loop = VirtualLoop()
+    loop = _InlineLoop()
     try:
-        with monkeypatch.context() as patch:
-            patch.setattr(time, "monotonic", loop.time)
+        with monkeypatch.context() as patch, CLOCK.exact():
             patch.setattr(daemon_thread, "start", _run_inline)
             return loop.run_until_complete(_run_and_clean_up(work))
     finally:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import socket
 import struct
-import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from typing import Any, Final, Self
@@ -15,7 +14,7 @@ from kio.index import load_request_schema
 from kio.serial import entity_reader
 
 from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.client.connections import frame_reader, socket_opener
+from ktui.adapters.client.connections import socket_opener
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.link import VersionRange
@@ -50,10 +49,7 @@ class WiredCluster(AdminCluster):
         self.pool = verified_pool(self.target)
         self.client = KafkaClient(self.pool)
         try:
-            with (
-                patch.object(socket_opener, "dial", self._dial),
-                patch.object(frame_reader, "monotonic", time.monotonic),
-            ):
+            with patch.object(socket_opener, "dial", self._dial):
                 yield self
         finally:
             await self.pool.close()

@@ -10,7 +10,6 @@ import asyncio
 import json
 import socket
 import struct
-import sys
 import time
 from collections import Counter
 from collections.abc import Callable, Coroutine, Mapping
@@ -90,9 +89,6 @@ class SimulatedCluster:
         async def timed() -> tuple[T, int]:
             with monkeypatch.context() as patch:
                 patch.setattr(socket_opener, "dial", self._dial)
-                for name, module in list(sys.modules.items()):
-                    if name.startswith("ktui.") and "monotonic" in vars(module):
-                        patch.setattr(module, "monotonic", time.monotonic)
                 return await work, round(time.monotonic() / self.round_trip_s)
 
         return run_virtual(timed(), monkeypatch)

@@ -39,8 +39,6 @@ def simulate(world: World, state_directory: Path, *, uses_sockets: bool) -> list
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("XDG_STATE_HOME", str(state_directory))
         patch.setattr(time, "time", lambda: EPOCH + world.clock_skew_s + time.monotonic())
-        for module in ("frame_reader", "response_times"):  # They import the clock by name.
-            patch.setattr(f"ktui.adapters.client.connections.{module}.monotonic", lambda: time.monotonic())
         patch.setattr("ktui.adapters.watching.state_store.write_atomically", Path.write_bytes)
         patch.setattr("ktui.adapters.watching.day.SAVE_INTERVAL_S", inf)
         no_exporter = SimpleNamespace(run=lambda: asyncio.Event().wait(), not_known=())
