@@ -115,8 +115,6 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     _unhandled_key: str | None = None
     _is_leaving = False
     COMMANDS = {_load_command_provider, _load_topic_provider}  # noqa: RUF012
-    HORIZONTAL_BREAKPOINTS = [(0, "-too-narrow"), (MIN_SIZE.width, "-wide-enough")]  # noqa: RUF012 - declared so
-    VERTICAL_BREAKPOINTS = [(0, "-too-low"), (MIN_SIZE.height, "-high-enough")]  # noqa: RUF012
 
     def __init__(
         self,
@@ -361,6 +359,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self.update_subscriptions()
 
     def on_resize(self, event: events.Resize) -> None:
+        # Textual's breakpoints would also set a class on each new screen that fits, and so restyle all its widgets.
+        self.set_class(event.size.width < MIN_SIZE.width or event.size.height < MIN_SIZE.height, "-too-small")
         self.call_after_refresh(self.show_header)
         self.call_after_refresh(self.show_keys)
         self.call_after_refresh(self._fit_subject_line)

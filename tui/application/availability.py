@@ -47,20 +47,21 @@ def available_commands(shown: ConsoleContext, among: Iterable[Command] = COMMAND
     return frozenset(
         command.name
         for command in among
-        if disabled_reason(shown, command) is None and _inapplicable_reason(shown, command, offers) is None
+        if disabled_reason(shown, command) is None and _applies(shown, command, offers)
     )
 
 
 def unavailable_reason(shown: ConsoleContext, command: Command) -> str | None:
     """Return the reason that the command cannot run in the current context, or None if it can."""
-    return disabled_reason(shown, command) or _inapplicable_reason(
-        shown, command, shown.pages.view.all_commands()
-    )
+    reason = disabled_reason(shown, command)
+    if reason or _applies(shown, command, shown.pages.view.all_commands()):
+        return reason
+    return not_available_message(shown, command)
 
 
 def is_key_active(shown: ConsoleContext, command: Command) -> bool:
     """Return whether the command's key is active: it runs the command or explains why that is not allowed."""
-    is_here = _inapplicable_reason(shown, command, shown.pages.view.all_commands()) is None
+    is_here = _applies(shown, command, shown.pages.view.all_commands())
     return is_here and _unsupported_reason(shown, command) is None
 
 
@@ -110,16 +111,15 @@ def _forbidden_reason(shown: ConsoleContext, command: Command) -> str | None:
     return f"{reason} To view configs, type :describe." if command.accepts_marked_configs else reason
 
 
-def _inapplicable_reason(shown: ConsoleContext, command: Command, offers: frozenset[str]) -> str | None:
-    """Return the reason that the command does not apply to the current view or selection, or None if it applies."""
+def _applies(shown: ConsoleContext, command: Command, offers: frozenset[str]) -> bool:
+    """Return whether the command applies to the current view and selection."""
     if command.name in PICKABLE and command.name in shown.pages.view._commands_with_choice():
-        return None
-    is_missing = (
+        return True
+    return not (
         (command.is_local and command.name not in offers)
         or (command.needs_topic and shown.pages.view.current_topic() is None)
         or (command.destination is not None and not _changes_location(shown, command))
     )
-    return not_available_message(shown, command) if is_missing else None
 
 
 def not_available_message(shown: ConsoleContext, command: Command) -> str:

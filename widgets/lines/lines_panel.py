@@ -71,7 +71,7 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
         """Replace the lines. A panel whose height is `auto` resizes to fit them."""
         self._lines, count = tuple(lines), len(self._shown)
         self._reflow(self._content_size.width)
-        may_rewrap = self._wrap and not self._content_size.width
+        may_rewrap = self._wrap and bool(self._lines) and not self._content_size.width
         if (len(self._shown) != count or may_rewrap) and self.styles.is_auto_height:
             # Textual would reuse a height that it measured while an earlier layout was still pending.
             self._box_model_cache.clear()

@@ -15,9 +15,11 @@ from rich.console import COLOR_SYSTEMS, RenderableType
 from textual import events, on
 from textual._compositor import CompositorUpdate, LayoutUpdate
 from textual.app import App
+from textual.dom import DOMNode
 from textual.driver import Driver
 from textual.screen import Screen
 from textual.timer import Timer
+from textual.widget import Widget
 
 from ktui.aliases import method_aliases
 from ktui.widgets.output._compositor import CullingCompositor
@@ -138,10 +140,10 @@ class FlowControlledApp(App[Result]):
         self._response_timer: Timer | None = None
         self._deferred_action: Callable[[], None] | None = None
 
-    def get_default_screen(self) -> Screen[object]:
-        screen = super().get_default_screen()
-        screen._compositor = CullingCompositor()
-        return screen
+    def _register_child(self, parent: DOMNode, child: Widget, before: int | None, after: int | None) -> None:
+        if isinstance(child, Screen) and not isinstance(child._compositor, CullingCompositor):
+            child._compositor = CullingCompositor()
+        super()._register_child(parent, child, before, after)
 
     def _display(self, screen: Screen[object], renderable: RenderableType | None) -> None:
         """Record Textual's update in the screen buffer and send only the difference.

@@ -9,6 +9,7 @@ import pytest
 from textual._compositor import Compositor
 from textual.containers import Container, VerticalScroll
 from textual.geometry import Region
+from textual.screen import ModalScreen
 from textual.widgets import Static
 
 from ktui.widgets.output.flow_control import FlowControlledApp
@@ -38,11 +39,14 @@ async def test_frames_of_overlapping_and_clipped_widgets_equal_textuals(seed: in
             )
 
 
+@pytest.mark.parametrize("is_dialog", [False, True])
 async def test_changed_line_renders_neither_containers_nor_neighbours(
-    monkeypatch: pytest.MonkeyPatch,
+    is_dialog: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     app = FlowControlledApp[None]()
     async with app.run_test() as pilot:
+        if is_dialog:
+            await app.push_screen(ModalScreen())
         changed, neighbour = Static("a"), Static("b")
         await app.mount(container := Container(changed, neighbour))
         await pilot.pause()
