@@ -22,7 +22,7 @@ from tests.support.virtual_clock import CLOCK
 from ktui.adapters.common import _running_work
 from ktui.adapters.common.gc_tuning import collect_with_short_pauses
 from ktui.widgets.text._labels import KNOWN_NAMES
-from tests.support import other_work, patience
+from tests.support import other_work, patience, sweeps
 from tests.support.idle_loop import use_idle_detection
 from tests.support.parsed_styles import parse_styles_once
 from tests.support.programs.commands import enable_forks
@@ -71,6 +71,7 @@ def pytest_configure(config: pytest.Config) -> None:
     has_no_paths = config.args_source is not pytest.Config.ArgsSource.ARGS
     if has_no_paths and not config.option.markexpr:
         config.option.markexpr = " and ".join(f"not {marker}" for marker in REAL_SERVERS)
+    sweeps.is_thorough = "not thorough" not in config.option.markexpr
 
 
 def reject_missing_paths(config: pytest.Config) -> None:

@@ -6,7 +6,7 @@ import ast
 import doctest
 import importlib
 import re
-from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 from typing import Final
 
@@ -31,20 +31,25 @@ BASE_DIRECTORIES: Final = ("", "adapters", "tui", "widgets")
 PATH: Final = re.compile(r"`([a-z_.]+(?:/[a-z_.]+)*(?:/|\.py|\.tcss))`")
 
 
-def string_constants() -> Iterator[str]:
-    """Yield every string constant in the source."""
-    for path in CODE:
-        for node in ast.walk(ast.parse(path.read_text())):
-            if isinstance(node, ast.Constant) and isinstance(node.value, str):
-                yield node.value
+@cache
+def string_constants(source: str) -> str:
+    nodes = (node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Constant))
+    return "\n".join(node.value for node in nodes if isinstance(node.value, str))
+
+
+def is_in_a_string(text: str, sources: list[str]) -> bool:
+    """Parse the likeliest files first, because parsing them all takes seconds."""
+    words = text.split()
+    likeliest = sorted(sources, key=lambda source: (text not in source, not all(w in source for w in words)))
+    return any(text in string_constants(source) for source in likeliest)
 
 
 def test_every_message_quoted_in_the_troubleshooting_page_exists_in_the_code() -> None:
     messages = re.findall(r"^- `([^`]+)`", (ROOT / "docs/troubleshooting.md").read_text(), re.MULTILINE)
     assert len(messages) > 40
-    code = "\n".join(string_constants())
+    code = [path.read_text() for path in CODE]
     pieces = ((message, piece.strip()) for message in messages for piece in re.split("…", message))
-    assert [(m, p) for m, p in pieces if len(p) >= MIN_FRAGMENT_LENGTH and p not in code] == []
+    assert [(m, p) for m, p in pieces if len(p) >= MIN_FRAGMENT_LENGTH and not is_in_a_string(p, code)] == []
 
 
 @pytest.mark.parametrize("document", DOCUMENTS, ids=lambda path: path.name)

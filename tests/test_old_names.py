@@ -38,7 +38,11 @@ json.dump({f"{module}.{name}": found(module, name) for module, *names in release
 
 def run(program: str, text: str = "") -> str:
     done = subprocess.run(
-        [sys.executable, "-c", program], input=text, capture_output=True, text=True, check=False
+        [sys.executable, "-c", f"import gc; gc.disable()\n{program}"],
+        input=text,
+        capture_output=True,
+        text=True,
+        check=False,
     )
     assert done.returncode == 0, done.stderr
     return done.stdout

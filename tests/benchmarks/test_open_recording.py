@@ -27,9 +27,10 @@ def record_an_hour(directory: Path) -> None:
     """Record rates and groups every second, and metadata events every other second."""
     cluster = RecordedCluster(directory, store=RecordingDirectory(directory, RecordingRetention()))
     studio = cluster.studio
+    next(studio.batches)  # The cluster has applied the first batch.
     for second in range(SECONDS):
         if second % 2:
-            batch = studio.batches.pop(1)
+            batch = next(studio.batches)
             studio.reducer.apply(batch)
             studio.recorder.events(batch)
         studio.recorder.rates(studio.rates.tick({"topic-1": [7 * second, second], "topic-2": [second]}))

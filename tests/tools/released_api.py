@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import ast
 import dis
+import gc
 import gzip
 import inspect
 import json
@@ -68,6 +69,8 @@ def members_of(cls: type) -> set[str]:
     """Return the public names that a class defines, and the attributes that its methods assign."""
     names = set(vars(cls))
     for method in filter(inspect.isfunction, vars(cls).values()):
+        if dis.opmap["STORE_ATTR"] not in method.__code__.co_code[::2]:  # Disassembling is slow.
+            continue
         for load, store in pairwise(dis.get_instructions(method)):
             loaded = load.argval if isinstance(load.argval, tuple) else (load.argval,)
             if store.opname == "STORE_ATTR" and loaded[-1:] == ("self",):
@@ -152,6 +155,7 @@ def find(name: str) -> list[str]:
 
 
 def main(command: str, *files: str) -> None:
+    gc.disable()  # Each syntax tree would cause another scan of all the imported modules.
     warnings.simplefilter("ignore", DeprecationWarning)
     if command == "record":
         Path(*files).write_bytes(gzip.compress(json.dumps(dict(public_api()), indent=0).encode(), mtime=0))

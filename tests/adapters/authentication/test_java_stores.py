@@ -37,6 +37,7 @@ from tests.adapters.client.connections.stub import Stub, running
 from tests.adapters.tunnels.http_stub import serving
 from tests.support.keytool_stores import KEY_PASSWORD, PASSWORD, STORES, VARIANTS
 from tests.support.patience import PATIENCE_S
+from tests.support.sweeps import sweep
 
 CERTIFICATES: Final = STORES.parent
 CA: Final = (STORES / "ca.pem").read_text()
@@ -458,7 +459,7 @@ def test_randomly_corrupted_keystores_raise_only_config_errors_and_use_bounded_m
     errors: set[str] = set()
     tracemalloc.start()
     try:
-        for mutated in mutations(data, random.Random(seed), 120):
+        for mutated in sweep(list(mutations(data, random.Random(seed), 120)), one_in=4):
             file.write_bytes(mutated)
             try:
                 create_ssl_context(settings(*lines))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import cache
 from typing import Any
 
 from ktui.adapters.client.connections.codec import ApiKey, _known_versions
@@ -50,10 +51,9 @@ class RespondingLink:
         self.responses[api] = handler
 
     async def versions(self) -> Mapping[int, VersionRange]:
-        known = {api: _known_versions(api) for api in self.responses}
         if (offered := self.offered()) is not None:
-            return {api: offered[api] for api in known if api in offered}
-        return {api: VersionRange(versions[0], versions[-1]) for api, versions in known.items()}
+            return {api: offered[api] for api in self.responses if api in offered}
+        return dict(_all_versions(*self.responses))
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         if (offered := self.offered()) is not None:
@@ -64,3 +64,8 @@ class RespondingLink:
         if ApiKey(api_key) in self.breaks:
             raise ConnectionLostError("one:9092 closed the connection")
         return encoded
+
+
+@cache
+def _all_versions(*apis: ApiKey) -> Mapping[int, VersionRange]:
+    return {api: VersionRange(_known_versions(api)[0], _known_versions(api)[-1]) for api in apis}

@@ -7,7 +7,6 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import Any, Final
 
-from kio.index import load_request_schema
 from kio.serial import entity_reader
 
 from ktui.adapters.client.connections.pool import BrokerPool
@@ -19,6 +18,7 @@ from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import ReceivedRequest, Stub
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
+from tests.support.kio_schemas import load_request_schema
 
 FETCH, LIST_OFFSETS, OFFSET_FETCH, DESCRIBE, LIST = 1, 2, 9, 15, 16
 RANGES: Final = {FETCH: (4, 12), LIST_OFFSETS: (1, 7), OFFSET_FETCH: (1, 8), DESCRIBE: (0, 5), LIST: (0, 5)}

@@ -20,6 +20,7 @@ from tests.adapters.metadata_log.followers import Following, running, until
 from tests.adapters.metadata_log.quorum import Quorum
 from tests.adapters.metadata_log.record_builders import partition, topic
 from tests.adapters.metadata_log.reference_log import batch_bytes, batch_of
+from tests.support.sweeps import sweep
 
 BEGAN: Final = 1_700_000_000
 NAMES: Final = [f"topic-{number}" for number in range(5)]
@@ -53,7 +54,7 @@ def damaged(batches: Sequence[bytes], index: int) -> Iterator[tuple[str, bytes]]
     """Yield the file with each bit of one header flipped, and with blocks of that batch zeroed or cut off."""
     data, start, rng = b"".join(batches), sum(map(len, batches[:index])), random.Random(index)
     end = start + len(batches[index])
-    for bit in range(8 * HEADER_BYTES):
+    for bit in sweep(range(8 * HEADER_BYTES), one_in=8, seed=index):
         at = start + bit // 8
         yield f"flip {bit}", data[:at] + bytes([data[at] ^ 1 << bit % 8]) + data[at + 1 :]
     blocks = [(rng.randrange(start, end), rng.choice([4, 16, 200])) for _ in range(15)]

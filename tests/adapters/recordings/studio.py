@@ -40,7 +40,8 @@ class Studio:
             self.file, name, self.reducer, self.rates.store,
             clock=lambda: self.now - self.set_back_s, steady=lambda: self.now,
         )  # fmt: skip
-        self.batches = list(history(seed, batches=2_000))
+        self.first_batch = next(history(seed))
+        self.batches = history(seed, batches=2_000)
         self.lived: list[tuple[float, dict[str, Any]]] = []
         """The live state after each second."""
         self.views: list[RatesSnapshot] = []
@@ -48,7 +49,7 @@ class Studio:
     def second(self) -> None:
         """Record one second: two event batches, new rates and a heartbeat."""
         for _ in range(2):
-            batch: list[ClusterEvent] = self.batches.pop(0)
+            batch: list[ClusterEvent] = next(self.batches)
             self.now += 0.25
             self.reducer.apply(batch)
             self.recorder.events(batch)

@@ -17,6 +17,7 @@ from ktui.adapters.recordings.player import Player
 from ktui.adapters.timeline.kinds import EventKind
 from tests.adapters.metadata_log.record_builders import broker, change, partition, topic
 from tests.adapters.metadata_log.reference_log import Record, batch_bytes, batch_of, leader_change
+from tests.support.sweeps import sweep
 
 BEGAN = 1_700_000_000
 
@@ -271,7 +272,7 @@ def test_replaying_a_corrupt_metadata_log_either_succeeds_or_raises_adapter_erro
 ) -> None:
     rng = random.Random(11)
     whole: dict[Path, bytes] = {path: path.read_bytes() for path in log_dir.path.iterdir()}
-    for _ in range(150):
+    for _ in sweep(range(150), one_in=3):
         path, data = rng.choice(list(whole.items()))
         damaged = bytearray(data)
         for _ in range(rng.randint(1, 5)):

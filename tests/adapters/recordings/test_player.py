@@ -83,7 +83,6 @@ class QuietCluster:
     def __init__(self, path: Path) -> None:
         self.studio = Studio(path)
         self.studio.second()
-        self.studio.batches.clear()
         self.began = self.studio.now
 
     def wait(self, seconds: int) -> None:

@@ -293,7 +293,7 @@ def test_recorder_refuses_to_append_to_a_recording_of_another_cluster(
 ) -> None:
     before = write_recording(path)
     studio = studio_of(path)
-    studio.reducer.apply(studio.batches[0])
+    studio.reducer.apply(studio.first_batch)
     studio.reducer.apply([ClusterIdentified(stamp(), "another", None)])
     with pytest.raises(WrongClusterError, match="use another file"):
         studio.recorder.tick(SourceHealth())

@@ -10,7 +10,6 @@ from contextlib import asynccontextmanager, suppress
 from typing import Any, Final, Self
 from unittest.mock import patch
 
-from kio.index import load_request_schema
 from kio.serial import entity_reader
 
 from ktui.adapters.client.client import KafkaClient
@@ -23,6 +22,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.client.connections.scripted_link import response
 from tests.support.clusters.admin_cluster import AdminCluster, Values
+from tests.support.kio_schemas import load_request_schema
 
 ALIAS: Final = 100
 """A broker advertises its ID as its port, and also listens on that port plus this number."""

@@ -15,12 +15,12 @@ from collections import Counter
 from collections.abc import Callable, Coroutine, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import cache
 from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeVar
 from uuid import UUID
 
 import pytest
-from kio.index import load_request_schema
 from kio.serial import entity_reader
 
 from ktui.adapters.client.batches.builder import NO_PRODUCER_ID, BatchBuilder
@@ -31,6 +31,7 @@ from ktui.adapters.client.connections.dial import DialProgress
 from ktui.adapters.client.connections.resolve import ResolvedAddresses
 from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import response
+from tests.support.kio_schemas import load_request_schema
 from tests.support.virtual_time import run_virtual
 
 T = TypeVar("T")
@@ -148,6 +149,7 @@ class SimulatedCluster:
         return {"topics": [_topic(topic.name, self.topics) for topic in request.topics]}
 
 
+@cache
 def _api_versions(request: Any, broker: int) -> Values:
     highest = json.loads(_RANGES.read_text())["4.0"]["broker"]
     return {"api_keys": [{"api_key": int(key), "max_version": top} for key, top in highest.items()]}

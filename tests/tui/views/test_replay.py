@@ -20,7 +20,7 @@ def path(tmp_path_factory: pytest.TempPathFactory) -> Path:
     made = tmp_path_factory.mktemp("replay") / "made-up.ktui"
     studio = Studio(made, name="made-up")
     elected = ControllerChanged(Stamp(SourceName.POLL, studio.now), Controller(101, 1, "quorum"))
-    studio.reducer.apply([*studio.batches[0], elected])
+    studio.reducer.apply([*studio.first_batch, elected])
     studio.recorder.tick(SourceHealth(0.1))
     for second in range(80):
         ids = (1, 3) if 20 <= second < 50 else (1, 2, 3)

@@ -9,11 +9,11 @@ from datetime import timedelta
 from functools import cache
 from typing import Any, NamedTuple, get_args
 
-from kio.index import load_request_schema, load_response_schema
 from kio.schema.errors import ErrorCode
 from kio.serial import entity_reader, entity_writer
 
 from ktui.adapters.client.connections.link import VersionRange
+from tests.support.kio_schemas import load_request_schema, load_response_schema
 
 
 class Sent(NamedTuple):
@@ -63,8 +63,7 @@ def response(api_key: int, version: int, values: Mapping[str, Any]) -> bytes:
 
 def build_entity(cls: type[Any], values: Mapping[str, Any]) -> Any:
     given = {}
-    for field in fields(cls):
-        nested = _entity_in(field.type)
+    for field, nested in _fields_of(cls):
         if field.name in values:
             value = values[field.name]
             if nested is not None and value is not None:
@@ -82,6 +81,10 @@ def build_entity(cls: type[Any], values: Mapping[str, Any]) -> Any:
 
 
 @cache
+def _fields_of(cls: type[Any]) -> list[tuple[Any, Any]]:
+    return [(field, _entity_in(field.type)) for field in fields(cls)]
+
+
 def _entity_in(annotation: Any) -> Any:
     if isinstance(annotation, type) and hasattr(annotation, "__version__"):
         return annotation

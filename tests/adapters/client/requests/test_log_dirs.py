@@ -11,6 +11,7 @@ from ktui.adapters.client.requests.log_dirs import LogDirs, decode_log_dirs, des
 from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
 from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.connections.scripted_link import response, scripted
+from tests.support.sweeps import sweep
 
 VERSIONS = range(1, 6)
 
@@ -90,7 +91,7 @@ def test_corrupted_log_dirs_response_is_rejected_or_matches_kio(version: int) ->
     for end in range(len(data)):
         with pytest.raises(ProtocolError):
             decoded(data[:end], version)
-    for _ in range(300):
+    for _ in sweep(range(300), one_in=3):
         broken = bytearray(data)
         broken[rng.randrange(len(broken))] ^= 1 << rng.randrange(8)
         try:

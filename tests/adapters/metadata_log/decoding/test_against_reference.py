@@ -33,6 +33,7 @@ from tests.adapters.metadata_log.reference_log import (
 )
 from tests.adapters.metadata_log.reference_state import ReferenceState, partition_rows_of
 from tests.adapters.metadata_log.workload import Workload
+from tests.support.sweeps import sweep
 
 NOW = 5.0
 SKIPPED_TYPES = [bytes([kind]) for kind in (10, 15, 20, 26, 28)]
@@ -147,7 +148,7 @@ def test_corrupt_metadata_records_are_counted_and_never_yield_a_wrong_partition(
     start = work.registrations()
     body = [*work.topic(70), *work.topic(20), *work.changes(), *work.noise(), *work.storm()]
     values = [value_of(record) for record in body]
-    for _ in range(100):
+    for _ in sweep(range(100), one_in=3):
         broken = list(values)
         for _ in range(rng.choice((1, 1, 3))):
             at = rng.randrange(len(broken))

@@ -8,7 +8,6 @@ from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 
-from kio.index import load_request_schema
 from kio.serial import entity_reader
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -26,6 +25,7 @@ from tests.adapters.client.connections.stub import ReceivedRequest, Stub, runnin
 from tests.adapters.client.requests.offsets.responses import Row, offsets_response
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.polling.poll_states import EmittedEvents
+from tests.support.kio_schemas import load_request_schema
 from tests.support.patience import PATIENCE_S
 
 VERSION = 9

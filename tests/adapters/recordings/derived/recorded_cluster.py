@@ -74,7 +74,7 @@ class RecordedCluster:
     def __init__(self, path: Path, **more: Any) -> None:
         self.studio = studio = Studio(path, **more)
         elected = ControllerChanged(Stamp(SourceName.POLL, studio.now), Controller(101, 1, "quorum"))
-        studio.reducer.apply([*studio.batches[0], elected])
+        studio.reducer.apply([*studio.first_batch, elected])
         self.judge = ProblemDetector()
         self.picture = ClusterState()
         self.lived: list[tuple[float, ClusterState]] = []

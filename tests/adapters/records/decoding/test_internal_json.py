@@ -16,6 +16,7 @@ from ktui.adapters.common.masking import MaskRule, Masks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.record import Record, TimestampType
 from tests.support.searches import offsets, search
+from tests.support.sweeps import sweep
 
 OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
 COMMIT_KEY = b"\0\1\0\1g\0\1t\0\0\0\7"
@@ -81,7 +82,7 @@ def test_unrecognized_internal_records_are_shown_raw() -> None:
     assert decoder.read_part(record(COMMIT_KEY, b"x", "mine"), RecordPart.VALUE).text == "x"
     assert decoder.read_part(record(b"\0\x7f\0\1g", b"x"), RecordPart.VALUE).text == "x"
     assert decoder.read_part(record(COMMIT_KEY, None), RecordPart.VALUE).form is TextForm.NULL
-    for _ in range(2_000):
+    for _ in sweep(range(2_000), one_in=5):
         key = bytes((0, chance.randrange(24))) + chance.randbytes(chance.randrange(12))
         value = bytes((0, chance.randrange(5))) + chance.randbytes(chance.randrange(60))
         for made in (record(key, value), record(COMMIT_KEY, value), record(GROUP_KEY, value)):

@@ -14,6 +14,7 @@ from ktui.adapters.records.decoding.proto_text import parse_proto
 from ktui.adapters.records.decoding.protobuf import create_reader
 from ktui.adapters.records.decoding.registry_client import Schema
 from ktui.adapters.records.encoding.protobuf import create_encoder
+from tests.support.sweeps import sweep
 
 EVERYTHING = """
 syntax = "proto2";
@@ -133,7 +134,7 @@ def test_invalid_proto_text_raises_value_error_and_prints_nothing(
 
 def test_corrupt_proto_text_either_parses_or_raises_value_error(capfd: pytest.CaptureFixture[str]) -> None:
     chance = random.Random(4)
-    for _ in range(60):
+    for _ in sweep(range(60), one_in=3):
         at = chance.randrange(len(EVERYTHING))
         put = chance.choice(["", "}", "\x00", '"', "9", "é"])
         damaged = EVERYTHING[:at] + put + EVERYTHING[at + chance.randint(1, 40) :]

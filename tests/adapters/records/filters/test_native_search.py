@@ -8,13 +8,14 @@ import pytest
 
 from ktui.adapters.records.filters import needles
 from ktui.adapters.records.filters.needles import find_last, is_surely_absent
+from tests.support.sweeps import sweep
 
 
 @pytest.mark.thorough_except("bytes")
 @pytest.mark.parametrize("kind", [bytes, bytearray])
 def test_native_reverse_byte_search_gives_the_same_result_as_python_rfind(kind: type[bytes]) -> None:
     chance = random.Random(7)
-    for _ in range(200):
+    for _ in sweep(range(200), one_in=5):
         data = kind(chance.choices(b"ab\0", k=chance.randint(20_000, 40_000)))
         needle = bytes(chance.choices(b"ab\0", k=chance.randint(1, 16)))
         start = chance.randint(0, 20_000)

@@ -21,6 +21,7 @@ from ktui.adapters.records.reading.context import TailContext
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.searches import offsets, search
+from tests.support.sweeps import sweep
 from tests.tui.scripted_tail import record
 
 OPERATORS = {
@@ -108,7 +109,7 @@ async def test_filters_over_mixed_values_agree_with_the_reference(
     records = [
         record(n, b"cold" if n % 7 else b"hot", json.dumps({"f": f}).encode()) for n, f in enumerate(values)
     ]
-    for _ in range(60):
+    for _ in sweep(range(60), one_in=3):
         literal = random_literal(chance, sign := chance.choice([*OPERATORS, "=", "!="]))
         text = f".f {sign} {literal.written}"
         expected = [n for n, field in enumerate(fields) if reference(field, sign, literal)]

@@ -26,7 +26,7 @@ def recorded(tmp_path_factory: pytest.TempPathFactory) -> bytes:
     studio = Studio(path)
     studio.reducer.apply(
         [
-            *studio.batches[0],
+            *studio.first_batch,
             ControllerChanged(Stamp(SourceName.POLL, studio.now), Controller(101, 1, "quorum")),
         ]
     )
@@ -67,7 +67,7 @@ def test_replay_warns_if_no_data_was_recorded_at_the_requested_time(tmp_path: Pa
         studio = Studio(path)
         studio.now += begins_s
         elected = ControllerChanged(Stamp(SourceName.POLL, studio.now), Controller(101, 1, "quorum"))
-        studio.reducer.apply([*studio.batches[0], elected])
+        studio.reducer.apply([*studio.first_batch, elected])
         studio.recorder.tick(SourceHealth(0.1))
         studio.recorder.close()
     known, unknown = (ktui("replay", str(path), "--from", start) for start in ("start", "+2h"))

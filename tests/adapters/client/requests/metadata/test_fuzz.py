@@ -15,6 +15,7 @@ from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.requests.metadata.mutations import mutated
 from tests.adapters.client.requests.metadata.random_metadata import expected_rows, random_topics
 from tests.adapters.client.requests.metadata.responses import metadata_response, read_by_kio
+from tests.support.sweeps import sweep
 
 RESPONSES = 6
 MUTATIONS = 60
@@ -41,7 +42,7 @@ def test_corrupted_metadata_that_still_decodes_gives_the_same_partitions_as_kio(
     read = 0
     for _ in range(RESPONSES):
         data = metadata_response(version, random_topics(rng, rng.choice((1, 3, 5))))
-        for _ in range(MUTATIONS):
+        for _ in sweep(range(MUTATIONS), one_in=3):
             broken = mutated(rng, data)
             result, oracle = decoded(version, broken), by_kio(version, broken)
             if result is None or oracle is None:

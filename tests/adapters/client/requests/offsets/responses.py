@@ -7,12 +7,12 @@ from collections.abc import Sequence
 from datetime import timedelta
 from typing import Any, NamedTuple
 
-from kio.index import load_response_schema
 from kio.serial import entity_reader
 
 from ktui.adapters.client.protocol.response_check import check_lengths
 from ktui.adapters.client.requests.offsets.table import EndOffsets
 from tests.adapters.client.connections.scripted_link import response
+from tests.support.kio_schemas import load_response_schema
 
 LIST_OFFSETS = 2
 VERSIONS = range(1, 12)

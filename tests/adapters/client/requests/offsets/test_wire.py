@@ -29,6 +29,7 @@ from tests.adapters.client.requests.offsets.responses import (
     read_by_kio,
     rows_from_kio,
 )
+from tests.support.sweeps import sweep
 
 MUTATIONS = 150
 
@@ -80,7 +81,7 @@ def test_corrupted_list_offsets_response_is_rejected_or_matches_kio(version: int
     read = 0
     for _ in range(4):
         data = offsets_response(version, random_topics(rng, rng.choice((1, 2, 4))))
-        for _ in range(MUTATIONS):
+        for _ in sweep(range(MUTATIONS), one_in=3):
             broken = mutated(rng, data)
             result, oracle = decoded(version, broken), by_kio(version, broken)
             if result is not None and oracle is not None:
