@@ -108,10 +108,10 @@ async def test_chart_defers_rapid_updates_and_draws_only_the_newest_data(drawing
         await until(lambda: len(drawings) > drawn)
         assert "topic 0 <&> 8" in shown_lines(chart)[1]
         assert len(drawings) == drawn + 1
-        assert drawings[-1] - drawings[-2] >= 0.2
+        assert drawings[-1] - drawings[-2] >= 0.199  # Textual ends each sleep half a millisecond early.
         chart.show(data(20.0))
         await until(lambda: "topic 0 <&> 20" in shown_lines(chart)[1])
-        assert drawings[-1] - drawings[-2] >= 0.2
+        assert drawings[-1] - drawings[-2] >= 0.199
 
 
 async def test_a_resized_chart_is_redrawn_immediately(drawings: list[float]) -> None:
