@@ -99,6 +99,8 @@ SHARDS: Final = {
     "mirror": integration("mirror* topic_diff"),
     # Each Kafka version that the sandbox has.
     "versions": integration("versions znode_configs"),
+    # Commands and generated key searches, beside the last release (`KTUI_TEST_RELEASE`, `KTUI_TEST_SEED`).
+    "compare": integration("compare"),
     # franz-go's kfake, plain and imitating hosted services.
     "compatible": integration("kfake"),
     # Two hours of a console and a watcher, an hour of recording, and half an hour each of a busy cluster and of

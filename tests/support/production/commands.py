@@ -18,6 +18,7 @@ from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.integration.cluster_profiles import configured
 from tests.support.clients.dead_letters import Written, connect_headers, write
 from tests.support.clients.independent import Librdkafka
+from tests.support.clusters.factory import running_sandbox
 from tests.support.mirror_records import checkpoint_record
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.production.catalogue import CLICKS, GROUPS, ORDERS, PAYMENTS, REPARTITION, TOPICS
@@ -138,12 +139,8 @@ def cluster(directory: Path, *, brokers: int, connect_workers: int = 0) -> Itera
         connect_workers=connect_workers,
         is_combined=True,
     )
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
+    with running_sandbox(spec, has_faults=True) as sandbox:
         yield sandbox
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
 
 
 @contextmanager

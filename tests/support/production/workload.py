@@ -11,7 +11,14 @@ from contextlib import closing, suppress
 from itertools import repeat
 from typing import Any, Final, Self
 
-from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka import (
+    Consumer,
+    ConsumerGroupState,
+    ConsumerGroupTopicPartitions,
+    KafkaException,
+    Producer,
+    TopicPartition,
+)
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.sandbox.cluster import Sandbox
@@ -43,9 +50,11 @@ class Workload:
     """A context in which the clients run, for at most `seconds`. Leaving it raises the error of a client that failed.
 
     Every topic starts with one record per key. It takes a sandbox, not an address, so it can reach no other cluster.
+    If it `is_idle`, no more records follow, and the scheduled job runs only once.
     """
 
-    def __init__(self, sandbox: Sandbox, seconds: float, seed: int = 0) -> None:
+    def __init__(self, sandbox: Sandbox, seconds: float, seed: int = 0, *, is_idle: bool = False) -> None:
+        self._is_idle = is_idle
         self._servers = sandbox.bootstrap_servers
         self._replicas = min(3, sandbox.status().broker_count)
         self._seconds = seconds
@@ -61,7 +70,8 @@ class Workload:
         assert not producer.flush(SERVER_PATIENCE_S), "the first records were not delivered"
         self._started_at = time.monotonic()
         start = self._threads.submit
-        self._clients = [start(self._produce, producer), start(self._produce_transactions)]
+        if not self._is_idle:
+            self._clients = [start(self._produce, producer), start(self._produce_transactions)]
         self._clients += [start(self._run_member, group) for group in GROUPS for _ in range(group.members)]
         return self
 
@@ -74,6 +84,30 @@ class Workload:
     def wait(self) -> None:
         """Wait until the time is up or a client fails."""
         wait(self._clients, return_when=FIRST_EXCEPTION)
+
+    def wait_until_consumed(self) -> None:
+        """Wait until the members of an idle workload have committed every record, and the other groups are empty."""
+        admin = AdminClient(self._settings({}))
+
+        def is_done(group: GroupSpec) -> bool:
+            described = admin.describe_consumer_groups([group.name])[group.name].result()
+            if group.behaviour in (Behaviour.SCHEDULED, Behaviour.ABANDONED):
+                return not described.members
+            offsets = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(group.name)])[
+                group.name
+            ]
+            consumed = sum(each.offset for each in offsets.result().topic_partitions)
+            is_stable = (
+                described.state is ConsumerGroupState.STABLE and len(described.members) == group.members
+            )
+            return is_stable and consumed >= len(IDS)
+
+        def are_done() -> bool:
+            with suppress(KafkaException):  # A coordinator may be moving.
+                return all(map(is_done, GROUPS))
+            return False
+
+        wait_until(are_done, SERVER_PATIENCE_S, "the groups have consumed everything")
 
     def _settings(self, own: dict[str, Any]) -> dict[str, Any]:
         return {"bootstrap.servers": self._servers, "log_level": 0, **own}
@@ -141,7 +175,7 @@ class Workload:
             case Behaviour.SLOW:
                 self._consume(group, round(group.topic.per_s * SLOW_SHARE * _POLL_S), self._seconds)
             case Behaviour.SCHEDULED:
-                for at_s in self._steps(SCHEDULE_S):
+                for at_s in [0.0] if self._is_idle else self._steps(SCHEDULE_S):
                     self._consume(group, _MAX_POLL_RECORDS, at_s + _SCHEDULED_RUN_S)
             case Behaviour.ABANDONED:
                 self._commit_once(group)

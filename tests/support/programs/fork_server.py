@@ -28,13 +28,18 @@ class ForkServer:
     """The process that forks the commands. It kills them when it is closed, or when the tests die."""
 
     def __init__(
-        self, directory: Path, group: int | None = None, env: Mapping[str, str] = os.environ
+        self,
+        directory: Path,
+        group: int | None = None,
+        env: Mapping[str, str] = os.environ,
+        python: Path | None = None,
     ) -> None:
+        """Start the process. Another `python` brings its own ktui."""
         self._directory = directory
         self._lock = threading.Lock()
         self._process = subprocess.Popen(
-            [sys.executable, "-m", __name__],
-            env={**env, "PYTHONPATH": f"{ROOT / 'src'}{os.pathsep}{ROOT}"},
+            [python or sys.executable, "-m", __name__],
+            env={**env, "PYTHONPATH": str(ROOT) if python else f"{ROOT / 'src'}{os.pathsep}{ROOT}"},
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             text=True,

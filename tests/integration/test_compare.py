@@ -1,0 +1,160 @@
+"""The working tree beside the last release, or beside the commit in `KTUI_TEST_RELEASE`, on the same clusters.
+
+The release is only a witness. Where an independent truth exists, it decides.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import time
+from contextlib import chdir, closing
+from itertools import islice
+from random import Random
+
+import click
+import pytest
+from confluent_kafka import Producer
+
+from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK
+from ktui.adapters.sandbox.spec import FaultAction
+from ktui.tui.cli.root import command_line
+from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.compare.expected import LAST_RELEASE, unexpected
+from tests.support.compare.pair import Pair
+from tests.support.key_searches.topics import RUN, VALUE, generate
+from tests.support.key_searches.wrappers import WRAPPERS, register_schemas
+from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.production.catalogue import ORDERS
+from tests.support.production.commands import COMMANDS, cluster, resources, with_profile
+from tests.support.production.workload import Workload
+from tests.support.released_code import commit_or_skip
+from tests.tools.ktui_at import Commit
+from tests.tui.cli.ktui_runner import ktui
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+SEED = int(os.environ.get("KTUI_TEST_SEED", "0"))
+SEARCHES_PER_TOPIC = 4
+
+
+@pytest.fixture(scope="module")
+def pair(tmp_path_factory):
+    chosen = os.environ.get("KTUI_TEST_RELEASE")
+    release = Commit(chosen) if chosen else commit_or_skip(LAST_RELEASE)
+    with closing(Pair(release, tmp_path_factory.mktemp("compare"))) as both, chdir(both.directory):
+        yield both
+
+
+@pytest.fixture(scope="module")
+def standby(pair):
+    with cluster(pair.directory / "standby", brokers=1) as sandbox:
+        yield sandbox
+
+
+@pytest.fixture(scope="module")
+def prod(pair):
+    with cluster(pair.directory / "prod", brokers=2, connect_workers=1) as sandbox:
+        yield sandbox
+
+
+@pytest.fixture(scope="module")
+def workload(prod):
+    with Workload(prod, seconds=3_600, is_idle=True) as running:
+        yield running
+
+
+@pytest.fixture(scope="module")
+def env(pair, prod, workload, standby):
+    with resources(prod, standby, pair.directory) as environment:
+        # Otherwise `status` would exit 1 with or without the broker.
+        done = ktui(
+            *with_profile(["connector", "delete", FAILING_SINK, "--confirm", FAILING_SINK]), **environment
+        )
+        assert done.returncode == 0, done.stderr
+        yield environment
+
+
+@pytest.fixture(scope="module", params=[{1, 2}, {1}], ids=["healthy", "broker-down"])
+def live_brokers(request, prod, workload, env):
+    if 2 not in request.param:
+        prod.inject_fault(FaultAction.STOP, "broker-2")
+    observer = Librdkafka(prod.bootstrap_servers)
+    wait_until(lambda: observer.brokers() == request.param, SERVER_PATIENCE_S, "the live brokers are listed")
+    workload.wait_until_consumed()
+    return request.param
+
+
+def with_json(words):
+    """Add `--json` if the command has that option."""
+    if words[:2] == ["partition", "elect"]:  # Only unclean elections have JSON.
+        return words
+    command = command_line()
+    for word in words:
+        if isinstance(command, click.Group):
+            command = command.get_command(click.Context(command), word)
+    options = command.get_params(click.Context(command))
+    return [*words, "--json"] if any("--json" in option.opts for option in options) else words
+
+
+def test_leaders_isrs_and_health_match_what_librdkafka_sees(live_brokers, pair, prod, env):
+    """Two programs that cannot reach the cluster would agree about everything."""
+    _, new = pair.run(with_profile(["topic", "describe", ORDERS.name, "--json"]), env)
+    rows = new.contract["stdout"][0]["topics"][0]["partitions"]
+    truth = Librdkafka(prod.bootstrap_servers).topic(ORDERS.name)
+    assert {row["partition"]: (row["leader"], set(row["isr"])) for row in rows} == {
+        index: (each.leader, each.isr) for index, each in truth.items()
+    }
+    assert {row["leader"] for row in rows} == live_brokers
+    _, status = pair.run(with_profile(["status"]), env)
+    assert status.code == (0 if 2 in live_brokers else 1), status
+
+
+@pytest.mark.parametrize("command", COMMANDS, ids=lambda command: " ".join(command[:2]))
+def test_exit_code_and_json_differ_only_as_expected(live_brokers, command, pair, env):
+    words = with_profile(with_json(command))
+    if words[:2] == ["topic", "traffic"]:
+        wait_until(lambda: time.time() % 60 < 50, 60, "both runs can end in the same one-minute step")
+    old, new = pair.run(words, env)
+    assert not re.search(r"--help\)|internal error", new.stderr), new.stderr
+    found = unexpected(words, old, new, pair.old_version)
+    assert not found, "\n".join([*map(str, found[:20]), old.stderr, new.stderr])
+
+
+@pytest.fixture(scope="module")
+def registry():
+    with StubRegistry() as stub:
+        register_schemas(stub)
+        yield stub
+
+
+def write(topic, servers):
+    Librdkafka(servers).create(topic.name)
+    producer = Producer({"bootstrap.servers": servers, "enable.idempotence": True, "log_level": 0})
+    for start in range(0, len(topic.records), RUN):
+        for stored in topic.records[start : start + RUN]:
+            producer.produce(topic.name, VALUE, stored.key, 0)
+        assert not producer.flush(SERVER_PATIENCE_S)
+
+
+def selection(result):
+    """Return the offsets that a tail printed, and whether it claims to be complete."""
+    records, summaries = result.contract["stdout"], result.contract["stderr"]
+    return [record["offset"] for record in records], summaries[-1]["complete"] if summaries else None
+
+
+@pytest.mark.parametrize("topic", list(islice(generate(SEED), len(WRAPPERS))), ids=lambda topic: topic.name)
+def test_search_is_right_and_differs_only_where_the_release_was_wrong(topic, pair, standby, registry):
+    write(topic, standby.bootstrap_servers)
+    options = ["--from", "earliest", "--json", "-b", standby.bootstrap_servers]
+    options += ["--schema-registry", registry.url] if topic.needs_registry else []
+    for search in Random(topic.name).sample(topic.searches, SEARCHES_PER_TOPIC):
+        words, truth = (
+            ["tail", topic.name, search.option, search.text, *options],
+            (search.offsets, search.is_complete),
+        )
+        old, new = pair.run(words, {})
+        assert selection(new) == truth, f"{words}: the release selects {selection(old)}\n{new.stderr}"
+        if selection(old) == truth:
+            assert not unexpected(words, old, new, pair.old_version), words
+        assert new.code == 0, new.stderr

@@ -1,0 +1,71 @@
+"""The differences from earlier releases that the `compare` shard accepts, each with its reason."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from typing import Final, NamedTuple
+
+from packaging.version import Version
+
+from tests.support.compare.differences import ABSENT, Difference, differences
+from tests.support.compare.pair import Result
+
+LAST_RELEASE: Final = "9180c1da"
+
+
+def _same_type(old: object, new: object) -> bool:
+    return type(old) is type(new) or {type(old), type(new)} == {int, float}
+
+
+def _added(old: object, new: object) -> bool:
+    return old is ABSENT
+
+
+class Expected(NamedTuple):
+    command: str
+    """A regular expression for the start of the command."""
+    field: str
+    """A regular expression for the last keys of the path."""
+    reason: str
+    allows: Callable[[object, object], bool] = _same_type
+    until: str | None = None
+    """The last release that differs, or None if any two runs do."""
+
+    def covers(self, difference: Difference, command: str, version: str) -> bool:
+        return bool(
+            (self.until is None or Version(version) <= Version(self.until))
+            and re.match(self.command, command)
+            and re.search(rf"(^|\.)({self.field})$", difference.path)
+            and self.allows(difference.old, difference.new)
+        )
+
+
+EXPECTED: Final = (
+    Expected("", "taken_at|since|behind_s|age_s|caught_up_age_s", "Depends on the time of the run"),
+    Expected("group history", "until|lag.at", "The time range ends at the time of the run"),
+    Expected(
+        "status|quorum",
+        "high_watermark|log_end_offset|(voters|observers).lag(_records)?",
+        "An idle metadata log grows",
+    ),
+    Expected("partition balance", "other_bytes", "Other programs write to the same disk"),
+    Expected("broker why", "response_ms", "Each run measures it"),
+    Expected(
+        "topic keys", "keys.(key|key_base64|partitions?)", "Equally frequent keys appear as they were fetched"
+    ),
+    Expected("status", "displayed_state", "A new field", _added, until="0.4.0"),
+    Expected("tail", "notes|gaps.message", "The advice on keys was reworded", until="0.5.0"),
+    Expected(
+        "tail", "notes", "A search shows the stored keys that explain its result", _added, until="0.5.0"
+    ),
+)
+
+
+def unexpected(words: Sequence[str], old: Result, new: Result, version: str) -> list[Difference]:
+    """Return the differences from a release that `EXPECTED` does not explain."""
+    return [
+        difference
+        for difference in differences(old.contract, new.contract)
+        if not any(each.covers(difference, " ".join(words), version) for each in EXPECTED)
+    ]
