@@ -8,12 +8,10 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.rates.frames import RateFrame, packed_mean, unpack_rate
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.adapters.rates.totals import MAX_MISSED_SAMPLES
 from ktui.lower_bound import LowerBound
 
-RECENT_S: Final = 30
-"""The time that the earlier rate leaves out, and for which a topic that has stopped is still listed."""
-_CATCH_UP_FRAMES: Final = 10
+RECENT_S: Final = 40
+"""How long a topic that has stopped is still listed, which is enough for its stop to be marked."""
 _SAMPLE_STRIDE: Final = 10
 _TOPICS_PER_STEP: Final = 250
 
@@ -42,9 +40,9 @@ def busiest_topics(rates: RatesSnapshot, count: int) -> Generator[None, None, tu
                 names[name] = None
             if number % _TOPICS_PER_STEP == 0:
                 yield
-    earlier = frames[:-RECENT_S]
+    earlier = rates.topics.tiers[1][-30:] or frames
     return tuple(
-        BusyTopic(name, current.per_s(name) or 0.0, _earlier_rate(earlier, slots[name]))
+        BusyTopic(name, current.per_s(name) or 0.0, _slot_mean(earlier, slots[name]))
         for name in list(names)[:count]
     )
 
@@ -72,19 +70,3 @@ def _slot_mean(frames: Sequence[RateFrame], slot: int) -> float | None:
     """Return the mean of one slot across `frames`, or None if it has no known value."""
     values = [frame.values[slot] for frame in frames if slot < len(frame.values)]
     return unpack_rate(packed_mean(values))
-
-
-def _earlier_rate(frames: Sequence[RateFrame], slot: int) -> float | None:
-    """Return a slot's mean without its outages, and without the backlog that producers flush after each."""
-    stored = [frame.values[slot] for frame in frames if slot < len(frame.values)]
-    usual: list[float] = []
-    missed = skipped = 0
-    for rate in stored:
-        missed = 0 if rate >= 0 else missed + 1  # A gap is NaN, and a lower bound is negative.
-        if missed >= MAX_MISSED_SAMPLES and usual:
-            skipped = _CATCH_UP_FRAMES
-        elif skipped:
-            skipped -= 1
-        elif not missed:
-            usual.append(rate)
-    return unpack_rate(packed_mean(usual or stored))

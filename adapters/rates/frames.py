@@ -162,17 +162,16 @@ class FrameHistory:
         self._frames[tier_index].append(RateFrame(newest.at, newest.clock, mean))
 
     def fill(self, slot: int, after: float, until: float, value: float) -> None:
-        """Backfill a slot with `value` in the finest frames between two monotonic times."""
+        """Backfill a slot with `value` in the frames that lie between two monotonic times."""
         if self._journal is not None:
             self._journal.append(SlotBackfill(slot, after, until, value))
-        for frame in reversed(self._frames[0]):
-            if frame.clock <= after:
-                return
-            if frame.clock <= until:
-                missing = slot + 1 - len(frame.values)
-                if missing > 0:
-                    frame.values.extend([nan] * missing)
-                frame.values[slot] = value
+        for tier, frames in zip(self.tiers, self._frames, strict=True):
+            for frame in reversed(frames):
+                if frame.clock <= after + tier.step_s - self.tiers[0].step_s:
+                    break
+                if frame.clock <= until:
+                    frame.values.extend([nan] * (slot + 1 - len(frame.values)))
+                    frame.values[slot] = value
 
     def wipe(self, slot: int) -> None:
         """Erase the history of a slot so that the slot can be reused."""

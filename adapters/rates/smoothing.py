@@ -3,27 +3,35 @@
 from __future__ import annotations
 
 from array import array
+from collections.abc import Sequence
+from itertools import pairwise
+from math import sqrt
 from typing import Final
 
-from ktui.adapters.rates._level_shifts import ShiftDetector
 from ktui.adapters.rates.frames import pack_lower_bound
 from ktui.aliases import method_aliases
 
 WINDOW_S: Final = 60.0
 _SLACK_S: Final = 0.5
+_RUN: Final = 4
+_MAX_BURST_S: Final = 15.0
+_BURST_MEMORY_S: Final = 150.0
 
 
 @method_aliases(forget="reset")
 class SmoothedRate:
-    """The mean of a rate over the last minute, or since the rate last shifted to another level."""
+    """The last minute's mean, or since four samples in a row left the median, which batches do not move."""
 
-    __slots__ = ("_is_partial", "_records", "_shifts", "_times", "value")
+    __slots__ = ("_bursty_until", "_is_partial", "_rates", "_records", "_shift", "_times", "value")
 
     def __init__(self) -> None:
         # Running totals at the start of the window and after each sample. Their differences are exactly zero when idle.
         self._times = array("d", [0.0])
         self._records = array("d", [0.0])
-        self._shifts: ShiftDetector | None = None
+        self._rates = array("f")
+        self._shift = 0
+        """Whether the window began with a rise (1) or a fall (-1)."""
+        self._bursty_until = 0.0
         self._is_partial = False
         self.value: float | None = None
 
@@ -40,25 +48,40 @@ class SmoothedRate:
         if is_partial != self._is_partial:  # Complete rates and lower bounds are never averaged together.
             self.reset()
             self._is_partial = is_partial
-        times, records, mean = self._times, self._records, self.value
-        began = times[-1]
-        mean_s = began - times[0]
-        if mean == rate == 0 and mean_s >= WINDOW_S - seconds:  # Most topics are idle.
-            self._shifts = None
+        times, records, rates, mean = self._times, self._records, self._rates, self.value
+        if mean == rate == 0 and times[-1] - times[0] >= WINDOW_S - seconds:  # Most topics are idle.
             return 0.0
-        now, total = began + seconds, records[-1] + rate * seconds
-        if now <= began:
+        if (now := times[-1] + seconds) <= times[-1]:
             return rate if mean is None else mean
         times.append(now)
-        records.append(total)
-        if mean is not None:
-            self._shifts = self._shifts or ShiftDetector(times, records)
-            if kept := self._shifts.add(rate, seconds, now, mean, mean_s):
-                del times[: -kept - 1], records[: -kept - 1]
+        records.append(records[-1] + rate * seconds)
+        rates.append(rate)
+        if mean is not None and len(rates) > _RUN and abs(sqrt(rate) - sqrt(mean)) > 1:
+            self._restart_if_shifted()
         while now - times[0] > WINDOW_S + _SLACK_S and len(times) > 2:
-            del times[0], records[0]
-        self.value = (total - records[0]) / (now - times[0])
+            del times[0], records[0], rates[0]
+            self._shift = 0
+        # A burst was shown late, so its end must be too, or a part of it would never be counted.
+        last = max(_RUN - 1, len(times) - _RUN) if self._shift > 0 else -1
+        self.value = (records[last] - records[0]) / (times[last] - times[0])
         return self.value
+
+    def _restart_if_shifted(self) -> None:
+        times, rates = self._times, self._rates
+        low, high = _usual_range(rates[:-_RUN])
+        if not (shift := (min(rates[-_RUN:]) > high) - (max(rates[-_RUN:]) < low)):
+            return
+        # A brief rise was a batch. While those recur, only the plain mean counts each of them exactly once.
+        is_bursty = times[-1] < self._bursty_until
+        if (is_bursty and shift > 0) or (shift < 0 < self._shift and times[-_RUN] - times[0] < _MAX_BURST_S):
+            self._bursty_until = times[-1] + _BURST_MEMORY_S
+        if not is_bursty:
+            del (
+                times[:-_RUN],
+                self._records[:-_RUN],
+                rates[: 1 - _RUN],
+            )  # The first sample holds the transition.
+            self._shift = shift
 
     def add_lower_bound(self, rate: float, seconds: float) -> None:
         """Add the rate of the measured part, or become unknown if that is NaN."""
@@ -70,5 +93,21 @@ class SmoothedRate:
     def reset(self) -> None:
         """Discard all samples, so that the value is unknown."""
         if self.value is not None:
-            del self._times[:-1], self._records[:-1]
-            self._shifts = self.value = None
+            del self._times[:-1], self._records[:-1], self._rates[:]
+            self._shift, self.value = 0, None
+
+    @classmethod
+    def _of(cls, rates: Sequence[float]) -> float:
+        """Return the smoothed rate after up to a minute of one-second samples."""
+        low, high = _usual_range(rates)
+        if all(low <= one <= high or low <= other <= high for one, other in pairwise(rates[::2])):
+            return sum(rates) / len(rates)  # No four samples in a row are unusual.
+        smoothed = cls()
+        return [smoothed.add(rate, 1.0) for rate in rates][-1]
+
+
+def _usual_range(rates: Sequence[float]) -> tuple[float, float]:
+    """Return the range around the median that chance explains. A random count's root has a deviation of 0.5."""
+    root = sqrt(sorted(rates)[(len(rates) - 1) // 2])
+    margin = max(1.5, 0.15 * root)
+    return max(0.0, root - margin) ** 2, (root + margin) ** 2

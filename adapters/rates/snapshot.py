@@ -8,10 +8,10 @@ from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from heapq import nlargest
-from math import inf, isclose
+from math import inf
 from typing import Final, NamedTuple
 
-from ktui.adapters.rates._level_shifts import is_plainly_steady
+from ktui.adapters.rates._change_rule import Period, TrafficChange
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.exact import BrokerRates
 from ktui.adapters.rates.frames import TIERS, RateFrame, unpack_rate
@@ -21,7 +21,7 @@ from ktui.adapters.rates.past.model import BACKFILL_MS, PastTraffic
 from ktui.adapters.rates.series import SeriesSnapshot
 from ktui.adapters.rates.sleep import MIN_DRIFT_S
 from ktui.adapters.rates.smoothing import WINDOW_S, SmoothedRate
-from ktui.lower_bound import derived_from
+from ktui.lower_bound import LowerBound, derived_from
 
 SMOOTHING_FRAMES: Final = round(WINDOW_S / TIERS[0].step_s)
 CACHED_BUSIEST: Final = 100
@@ -37,7 +37,7 @@ class RatePoint(NamedTuple):
 
 
 COMPARED_FRAMES: Final = 60
-"""The number of recent frames checked for traffic, which is more than any sparkline shows."""
+"""The number of recent frames checked for traffic."""
 EMPTY_TOPIC_SERIES: Final[SeriesSnapshot[str]] = SeriesSnapshot({}, ((),) * len(TIERS), array("f"))
 EMPTY_TOTAL_SERIES: Final[SeriesSnapshot[int | ClusterKey]] = SeriesSnapshot(
     {}, ((),) * len(TIERS), array("f")
@@ -84,6 +84,8 @@ class RatesSnapshot:
     """The traffic before the first samples. Only a console adds it, for display, and no rate here includes it."""
     application_totals: SeriesSnapshot[int | ClusterKey] = field(default=EMPTY_TOTAL_SERIES, kw_only=True)
     """`totals` without Kafka's internal topics. It is empty in recordings of earlier releases."""
+    changes: Mapping[str, TrafficChange] | None = field(default=None, kw_only=True)
+    """The recent traffic changes by topic, largest first. They are not recorded, because the history implies them."""
     _has_lower_bounds: bool = field(default=False, init=False, repr=False)
 
     @cached_property
@@ -106,6 +108,26 @@ class RatesSnapshot:
         """Return a view with lower bounds whose totals leave out internal topics, or None if it was not recorded."""
         totals = self.application_totals
         return replace(self, totals=totals).with_lower_bounds if totals.slots else None
+
+    def _with_changes(self, changes: Mapping[str, TrafficChange]) -> RatesSnapshot:
+        newest = sorted(changes.items(), key=lambda item: -item[1].at)
+        began, stopped = (
+            tuple(ActivityChange(name, each.at, each.before) for name, each in newest if each.kind == kind)
+            for kind in ("new", "stop")
+        )
+        return replace(self, changes=changes, began=began, stopped=stopped)
+
+    def _periods(self, key: RateKey, span_s: float, past_key: RateKey | None = None) -> list[Period]:
+        """Return the fully measured parts of the last `span_s` seconds: the trusted past, then the live samples."""
+        past = self.past.periods.get(past_key or key, ()) if self.past else ()
+        periods = [each for each in past if self.at - span_s < each.end <= self.at + WINDOW_S]
+        start = periods[-1].end if periods else -inf
+        longest_s = 1.5 * max(TIERS[1].step_s, self.active_period_s)
+        for at, rate in self.history(key, span_s):
+            if at > start and rate is not None and not isinstance(rate, LowerBound):
+                periods.append(Period(start if at - start <= longest_s else at - 1, at, rate))
+            start = max(start, at)
+        return periods
 
     def messages_per_s(self, topic: str) -> float | None:
         """Return a topic's smoothed message rate, as shown beside its sparkline."""
@@ -142,7 +164,9 @@ class RatesSnapshot:
         points: list[RatePoint] = []
         for tier in range(coarsest, -1, -1):
             last = points[-1].at if points else self.at - span_s
-            points += [point for point in self._points(key, tier, TIERS[tier].count) if point.at > last]
+            # Frames come faster at a higher pace.
+            count = int(min(TIERS[tier].count, 10 + 10 * max(0.0, self.at - last)))
+            points += [point for point in self._points(key, tier, count) if point.at > last]
         return tuple(points)
 
     def bytes_per_s(self, key: str | int | ClusterKey) -> BytesRate | None:
@@ -202,6 +226,7 @@ class RatesSnapshot:
             and self.totals.shown.tobytes() == other.totals.shown.tobytes()
             and self.topics.shown.tobytes() == other.topics.shown.tobytes()
             and self.unmeasured == other.unmeasured
+            and self.changes == other.changes
             and self.past is other.past
             and (self.past is None or other.at - frames > self.past.end_ms / 1000)
         )
@@ -209,7 +234,7 @@ class RatesSnapshot:
     @property
     def shows_past(self) -> bool:
         """Whether past traffic is still moving through the charts."""
-        return self.past is not None and 1000 * self.at < self.past.end_ms + BACKFILL_MS
+        return bool(self.past and self.past.series and 1000 * self.at < self.past.end_ms + BACKFILL_MS)
 
     @cached_property
     def _has_recent_traffic(self) -> bool:
@@ -276,21 +301,7 @@ class RatesSnapshot:
         if not frames or frames[-1].value(index) is None:
             return None
         rates = [rate for frame in frames if index < len(frame.values) and (rate := frame.values[index]) >= 0]
-        if is_plainly_steady(rates) or self._has_regular_bursts(topic):
-            return sum(rates) / len(rates)
-        smoothed = SmoothedRate()
-        for rate in rates:
-            smoothed.add(rate, 1.0)
-        return smoothed.value
-
-    def _has_regular_bursts(self, topic: str) -> bool:
-        """Return whether a topic's rate averages over bursts. One minute of a partition cannot show that they recur."""
-        shown = self.per_s(topic)
-        if not shown:
-            return False
-        rates = [rate for rate in self.spark(topic, SMOOTHING_FRAMES) if rate is not None]
-        is_mostly_quiet = sum(rate < shown / 2 for rate in rates) > len(rates) / 2
-        return is_mostly_quiet and isclose(shown, sum(rates) / len(rates), rel_tol=0.3)
+        return SmoothedRate._of(rates)
 
     def _exact_bytes_in(self, key: str | int | ClusterKey) -> float | None:
         """Return the incoming byte rate according to broker metrics, or None if they are missing or incomplete."""

@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
 from ktui.adapters.common.steps import Steps
-from ktui.adapters.rates.activity import ActivityTracker
+from ktui.adapters.rates._changes import CHECK_INTERVAL_S, Changes, find_changes
 from ktui.adapters.rates.exact import ExactRates
 from ktui.adapters.rates.frames import TIERS, HistoryTier, pack_lower_bound, tier_limits
 from ktui.adapters.rates.meter import OwnTraffic
@@ -79,7 +79,8 @@ class RateStore:
         """The topics without a slot that are known to be idle, with the monotonic time since which they have
         been idle.
         """
-        self._changes = ActivityTracker()
+        self._changes: Changes = {}
+        self._checked_at = 0.0
         self._memory_bytes = memory_bytes
         self._tiers = tuple(tiers)
         self._limits = tier_limits(self._tiers, 1, memory_bytes)
@@ -134,6 +135,9 @@ class RateStore:
         yield from self.totals.slots.end(at, clock, full)
         yield from self._application_totals.slots.end(at, clock, full)
         yield from self.topics.end(at, clock, self._limits)
+        if clock - self._checked_at >= CHECK_INTERVAL_S and len(self._tiers) > 1:
+            self._checked_at, rates = clock, RatesSnapshot(at=at, clock=clock, topics=self.topics.snapshot())
+            self._changes = yield from find_changes(rates, self._changes)
 
     def _record_topic(self, track: TopicRateTracker, tick: Tick, since: float, sampled_at: float) -> None:
         """Record a topic's rate for this tick, or a gap if it has no new, valid sample."""
@@ -154,9 +158,9 @@ class RateStore:
         """Record a topic's known rate, and backfill earlier frames if the sample spans several ticks."""
         name, before = track.name, track.covers_from
         seconds = tick.clock - before if before is not None else tick.seconds
-        smoothed = track.shown.add(rate, seconds)
+        track.shown.add(rate, seconds)
         track.missed, track.has_value, track.covers_from = 0, True, tick.clock
-        self._changes.add_sample(name, track.activity, smoothed if rate else 0.0, tick.at, tick.clock)
+        track.activity._record(rate, tick.clock)
         if name not in self.topics:
             if not rate:
                 self._quiet.put(name, tick.clock - seconds)
@@ -178,9 +182,6 @@ class RateStore:
         measured = track.measured_rate(since)
         track.missed += 1
         track.activity.idle_since = None
-        if measured > 0 or not track.activity.still:
-            # The traffic may last until the end of the gap, so a stop must not be dated earlier.
-            track.activity.moved_at = tick.at
         if measured > 0 and track.name not in self.topics:
             self._start_series(track.name, tick.began)
         if track.missed >= MAX_MISSED_SAMPLES or not track.has_value:
@@ -198,9 +199,7 @@ class RateStore:
         rate = track.rate()
         if not rate > 0:
             return
-        idle_since = self._quiet.get(track.name)
-        track.activity.idle_since = after if idle_since is None and track.name in self.topics else idle_since
-        self._changes.add_sample(track.name, track.activity, rate, at, clock)
+        track.activity.idle_since = None
         self._start_series(track.name, after)
         self.topics.fill(track.name, after, clock, rate)
         track.has_value, track.covers_from = True, clock
@@ -237,8 +236,8 @@ class RateStore:
         for name in names:
             self.topics.release(name)
             self._quiet.drop(name)
-            self._changes.forget(name)
             self.sizes.forget(name)
+        self._changes = {name: change for name, change in self._changes.items() if name not in names}
 
     def names(self) -> set[str]:
         """Return the names of all topics that have a series or are known to be idle."""
@@ -268,8 +267,6 @@ class RateStore:
             own=own,
             active_period_s=active_period_s,
             shortened=self.truncation_reason,
-            began=self._changes.began(),
-            stopped=self._changes.stopped(),
             topics=self.topics.snapshot(),
             totals=self.totals.slots.snapshot(),
             partitions=self.partitions.snapshot(),
@@ -280,4 +277,4 @@ class RateStore:
             pins_left_out=self.partitions.left_out,
             unmeasured=self.totals.unmeasured,
             application_totals=self._application_totals.slots.snapshot(),
-        )
+        )._with_changes(self._changes)

@@ -187,7 +187,6 @@ class TopicRateTracker:
         """
         if self.covers_from is not None:
             self.covers_from = clock
-        self.activity.still += samples
 
     def record_epochs(self, indexes: Sequence[int], epochs: Sequence[int]) -> None:
         """Record leader epochs. A decreased epoch means that the topic was recreated, and invalidates the offset."""

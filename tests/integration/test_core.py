@@ -7,14 +7,17 @@ terminal. Each test presses keys, reads the screen, and compares it with what an
 from __future__ import annotations
 
 import re
+import sys
+import time
 from collections.abc import Callable, Iterator
 from uuid import uuid4
 
 import pytest
+from confluent_kafka import Producer
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode
-from tests.support.clients.independent import becomes_true
+from tests.support.clients.independent import Librdkafka, becomes_true
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.production.catalogue import CLICKS, ORDERS, TELEMETRY
 from tests.support.production.cluster import connection_options, production_cluster
@@ -54,7 +57,7 @@ def test_busy_topic_shows_its_rate_with_a_sparkline(console: Terminal, witness: 
 
     sparkline = "[▁-█·]{7,}[▂-█]"
     console.press("1")
-    eventually(console, lambda: is_right(rf"{CLICKS.name} +{sparkline} +(?:(?:new|×\d+) +)?(\d+)\b"))
+    eventually(console, lambda: is_right(rf"{CLICKS.name} +(\d+) +{sparkline}"))
     console.press("3", "home")
     eventually(console, lambda: is_right(rf"{CLICKS.name} .* ok +(\d+) +{sparkline}"))
 
@@ -95,6 +98,43 @@ def test_topic_is_created_and_deleted_by_keyboard(console: Terminal, witness: Wi
     console.wait_for(f"Deleted {name}")
     eventually(console, lambda: not witness.topic(name))
     assert others <= witness.metadata().topics
+
+
+def test_new_console_shows_whose_traffic_changed_before_it_opened(production: Sandbox) -> None:
+    changes = {"refunds": ("stop", 60, 0), "scans": ("drop", 90, 30), "checkins": ("surge", 30, 90)}
+    for name in changes:
+        Librdkafka(production.bootstrap_servers).create(name, 1, 1)
+    producer = Producer({"bootstrap.servers": production.bootstrap_servers, "batch.num.messages": 100})
+    changed_at = int(time.time()) - 300
+    written_until = changed_at - 660
+
+    def catch_up() -> None:
+        nonlocal written_until
+        while written_until < time.time():
+            for name, (_, before, after) in changes.items():
+                for _ in range(before if written_until < changed_at else after):
+                    producer.produce(name, b"x", timestamp=1000 * written_until)
+            written_until += 1
+            if not written_until % 100:
+                producer.flush(SERVER_PATIENCE_S)
+        producer.flush(SERVER_PATIENCE_S)
+
+    def are_marked() -> bool:
+        catch_up()
+        rows = find(console, r"^▌? +(refunds|scans|checkins) .*[▁-█] [▲▼] ?(\w+) (\d+)m")
+        minutes = pytest.approx((time.time() - changed_at) / 60, abs=1)
+        shown = {name: (kind, int(age)) for name, kind, age in rows}
+        return shown == {name: (kind, minutes) for name, (kind, _, _) in changes.items()}
+
+    catch_up()
+    # The brokers share their cores with other tests, which would use up the budget. `test_history.py` checks that.
+    program = (
+        "from ktui.adapters.rates.past import pacing; from ktui.tui.cli import main;"
+        f"pacing._AUTOMATIC_BUDGET_S = pacing._SLOW_FROM_S = {SERVER_PATIENCE_S}; main()"
+    )
+    command = [sys.executable, "-c", program, *connection_options(production), "--screen", "topics"]
+    with Terminal(command, columns=80, rows=24) as console:
+        eventually(console, are_marked)
 
 
 def enter(console: Terminal, bar: str, text: str) -> None:

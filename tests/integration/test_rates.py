@@ -36,7 +36,7 @@ SPAN_S: Final = 10.0
 SHORT_S: Final = 3.0
 SLACK_S: Final = 5.0
 """Allows for a command that starts late on a busy machine."""
-AFTER_S: Final = 6.0
+AFTER_S: Final = 8.0
 DELETED: Final = 50
 """The number of records that DeleteRecords removes."""
 TOLERANCE: Final = 0.02
@@ -115,7 +115,6 @@ def test_measured_message_rates_match_the_actual_rates_of_steady_producers(
         assert abs(counted(inside, slot) - truth) <= max(TOLERANCE * truth, RECORDS) + 0.2 * rate
         _has_the_steps(name, rate, views, began, producers.acknowledged[name])
     assert views[-1].per_s(CLUSTER) == 0
-    assert {change.topic for change in views[-1].stopped} >= set(rates)
     _is_measured(*measuring.result(), producers.acknowledged)
 
 
@@ -145,11 +144,11 @@ def _is_measured(
 def _has_the_steps(
     name: str, rate: float, views: Sequence[RatesSnapshot], began: float, produced: Acknowledged
 ) -> None:
-    """Check that the rate rises within three seconds of the first record, and is zero within three of the last.
+    """Check that the rate rises within five seconds of the first record, and is zero within five of the last.
 
     Overloaded brokers advance in jumps, and acknowledge records later than they show them to others.
     """
-    delay_s = 3.2 if rate >= 100 else 4.2  # A few missing records may be chance.
+    delay_s = 5.2
     numbers = [(view.clock, view.per_s(name)) for view in views]
     steady = [pair for pair in numbers if began + delay_s < pair[0] < began + SECONDS - 0.5]
     assert steady

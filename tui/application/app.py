@@ -231,7 +231,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if not is_same_except_quorum(shown.snapshot, picture.snapshot):
             self.show_all()
         elif not picture.is_same(replace(shown, snapshot=picture.snapshot)):
-            if arrived.is_only_later and not self.state.rates.shows_past:
+            if arrived.is_only_later:
                 self._redraw_schedule.mark_idle()
             elif not self._has_only_hidden_changes(shown, picture):
                 self._redraw_schedule.mark_drawn()

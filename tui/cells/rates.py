@@ -9,9 +9,11 @@ from typing import Final
 from ktui.adapters.rates.keys import ClusterKey, RateKey
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
+from ktui.tui.cells._rate_sparklines import draw, rate_cells
+from ktui.tui.text._traffic_changes import change_mark
 from ktui.tui.text.formats import rate
 from ktui.tui.text.past_traffic import backfilled_samples
-from ktui.widgets.charts.sparklines import Values, peak, rate_cell, rate_column
+from ktui.widgets.charts.sparklines import Values, colour_sparkline, peak, rate_column
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
 
 NUMBER_WIDTH: Final = 6
@@ -36,7 +38,7 @@ class SparkWidths:
         return self.usual if width < 140 else self.wide
 
 
-IN_TABLES: Final = SparkWidths(8, 12, 24)
+IN_TABLES: Final = SparkWidths(8, 12, 15)
 OF_PARTITIONS: Final = SparkWidths(0, 8, 12)
 
 
@@ -48,11 +50,13 @@ class RateRenderer:
     spark_width: int = 0
     """The sparkline width, or 0 to show only the number."""
     top: float | None = None
-    """The value of a full-height bar, or None to scale each row to its own peak."""
+    """The value of a full-height bar, or None to scale each row by itself."""
     ordered_by: RatesSnapshot | None = None
     """The rates that the rows were sorted by, which supply the displayed numbers. If None, the current rates
     are used.
     """
+    mark_width: int = 0
+    """The room after the sparkline for the mark of a topic whose traffic changed."""
 
     def cell(self, key: RateKey) -> Cell:
         """Render the rate and sparkline for a key as a cell that matches the width of the rate column."""
@@ -60,13 +64,13 @@ class RateRenderer:
         tone = Tone.NORMAL if value else Tone.MUTED
         if not self.spark_width:
             return TextRun(rate(value), tone, value=value)
-        values = sparkline_samples(self.rates, key, self.spark_width)
-        if not any(values):
-            values = ()  # A flat line at zero adds nothing to the number.
-        number, *spark = rate_cell(
-            rate(value), values, self.spark_width, top=self.top, number_width=NUMBER_WIDTH, tone=tone
+        drawn = draw(
+            self.rates, key, rate_cells(self.rates, key, self.spark_width), self.spark_width, self.top
         )
-        return TextRun(number.text, tone, value=value), *spark
+        runs = TextRun(f"{rate(value):>{NUMBER_WIDTH}} ", tone, value=value), *colour_sparkline(drawn)
+        if self.mark_width and isinstance(key, str) and (change := (self.rates.changes or {}).get(key)):
+            return *runs, change_mark(change, self.rates.at, self.mark_width)
+        return runs
 
     def blank(self) -> TextRun:
         """Return the empty cell for a row whose resource no longer exists."""
@@ -83,10 +87,7 @@ def shared_scale_max(rates: RatesSnapshot, keys: Iterable[RateKey], spark_width:
     """Return the highest sparkline value across the keys, or None if all are idle or sparklines are off."""
     if not spark_width:
         return None
-    return (
-        max((peak(sparkline_samples(rates, key, spark_width), spark_width) for key in keys), default=0.0)
-        or None
-    )
+    return max((peak(rate_cells(rates, key, spark_width), spark_width) for key in keys), default=0.0) or None
 
 
 def message_rate_column(spark_width: int, rank: int = 0) -> ColumnSpec:

@@ -13,9 +13,11 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.latency.model import NOT_MEASURED
 from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.rates.past.model import PastTraffic
+from ktui.adapters.rates.keys import CLUSTER, RateKey
+from ktui.adapters.rates.past.model import APPLICATIONS, PastTraffic
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.tui.console._traffic_changes import DisplayedChanges
+from ktui.tui.console._trusted_past import ends_in_silence, trusted_past, without
 from ktui.tui.console.feed import FeedPort
 
 if TYPE_CHECKING:
@@ -24,6 +26,8 @@ if TYPE_CHECKING:
 
 MAX_BACKFILLED_PARTITIONS: Final = 1_500
 """The size up to which the budget of lookups gives every partition at least its average."""
+_WATCHED_S: Final = 60
+"""How long live records refute a silence at the end of the past. Later ones mean that the traffic has resumed."""
 
 
 class PastTrafficSource:
@@ -35,6 +39,10 @@ class PastTrafficSource:
         self._history: TrafficHistory | None = None
         self._request: Future[PastTraffic] | None = None
         self._backfill: PastTraffic | None = None
+        self._checked: PastTraffic | None = None
+        self._trusted: PastTraffic | None = None
+        self._silent: set[RateKey] = set()
+        self._changes = DisplayedChanges()
         self._cluster_id: str | None = None
         self._live = self._joined = EMPTY_RATES
         self._latency = NOT_MEASURED
@@ -77,8 +85,21 @@ class PastTrafficSource:
         if state.rates is not self._live:
             self._live = self._joined = state.rates
             if self._backfill is not None and state.snapshot.cluster_id == self._cluster_id:
-                self._joined = replace(state.rates, past=self._backfill)
+                self._joined = replace(state.rates, past=self._unrefuted(self._backfill, state.rates))
+            self._joined = self._changes.add_to(self._joined)
         return self._joined
+
+    def _unrefuted(self, past: PastTraffic, live: RatesSnapshot) -> PastTraffic:
+        """Return the backfill without the series that seem to have stopped, but are receiving records."""
+        if past is not self._checked or self._trusted is None:
+            self._checked = self._trusted = past
+            self._silent = {key for key in past.series if ends_in_silence(past.series[key])}
+        elif live.at > past.end_ms / 1000 + _WATCHED_S:
+            return self._trusted
+        if refuted := {key for key in self._silent if _live_rate(live, key)}:
+            self._silent -= refuted
+            self._trusted = without(self._trusted, refuted)
+        return self._trusted
 
     def _is_slow(self, broker: int) -> bool:
         """Return the latest verdict on a broker. The first one usually arrives after the backfill has started."""
@@ -86,9 +107,15 @@ class PastTrafficSource:
         return measured is not None and measured.is_slow is True
 
     def _store(self, past: PastTraffic) -> None:
-        """Keep the series that had traffic. A flat line would only make an idle screen redraw."""
-        active = {key: one for key, one in past.series.items() if any(step.messages for step in one.steps)}
-        self._backfill = replace(past, series=active) if active else None
+        self._backfill = trusted_past(past)
+
+
+def _live_rate(live: RatesSnapshot, key: RateKey) -> float | None:
+    """Return the live rate that continues a series of the past."""
+    name, part = key if isinstance(key, tuple) else (key, CLUSTER)
+    if name == APPLICATIONS:
+        return (live._of_applications or live).per_s(part)
+    return live.with_lower_bounds.per_s(key)
 
 
 def _backfill_query(snapshot: ClusterSnapshot, now_ms: int) -> TrafficQuery:

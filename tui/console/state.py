@@ -75,7 +75,7 @@ class ConsoleState:
         self.times = TimeFormatter(settings.uses_utc, zone)
         self._newest = self._shown = ClusterState()
         self.past_traffic = PastTrafficSource(feed, backfills=settings.backfills)
-        self.has_common_scale = True
+        self.has_common_scale = False
         """Whether all sparklines in a table share one scale."""
         self.pace = 1.0
         self.refreshes = 0

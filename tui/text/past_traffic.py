@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from math import ceil, inf
 from typing import Final
 
+from ktui.adapters.rates.frames import TIERS
 from ktui.adapters.rates.keys import RateKey
-from ktui.adapters.rates.past.counting import CLOCK_TOLERANCE_MS
 from ktui.adapters.rates.past.model import Doubt, TrafficSeries, TrafficStep
 from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
 from ktui.lower_bound import LowerBound
@@ -22,6 +22,7 @@ _NOTES: Final = {
     Doubt.UNKNOWN_CONFIG: "The topic's configs could not be read, so it may be compacted.",
 }
 _ONLY_OLDER: Final = "All records are older: the topic was idle, or producers set old timestamps."
+_SET_BACK_MS: Final = 60_000
 _LISTED_ERRORS: Final = 2
 
 
@@ -45,7 +46,7 @@ def split_at_live(
     """Return the past steps to draw, and the time after which the live samples take over."""
     if past is None or all(step.messages is None for step in past.steps):
         return (), -inf
-    if live and 1000 * live[-1].at < past.steps[-1].end_ms - CLOCK_TOLERANCE_MS:
+    if live and 1000 * live[-1].at < past.steps[-1].end_ms - _SET_BACK_MS:
         return (), -inf  # The clock was set back, so the steps would cover the live samples.
     # The first samples are often lower bounds, because not every leader has responded twice yet.
     first = next((at - 1 for at, value in live if _is_complete(value)), inf)
@@ -58,12 +59,14 @@ def split_at_live(
 def backfilled_history(
     rates: RatesSnapshot, key: RateKey, live: Sequence[RatePoint], span_s: float
 ) -> tuple[RatePoint, ...]:
-    """Return the live points, preceded by a point for each second of the span that only the backfill covers."""
+    """Return the live points, preceded by points for the part of the span that only the backfill covers."""
     steps, until = split_at_live(backfilled_series(rates, key), live)
+    stride = 1 if span_s <= TIERS[0].count else 5
     earlier = [
-        RatePoint(min(second + 1, until), step.rate)
+        RatePoint(min(second + stride, until), step.rate)
         for step in steps
-        for second in range(step.start_ms // 1000, ceil(min(step.end_ms / 1000, until)))
+        if step.end_ms / 1000 > rates.at - span_s
+        for second in range(step.start_ms // 1000, ceil(min(step.end_ms / 1000, until)), stride)
         if second >= rates.at - span_s
     ]
     return (*earlier, *(point for point in live if point.at > until))

@@ -20,7 +20,9 @@ THROUGHPUT_HELP: Final = (
     "The header and the Overview leave out internal topics. The Brokers screen and charts include them.",
     "A rate marked ≥ leaves out partitions that could not be measured, and its chart is shaded. "
     "Unknown periods are dotted.",
-    "Each rate is a five-second average, which restarts when the rate changes by more than half.",
+    "Each rate is the mean of the last minute, or since the rate clearly changed.",
+    "Sparklines cover up to 15 minutes, each on its own scale. The time before ktui started is by record time. "
+    "▲ and ▼ mark a topic whose rate has more than doubled or halved.",
     "Byte rates marked est. are the message rate multiplied by the average record size on disk (after "
     "compression), estimated from the growth of the leaders' logs. Other byte rates come from broker metrics.",
     "Visible, marked and active topics are polled every second. Other topics are polled in rotation. "

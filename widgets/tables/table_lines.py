@@ -37,6 +37,8 @@ def header_line(
         if arrow and spec.align is Align.LEFT:
             title = title.rstrip()
         title += arrow
+        if spec.spark_title and placed.width >= spec.width:
+            title = fit(title.rstrip(), spec.width - spec.spark_width) + spec.spark_title
         if names and (prefix := names.prefix(placed)):
             title = title_with_prefix(spec.title + (arrow or " "), prefix, placed.width)
         parts.append(fit(title, placed.width + placed.gap))

@@ -99,6 +99,8 @@ class ColumnSpec:
     """The unit of the exact values, such as `bytes`, if the name does not imply it."""
     spark_width: int = 0
     """The number of cells at the end that hold a sparkline, which is the last thing to give way to names."""
+    spark_title: str = ""
+    """The heading of the sparkline, such as its span. It is no part of the column's name."""
     yields_to_names: bool = False
     """Whether the column is dropped despite a rank of 0, if names cannot be told apart otherwise."""
     export_position: int = 0

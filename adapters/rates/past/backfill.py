@@ -13,9 +13,9 @@ from ktui.adapters.rates.keys import CLUSTER, RateKey
 from ktui.adapters.rates.past.history import TrafficQuery
 from ktui.adapters.rates.past.model import APPLICATIONS, BACKFILL_MS, step_boundaries
 
-_STEP_MS: Final = 5_000
+_STEP_MS: Final = 15_000
 _MAX_PARTITION_SERIES: Final = 500
-"""With more partitions, their own series would cost much memory for sparklines that last a few seconds."""
+"""With more partitions, their own series would cost much memory for sparklines that last a few minutes."""
 
 
 def backfill_query(snapshot: ClusterSnapshot, now_ms: int) -> TrafficQuery:
@@ -35,7 +35,7 @@ def backfill_query(snapshot: ClusterSnapshot, now_ms: int) -> TrafficQuery:
     return TrafficQuery(
         tuple(snapshot.topics),
         dict(series),
-        step_boundaries(now_ms - BACKFILL_MS, now_ms, _STEP_MS),
+        step_boundaries(now_ms - now_ms % 60_000 - BACKFILL_MS, now_ms, _STEP_MS),
         is_automatic=True,
         skipped_brokers={
             broker.id

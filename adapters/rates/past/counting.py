@@ -9,12 +9,12 @@ from itertools import pairwise
 from operator import add, or_
 from typing import Final, NamedTuple
 
+from ktui.adapters.rates.past._tolerance import tolerance_ms
 from ktui.adapters.rates.past.model import Doubt, TrafficSeries, TrafficStep
 from ktui.adapters.rates.past.time_index import TimeIndex
 
-CLOCK_TOLERANCE_MS: Final = 60_000
-"""How far a timestamp may be off before it counts as old or as in the future."""
 _ZERO_IS_KNOWN: Final = Doubt.UNKNOWN_CONFIG | Doubt.COARSE
+_INTERPOLATED: Final = 1 << len(Doubt)
 
 
 @dataclass
@@ -53,7 +53,7 @@ def count_partition(search: PartitionSearch, boundaries: Sequence[int]) -> StepC
         return counts
     offsets = enumerate(map(index.offset_at, boundaries))
     known = [(position, offset) for position, offset in offsets if offset is not None]
-    general, hidden_from = _partition_doubts(search.doubts, index, boundaries[-1])
+    general, hidden_from = _partition_doubts(search.doubts, index, boundaries)
     for (left, low), (right, high) in pairwise(known):
         doubts = general
         if doubts and (low >= index.end or not high):
@@ -69,17 +69,17 @@ def count_partition(search: PartitionSearch, boundaries: Sequence[int]) -> StepC
         length = boundaries[right] - boundaries[left]
         for step in range(left, right):
             counts.messages[step] = (high - low) * (boundaries[step + 1] - boundaries[step]) / length
-            counts.doubts[step] = doubts
+            counts.doubts[step] = doubts | (_INTERPOLATED if step > left else 0)
     return counts
 
 
-def _partition_doubts(doubts: Doubt, index: TimeIndex, now_ms: int) -> tuple[int, int]:
+def _partition_doubts(doubts: Doubt, index: TimeIndex, boundaries: Sequence[int]) -> tuple[int, int]:
     """Return the doubts of all steps, and the offset from which a future timestamp hides the records."""
-    future = index.offset_at(now_ms + CLOCK_TOLERANCE_MS)
+    future = index.offset_at(boundaries[-1] + tolerance_ms(boundaries))
     if future is None or future >= index.end:
         return int(doubts), index.end + 1
     # Timestamps that run past the present come from a fast clock, which shifts the earlier steps too.
-    is_shifted = index.offset_at(now_ms) not in (future, None)
+    is_shifted = index.offset_at(boundaries[-1]) not in (future, None)
     return int(doubts | Doubt.FUTURE_TIMESTAMP if is_shifted else doubts), future
 
 
@@ -87,8 +87,8 @@ def build_series(
     counts: StepCounts, searches: Sequence[PartitionSearch], boundaries: Sequence[int]
 ) -> TrafficSeries:
     """Build the series of some partitions from the sum of their counts. A doubtful zero becomes unknown."""
-    flags = {value: Doubt(value) for value in set(counts.doubts)}
-    hiding = ~int(_ZERO_IS_KNOWN)
+    flags = {value: Doubt(value & ~_INTERPOLATED) for value in set(counts.doubts)}
+    hiding = ~(int(_ZERO_IS_KNOWN) | _INTERPOLATED)
     steps = tuple(
         TrafficStep(start, end, None if doubts & hiding and not messages else messages, flags[doubts])
         for (start, end), messages, doubts in zip(pairwise(boundaries), *counts, strict=True)
@@ -100,4 +100,7 @@ def build_series(
         tuple(dict.fromkeys(search.error for search in searches if search.error)),
         all(search.is_idle_since(boundaries[0]) for search in searches)
         and any(index is not None and index.end > index.first for index in indexes),
+        frozenset(
+            at for at, doubts in zip(boundaries, counts.doubts, strict=False) if doubts & _INTERPOLATED
+        ),
     )

@@ -21,17 +21,12 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import Steps, coalesce_steps, run_steps
 from ktui.adapters.rates.keys import RateKey
-from ktui.adapters.rates.past.counting import (
-    CLOCK_TOLERANCE_MS,
-    PartitionSearch,
-    StepCounts,
-    build_series,
-    count_partition,
-)
+from ktui.adapters.rates.past.counting import PartitionSearch, StepCounts, build_series, count_partition
 from ktui.adapters.rates.past.leader_search import LeaderSearch
 from ktui.adapters.rates.past.model import Doubt, PastTraffic
 from ktui.adapters.rates.past.pacing import PacedBroker
 from ktui.adapters.rates.past.time_index import TimeIndex
+from ktui.adapters.rates.smoothing import WINDOW_S
 from ktui.frozen import frozen
 
 AUTOMATIC_LOOKUPS: Final = 5_000
@@ -192,7 +187,7 @@ class TrafficHistory:
 
 def _compare_with_live(query: TrafficQuery, searches: Searches) -> None:
     """Mark the topics that are being written to, although their timestamps say that they are idle."""
-    recent_ms = query.boundaries[-1] - CLOCK_TOLERANCE_MS
+    recent_ms = query.boundaries[-1] - round(1000 * WINDOW_S)
     for topic in query.topics:
         own = [searches[key] for key in query.series.get(topic.name, ())]
         if topic.name in query.active_topics and all(search.is_idle_since(recent_ms) for search in own):

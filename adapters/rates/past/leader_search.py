@@ -5,8 +5,9 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import partial
+from itertools import pairwise
 from typing import Final
 
 from ktui.adapters.client._time_lookup.lookup import TimeLookup
@@ -14,7 +15,8 @@ from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, N
 from ktui.adapters.client.reader import Fetcher
 from ktui.adapters.client.types import OffsetSearch, OffsetSpec, Timestamps, TopicPartition
 from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
-from ktui.adapters.rates.past.counting import CLOCK_TOLERANCE_MS, PartitionSearch
+from ktui.adapters.rates.past._tolerance import tolerance_ms
+from ktui.adapters.rates.past.counting import PartitionSearch
 from ktui.adapters.rates.past.model import Doubt
 from ktui.adapters.rates.past.pacing import PacedBroker
 from ktui.adapters.rates.past.time_index import TimeIndex
@@ -23,6 +25,8 @@ _WATCH_S: Final = 0.5
 """How long logs that seem idle are watched for records that arrive with old timestamps."""
 _RESERVED_SHARE: Final = 0.05
 """The part of an allowance that is kept for checking those records."""
+_LARGE_BATCHES_FROM_PER_S: Final = 200
+"""The rate from which a partition may have large batches, which a broker decompresses for each lookup."""
 
 
 class _AllowanceSpentError(NoResponseError):
@@ -35,15 +39,23 @@ def search_order(boundaries: Sequence[int]) -> list[int]:
     return [
         boundaries[0],
         boundaries[-1],
-        boundaries[-1] + CLOCK_TOLERANCE_MS,
+        boundaries[-1] + tolerance_ms(boundaries),
         *(boundaries[n] for n in inner),
     ]
+
+
+def _is_uneven(index: TimeIndex, times: Sequence[int]) -> bool:
+    """Return whether the counts between evenly spaced times differ by more than half, and by more than chance."""
+    offsets = [offset for at_ms in times if (offset := index.offset_at(at_ms)) is not None]
+    counts = [high - low for low, high in pairwise(offsets)]
+    return bool(counts) and max(counts) > 1.5 * min(counts) + 20
 
 
 class LeaderSearch:
     """One leader's share of a query. It stores its results and errors in `searches`.
 
-    With an `allowance`, the search is automatic: it makes at most that many lookups, and gives up on a slow broker.
+    With an `allowance`, the search is automatic: it makes at most that many lookups, stops when the broker's
+    budget of time is spent, and gives up on a slow broker.
     """
 
     def __init__(
@@ -72,16 +84,19 @@ class LeaderSearch:
             await self._read_ranges()
             watched_until = time.monotonic() + _WATCH_S
             lookup = self._new_lookup(self._fetcher)
-            for at_ms in search_order(boundaries):
-                wanted = [key for key, index in self._indexes.items() if index.offset_at(at_ms) is None]
+            is_spent = False
+            for at_ms, keys in self._rounds(boundaries):
+                wanted = [key for key in keys if self._indexes[key].offset_at(at_ms) is None]
                 if self._allowance is not None:
-                    cost = sum(not lookup.is_settled(key, at_ms) for key in wanted)
-                    if self.lookups + cost > (1 - _RESERVED_SHARE) * self._allowance:
-                        break
+                    free = [key for key in wanted if lookup.is_settled(key, at_ms)]
+                    is_spent |= (
+                        self.lookups + len(wanted) - len(free) > (1 - _RESERVED_SHARE) * self._allowance
+                    )
+                    wanted = free if is_spent or self._broker._automatic_left_s <= 0 else wanted
                 for key, result in (await lookup.find(wanted, at_ms)).items():
                     self._store(key, at_ms, result)
-                for search in self._searches.values():
-                    search.searched += 1
+                for key in keys:
+                    self._searches[key].searched += 1
                 await asyncio.sleep(0)
             # Retention may have run in the meantime.
             for key, first in (await self._offsets(list(self._indexes), OffsetSpec.EARLIEST)).items():
@@ -90,6 +105,18 @@ class LeaderSearch:
         except AdapterError as error:
             for search in self._searches.values():
                 search.error = search.error or f"broker {self._broker.id}: {error}"
+
+    def _rounds(self, boundaries: Sequence[int]) -> Iterator[tuple[int, list[TopicPartition]]]:
+        """Yield each time with its partitions. On a budget, cheap ones get 8 steps first, and uneven ones then 16."""
+        times, indexes = search_order(boundaries), self._indexes
+        if self._allowance is not None:
+            yield times[0], list(indexes)
+            many = _LARGE_BATCHES_FROM_PER_S * (boundaries[-1] - times[0]) / 1000
+            cheap = [key for key, own in indexes.items() if own.end - (own.offset_at(times[0]) or 0) <= many]
+            yield from ((at_ms, [key for key in cheap if key in indexes]) for at_ms in times[:10])
+            uneven = {key[0] for key in cheap if key in indexes and _is_uneven(indexes[key], boundaries[::8])}
+            yield from ((at_ms, [key for key in indexes if key[0] in uneven]) for at_ms in times[:18])
+        yield from ((at_ms, list(indexes)) for at_ms in times)
 
     async def _read_ranges(self) -> None:
         firsts = await self._offsets(list(self._searches), OffsetSpec.EARLIEST)
@@ -100,7 +127,7 @@ class LeaderSearch:
 
     async def _check_new_records(self, boundaries: Sequence[int], watched_until: float) -> None:
         """Mark the logs that have grown during the search, although they have no record with a recent timestamp."""
-        recent_ms = boundaries[-1] - CLOCK_TOLERANCE_MS
+        recent_ms = boundaries[-1] - tolerance_ms(boundaries)
         idle = [
             key for key, index in self._indexes.items() if index.end and not index.has_record_since(recent_ms)
         ]
@@ -147,13 +174,17 @@ class LeaderSearch:
                 raise NoResponseError("skipped because it responds slowly")
             size = len(keys) if is_free else self._broker.batch_size
             if self._allowance is not None and not is_free:
-                size = min(size, self._allowance - self.lookups)
+                await self._broker._wait_for_own_work()
+                affordable = int(self._broker._automatic_left_s / self._broker._lookup_s)
+                size = min(size, self._allowance - self.lookups, affordable)
             if size <= 0:
                 search.errors.update(dict.fromkeys(keys, _AllowanceSpentError()))
                 break
             batch, keys = keys[:size], keys[size:]
             self.lookups += 0 if is_free else len(batch)
             found, errors = await self._broker.search(batch, at)
+            if self._allowance is not None and not is_free:
+                self._broker._automatic_left_s -= self._broker._lookup_s * len(batch)
             # Never sent.
             self.lookups -= sum(isinstance(error, NotSupportedError) for error in errors.values())
             search.errors.update(errors)

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import field
 from enum import IntFlag, auto
 from typing import Final, NamedTuple
 
+from ktui.adapters.rates._change_rule import Period
 from ktui.adapters.rates.keys import RateKey
 from ktui.frozen import frozen
 from ktui.past_rate import PastEstimate, PastRate
 
-BACKFILL_MS: Final = 300_000
+BACKFILL_MS: Final = 900_000
 """The period that a console fills in by itself, which is as much as the Overview chart shows."""
 APPLICATIONS: Final = "*"
 """The key of the series that sums all topics except Kafka's own. No topic can have this name.
@@ -65,6 +66,8 @@ class TrafficSeries:
     errors: tuple[str, ...] = ()
     has_only_older_records: bool = False
     """Whether there are records, but none with a timestamp in or after the period."""
+    interpolated_ms: frozenset[int] = frozenset()
+    """The starts of steps that were not looked up in every partition."""
 
     def step_at(self, at_ms: float) -> TrafficStep | None:
         """Return the step that contains a time, or None if it is outside the period."""
@@ -80,6 +83,8 @@ class PastTraffic:
     end_ms: int = 0
     progress: float = 1.0
     """The share of the offsets that have been searched for."""
+    periods: Mapping[RateKey, Sequence[Period]] = field(default_factory=dict)
+    """The parts of the series that a console trusts enough for sparklines and marks."""
 
 
 def step_boundaries(since_ms: int, until_ms: int, step_ms: int) -> tuple[int, ...]:

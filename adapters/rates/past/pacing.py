@@ -22,6 +22,9 @@ MAX_BATCH: Final = 100
 _FIRST_BATCH: Final = 25
 _BACK_OFF_FROM_S: Final = 0.2
 """The response time, without the network's share, that suggests reads from disk or a busy broker."""
+_AUTOMATIC_BUDGET_S: Final = 0.5
+_CALM_CPU_S: Final = 0.008
+"""The CPU time in a tenth of a second up to which this process is not busy."""
 _MAX_PAUSE_S: Final = 5.0
 _SLOW_FROM_S: Final = 1.0
 _SLOW_FOR_S: Final = 30.0
@@ -41,6 +44,10 @@ class PacedBroker:
         self.id = broker
         self.batch_size = _FIRST_BATCH
         """The number of partitions that the next search by timestamp may have."""
+        self._lookup_s = 1e-6
+        """The response time per partition of the last search by timestamp, without the network's share."""
+        self._automatic_left_s = _AUTOMATIC_BUDGET_S
+        self._may_be_busy, self._waits_left = True, 40
         self._pool = pool
         self._timeout_s = timeout_s
         self._is_diagnosed_slow = is_diagnosed_slow
@@ -70,6 +77,13 @@ class PacedBroker:
             raise result
         return result
 
+    async def _wait_for_own_work(self) -> None:
+        """Wait while this process is busy, as at startup. It would read responses late, which wastes the budget."""
+        while self._may_be_busy and self._waits_left:
+            cpu_s, self._waits_left = time.process_time(), self._waits_left - 1
+            await asyncio.sleep(0.1)
+            self._may_be_busy = time.process_time() - cpu_s > _CALM_CPU_S
+
     async def _send(
         self, partitions: Sequence[TopicPartition], at: Timestamps
     ) -> OffsetSearch | AdapterError:
@@ -89,11 +103,13 @@ class PacedBroker:
         if elapsed_s >= _SLOW_FROM_S:
             self._slow_until = time.monotonic() + _SLOW_FOR_S
         if not isinstance(at, OffsetSpec):
-            self._adapt(elapsed_s - (self._pool.round_trip_s(self.id) or 0.0))
+            self._adapt(busy_s := elapsed_s - (self._pool.round_trip_s(self.id) or 0.0))
+            self._lookup_s = max(1e-6, busy_s / max(1, len(partitions)))
         return search
 
     def _adapt(self, busy_s: float) -> None:
         """Grow the requests while they are quick. Otherwise halve them, and leave the broker as long to rest."""
+        self._may_be_busy = busy_s > _AUTOMATIC_BUDGET_S / 20
         if busy_s < _BACK_OFF_FROM_S:
             self.batch_size = min(MAX_BATCH, self.batch_size * 3 // 2)
         else:

@@ -321,7 +321,7 @@ class RatesPoller(Poller):
     def _can_repeat_frame(self, began: float, brokers: Mapping[int, bool | None]) -> bool:
         """Update the count of idle ticks, and return whether this tick can repeat the previous frame.
 
-        That requires a sustained absence of traffic, and no topic whose stop is still to be detected.
+        That requires a sustained absence of traffic, and no rate that has yet to fall to zero.
         """
         due = self._due_batches()
         is_still = self.hot.turns == 1 and all(share.is_unchanged_since(began) for share in due)
@@ -329,9 +329,7 @@ class RatesPoller(Poller):
         self._responding, self._idle_ticks = brokers, self._idle_ticks + 1 if is_still else 0
         if self._idle_ticks <= SETTLED_TICKS:
             return False
-        return self._repeated_ticks > 0 or not (
-            self.store._shows_traffic or any(track.activity.moving for track in self.hot.tracks.values())
-        )
+        return self._repeated_ticks > 0 or not self.store._shows_traffic
 
     def _catch_up_trackers(self, clock: float) -> None:
         """Bring the trackers up to date with the ticks that were skipped while there was no traffic."""

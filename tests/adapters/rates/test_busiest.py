@@ -45,11 +45,12 @@ def test_topic_is_dropped_from_the_busiest_topics_after_its_rate_becomes_unknown
 def test_topic_that_stops_is_listed_last_with_a_rate_of_zero_for_a_while() -> None:
     cluster = Cluster(topic("stops"), topic("stays"))
     listed = {}
-    for second in range(100):
+    for second in range(110):
         cluster.tick({"stops": [500 * min(second, 60)], "stays": [5 * second]})
         listed[second] = run_steps_sync(busiest_topics(cluster.view, 5))
-    assert listed[62] == listed[70] == (("stays", 5, 5), ("stops", 0, 500))
-    assert listed[99] == (("stays", 5, 5),)
+    for second in (64, 95):
+        assert [busy[:2] for busy in listed[second]] == [("stays", 5), ("stops", 0)]
+    assert listed[109] == (("stays", 5, 5),)
 
 
 def test_earlier_rate_ignores_the_backlog_that_follows_a_failover() -> None:

@@ -39,13 +39,13 @@ def test_rate_history_shows_zeros_for_the_time_before_a_topic_became_active() ->
     assert view.spark("t", 4) == (None, 0, 0, 20)
 
 
-def test_sudden_rate_changes_are_shown_within_two_seconds() -> None:
+def test_sudden_rate_changes_are_shown_within_four_seconds() -> None:
     cluster, offset = Cluster(topic()), 0
-    for rate, seconds in ((10, 6), (1000, 6), (20_000, 6), (10, 6), (0, 6)):
+    for rate, seconds in ((10, 20), (1000, 20), (20_000, 20), (10, 20), (0, 20)):
         for second in range(seconds):
             offset += rate
             view = cluster.ticks("t", offset)
-            if second >= 1:
+            if second >= 3:
                 assert view.per_s("t") == rate
                 assert view.spark("t", 1) == (rate,)
 
@@ -277,10 +277,10 @@ def test_rate_is_unknown_rather_than_a_partial_total_if_no_partition_was_sampled
 
 def test_topic_is_not_reported_as_having_gone_idle_during_a_sampling_gap() -> None:
     cluster = Cluster(topic())
-    cluster.ticks("t", *range(0, 100, 10))
+    cluster.ticks("t", *range(0, 900, 10))
     for _ in range(120):
         gap_end = cluster.tick({}, failed={"t": [0]}).at
-    (stop,) = cluster.ticks("t", *[900] * 6).stopped
+    (stop,) = cluster.ticks("t", *[900] * 40).stopped
     assert stop.at >= gap_end
 
 

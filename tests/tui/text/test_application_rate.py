@@ -56,4 +56,4 @@ def test_brokers_add_up_to_the_cluster_under_bursty_traffic_and_in_an_outage() -
         total = split_produce_rate(view).by_applications
         assert float(total) == pytest.approx(sum(broker_rate(view, broker) or 0 for broker in (1, 2, 3)))
         assert isinstance(total, LowerBound) is (second > 40)
-        assert (broker_samples(view, 1, 1), view.spark(1, 1)) == ((written[0],), (written[0] + 500,))
+        assert (broker_samples(view, 1, 60)[-1:], view.spark(1, 1)) == ((written[0],), (written[0] + 500,))

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates._change_rule import TrafficChange
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
@@ -217,7 +217,9 @@ async def test_events_screen_points_to_topics_that_went_idle_until_that_is_old_n
         await running.press("7")
         await show(running, cluster_at_noon())
         assert ":stopped" not in running.text
-        await running.move(rates({"orders": (5.0, 0.0)}, stopped=(ActivityChange("orders", NOW, 5.0),)))
+        await running.move(
+            rates({"orders": (5.0, 0.0)}, changes={"orders": TrafficChange("stop", NOW, 5, 0)})
+        )
         await running.until(lambda: ":stopped" in running.text)
-        await running.pass_time(301)
+        await running.move(rates({"orders": (0.0,)}, changes={}))
         assert ":stopped" not in running.text

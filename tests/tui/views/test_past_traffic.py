@@ -82,7 +82,7 @@ async def test_backfilled_rates_are_charted_but_kept_separate_from_live_samples(
         assert sparkline_samples(state.rates, "orders", 8) == (*[PastRate(2.0)] * 6, 5.0, 5.0)
         assert state.rates.history("orders", 300) == LIVE.history("orders", 300)
         assert state.picture.rates.past is None
-        assert min(at_ms for _, _, at_ms in logs.lookups if at_ms >= 0) == NOW_MS - 300_000
+        assert min(at_ms for _, _, at_ms in logs.lookups if at_ms >= 0) == NOW_MS - 900_000
         await ui.press("3", "enter")
         await ui.until(lambda: "⡇" * 40 in ui.text.partition(" Replicas  ")[2])
 

@@ -10,7 +10,7 @@ import pytest
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ReadFailure
-from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates._change_rule import TrafficChange
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.lower_bound import LowerBound
 from ktui.tui.application import heartbeat as watchman
@@ -31,7 +31,7 @@ async def test_topic_rows_show_rates_and_sparklines() -> None:
         await ui.press("3")
         assert ui.line_with("payments").split()[4] == "?"
         await ui.move(busy())
-        assert ui.line_with("payments").split()[4:7] == ["8.1k", "▅█·█", "41Gi"]
+        assert ui.line_with("payments").split()[4:7] == ["8.1k", "▃▄·▄", "41Gi"]
         assert ui.line_with("audit.log").split()[4] == "?"
         assert ui.line_with("invoices").split()[4] == "0"
 
@@ -53,7 +53,7 @@ async def test_wider_terminal_shows_byte_rates_and_longer_sparklines() -> None:
         await ui.press("3")
         await ui.move(view)
         line = ui.line_with("payments")
-        assert "█" * 24 in line
+        assert "▄" * 15 in line
         assert "1.2M est." in line
         assert ui.header.split()[-4:] == ["12.0k", "msg/s", "●", "live"]
 
@@ -104,8 +104,11 @@ async def test_topic_whose_first_rate_arrives_late_takes_its_place_at_once() -> 
 
 
 async def test_topic_list_can_be_limited_to_topics_whose_traffic_recently_stopped_or_started() -> None:
-    view = busy(
-        stopped=(ActivityChange("invoices", NOW - 5, 402.0),), began=(ActivityChange("orders", NOW - 9, 0.0),)
+    view = busy()._with_changes(
+        {
+            "invoices": TrafficChange("stop", NOW - 5, 402, 0),
+            "orders": TrafficChange("new", NOW - 9, 0, 3_900),
+        }
     )
     async with console(small()) as ui:
         await ui.move(view)
@@ -113,7 +116,7 @@ async def test_topic_list_can_be_limited_to_topics_whose_traffic_recently_stoppe
         await ui.press("colon")
         await ui.type("stopped")
         await ui.press("enter")
-        assert ui.lines[2].startswith("Topics  1 went idle in the last five minutes, newest first")
+        assert ui.lines[2].startswith("Topics  1 went idle in the last 15 minutes, newest first")
         assert "sort:" not in ui.lines[2]
         assert names(ui) == ["invoices"]
         await ui.press("s")
@@ -124,11 +127,11 @@ async def test_topic_list_can_be_limited_to_topics_whose_traffic_recently_stoppe
         assert names(ui) == ["orders"]
         await ui.press("3")
         await ui.until(lambda: len(names(ui)) == 4)
-        await ui.pass_time(600)
+        await ui.pass_time(900)
         await ui.press("colon")
         await ui.type("began")
         await ui.press("enter")
-        assert "No topic became active in the last five minutes." in ui.text
+        assert "No topic became active in the last 15 minutes." in ui.text
 
 
 async def test_overview_lists_the_busiest_instead_of_the_largest_topics_when_there_is_traffic() -> None:
@@ -137,18 +140,18 @@ async def test_overview_lists_the_busiest_instead_of_the_largest_topics_when_the
         await ui.move(busy())
         assert "Largest topics" not in ui.text
         assert "Messages per second  12.0k" in ui.text
-        assert ui.line_with("payments").split() == ["payments", "▅█·█", "8.1k"]  # as on Topics
+        assert ui.line_with("payments").split() == ["payments", "8.1k", "▃▄·▄"]  # as on Topics
 
 
 async def test_equals_key_toggles_a_shared_sparkline_scale() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(busy())
-        assert ui.line_with("orders").split()[5] == "▅▅▅▅"
-        await ui.press("=")
-        assert ui.line_with("orders").split()[5] == "████"
+        assert ui.line_with("orders").split()[5] == "▄▄▄▄"
         await ui.press("=")
         assert ui.line_with("orders").split()[5] == "▅▅▅▅"
+        await ui.press("=")
+        assert ui.line_with("orders").split()[5] == "▄▄▄▄"
 
 
 async def test_broker_and_partition_rows_show_rates() -> None:

@@ -65,20 +65,20 @@ async def test_topics_that_reject_writes_are_listed_first_followed_by_the_busies
         assert names(ui) == ["orders", "payments", "invoices", "audit.log"]
 
 
-async def test_topic_sparklines_share_one_scale_until_the_user_presses_the_equals_key() -> None:
+async def test_topic_sparklines_share_one_scale_after_the_user_presses_the_equals_key() -> None:
     async with console(small()) as ui:
-        await ui.press("3")
+        await ui.press("3", "equals_sign")
         await ui.move(rates({"payments": (8_000.0,) * 8, "orders": (2_000.0,) * 8, "invoices": (0.0,) * 8}))
         assert "████████" in ui.line_with("payments")
         assert "▃▃▃▃▃▃▃▃" in ui.line_with("orders")
         assert "▁" not in ui.line_with("invoices")
         await ui.press("equals_sign")
-        assert "████████" in ui.line_with("orders")
+        assert "▄▄▄▄▄▄▄▄" in ui.line_with("orders")
 
 
 async def test_topics_that_the_filter_hides_do_not_set_the_sparkline_scale() -> None:
     async with console(small()) as ui:
-        await ui.press("3")
+        await ui.press("3", "equals_sign")
         await ui.move(rates({"payments": (8_000.0,) * 8, "orders": (20.0,) * 8}))
         await ui.press("slash", *"ord", "enter")
         assert "████████" in ui.line_with("orders")

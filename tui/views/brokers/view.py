@@ -17,6 +17,7 @@ from ktui.adapters.problems.model import ProblemKind
 from ktui.tui._subject import Kind, Ref, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
+from ktui.tui.cells._rate_sparklines import with_span
 from ktui.tui.cells.rates import RATE, RateRenderer
 from ktui.tui.cells.response_times import response_cell, response_column
 from ktui.tui.console.state import ConsoleState
@@ -285,7 +286,10 @@ class BrokersView(DetailedTableView):
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         """Return the columns. RESPONSE takes the space that ID and STATE do not need while all brokers are up."""
-        columns = list(brokers.columns(spark_width, has_counters=bool(self.state.rates.exact)))
+        rates = self.state.rates
+        columns = list(
+            with_span(brokers.columns(spark_width, has_counters=bool(rates.exact)), rates, spark_width)
+        )
         if measured := self.cluster_state.latency.brokers:
             snapshot, response = self.state.snapshot, response_column(_response_spark_width(spark_width))
             if all(

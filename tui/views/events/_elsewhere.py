@@ -3,24 +3,35 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Final
 
 from ktui.adapters.common.formats import counted
 from ktui.tui.cells._group_attention import problem_tones
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.views.overview._activity import notable_changes
+from ktui.tui.text._traffic_changes import VERBS, notable_changes
+from ktui.tui.text.formats import rate
+from ktui.tui.text.names import short_name
 from ktui.widgets.text.cells import Line, TextRun, Tone
+
+_MAX_TOPICS: Final = 3
+_NAME_WIDTH: Final = 30
+_COMMANDS: Final = {"stop": ":stopped", "new": ":started"}
 
 
 def changes_elsewhere(state: ConsoleState) -> Iterator[Line]:
-    """Yield a line for each kind of change that has occurred, with the command that lists it."""
+    """Yield a line for group problems and the largest traffic changes, with the command that lists more."""
     if groups := len(problem_tones(state.problems)):
         yield _pointer(f"Problems affect {counted(groups, 'consumer group')}", ":problems")
-    for direction, phrase, command in (
-        ("stopped", "went idle", ":stopped"),
-        ("began", "became active", ":started"),
-    ):
-        if any(notable_changes(state.rates, state.snapshot.topics, direction, state.now())):
-            yield _pointer(f"Topics that {phrase} in the last five minutes", command)
+    changes = notable_changes(state.rates, state.snapshot.topics)
+    names = tuple(changes)[:_MAX_TOPICS]
+    for name in sorted(names, key=lambda name: -changes[name].at):
+        kind, at, before, _ = changes[name]
+        text = f"{state.times.short(at, state.now())} {short_name(name, names, _NAME_WIDTH)} {VERBS[kind]}"
+        yield _pointer(
+            f"{text}, was {rate(before)} msg/s" if before else text, _COMMANDS.get(kind, ":topics")
+        )
+    if more := len(changes) - len(names):
+        yield _pointer(f"Traffic also changed in {counted(more, 'other topic')}", ":topics")
 
 
 def _pointer(text: str, command: str) -> Line:

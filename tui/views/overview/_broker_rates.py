@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-from itertools import dropwhile
-
 from ktui.adapters.rates.past.model import APPLICATIONS
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.tui.cells.rates import sparkline_samples
-from ktui.tui.text.past_traffic import backfilled_samples
+from ktui.tui.cells._rate_sparklines import rate_cells
 from ktui.widgets.charts.sparklines import Values
 
 
@@ -17,8 +14,7 @@ def broker_rate(rates: RatesSnapshot, broker: int) -> float | None:
 
 
 def broker_samples(rates: RatesSnapshot, broker: int, count: int) -> Values:
-    """Return up to `count` of the newest samples of `broker_rate`, without leading unknown values."""
+    """Return the cells of the sparkline beside `broker_rate`."""
     if rates._of_applications is None:
-        return sparkline_samples(rates, broker, count)
-    samples = backfilled_samples(rates, (APPLICATIONS, broker), rates._of_applications.spark(broker, count))
-    return tuple(dropwhile(lambda value: value is None, samples))
+        return rate_cells(rates, broker, count)
+    return rate_cells(rates._of_applications, broker, count, (APPLICATIONS, broker))

@@ -18,6 +18,7 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth, broker_health, voter_health
 from ktui.frozen import frozen
 from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells._rate_sparklines import draw, span_label
 from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.formats import UNKNOWN, number, rate
 from ktui.tui.text.labels import CONTROLLER_SYMBOL, CORDONED_LABEL, MODE_LABELS, release_label
@@ -30,7 +31,7 @@ from ktui.tui.text.unsupported import CONTROLLER_UNSUPPORTED
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES, is_controller, total_disk_space
 from ktui.tui.views.overview._broker_rates import broker_rate, broker_samples
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
-from ktui.widgets.charts.sparklines import peak, render_sparkline
+from ktui.widgets.charts.sparklines import peak
 from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, fit, fit_line, text_width
@@ -76,9 +77,8 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     title = (TextRun("Brokers", Tone.TITLE), *(() if has_controller else _controller_summary(snapshot)))
     widths = _column_widths(snapshot, brokers, width, title)
     cells = max(1, widths.spark - 1)
-    top = max(
-        (peak(broker_samples(facts.rates, broker.id, cells), cells) for broker in brokers), default=None
-    )
+    peaks = (peak(broker_samples(facts.rates, broker.id, cells), cells) for broker in brokers)
+    top = max(peaks, default=None) if facts.has_common_scale else None
     spare = rows - max(1, len(brokers)) - len(cluster_rows) - 1
     shown = [
         PanelRow(_broker_line(facts, broker, widths, top, width), RowLink(_broker_location(broker)))
@@ -91,7 +91,8 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         shown += [PanelRow(_internal_note(facts, width)), *cluster_rows]
     else:
         shown += cluster_rows[: max(0, rows - len(shown))]
-    headings = f"leaders{'msg/s':>{_NUMBER_WIDTH}}{'disk':>{widths.spark + widths.disk}}"
+    span = f" {span_label(facts.rates, cells)}" if widths.spark else ""
+    headings = f"leaders{'msg/s':>{_NUMBER_WIDTH}}{span:<{widths.spark}}{'disk':>{widths.disk}}"
     return Panel(title, (TextRun(headings, Tone.MUTED),), tuple(shown))
 
 
@@ -128,7 +129,7 @@ def _column_widths(snapshot: ClusterSnapshot, brokers: Sequence[Broker], width: 
 def _broker_line(
     facts: OverviewFacts, broker: Broker, widths: _Widths, top: float | None, width: int
 ) -> Line:
-    """Format a broker, such as `● 1 r1  up   11   749 ▂▂▃▇   69%`. `top` is the scale that all sparklines share."""
+    """Format a broker, such as `● 1 r1  up   11   749 ▂▂▃▇   69%`. `top` is the sparklines' shared scale, if any."""
     snapshot = facts.snapshot
     share = snapshot.shares.get(broker.id, BrokerShare())
     health = _health(facts, broker)
@@ -152,8 +153,7 @@ def _broker_line(
     leaders = number(share.leaders) if snapshot.knows_topics else UNKNOWN
     per_s, cells = rate(broker_rate(facts.rates, broker.id)), widths.spark - 1
     samples = broker_samples(facts.rates, broker.id, cells) if cells > 0 else ()
-    # A flat line at zero adds nothing to the number, and would redraw an idle screen as it grows.
-    spark = render_sparkline(samples, cells, top=top) if any(samples) else ""
+    spark = draw(facts.rates, broker.id, samples, cells, top)
     disk = _disk_usage(snapshot, broker)
     return (
         *name,

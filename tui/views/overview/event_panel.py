@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import islice
 from typing import Final, NamedTuple
 
 from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console._saved.history import Gap, TimelineWithHistory
+from ktui.tui.text._traffic_changes import VERBS, notable_changes
 from ktui.tui.text.events import (
     OBSERVED,
     describe_consequences,
@@ -18,7 +18,6 @@ from ktui.tui.text.events import (
 )
 from ktui.tui.text.formats import rate
 from ktui.tui.text.names import short_name
-from ktui.tui.views.overview._activity import notable_changes
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text._names_in_text import shorten_names
@@ -27,7 +26,7 @@ from ktui.widgets.text.fitting import fit, text_width
 
 _MAX_TITLE_WIDTH: Final = 26
 _MIN_NAME_WIDTH: Final = 16
-_ACTIVITY_WIDTH: Final = len(" 12:00:00   went idle  was 1,000 msg/s")
+_ACTIVITY_WIDTH: Final = len(" 12:00:00   slowed down  was 1,000 msg/s")
 _RECENT_S: Final = 300.0
 _BRIEF_GAP_S: Final = 60.0
 """A shorter gap in the history is a restart of the console, which only the Events screen lists."""
@@ -56,7 +55,7 @@ def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     )
     events = sorted(ranked[:rows], key=lambda event: -int(event.sort_at))
     since = facts.timeline.since
-    if since is not None and events and isinstance(facts.timeline, TimelineWithHistory):
+    if since is not None and events and (isinstance(facts.timeline, TimelineWithHistory) or facts.rates.past):
         since = min(since, events[-1].at)
     notes = () if since is None else (TextRun(f"since {facts.times.short(since, facts.now)}", Tone.MUTED),)
     longest = max((text_width(event.what.text) for event in events if event.then), default=0)
@@ -70,9 +69,9 @@ def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 
 
 def _recent_events(facts: OverviewFacts, limit: int, width: int) -> Iterator[_PanelEvent]:
-    """Yield the latest event groups, then the topics that recently went idle or became active.
+    """Yield the latest event groups, then the topics whose traffic changed.
 
-    Each of the three categories contributes at most `limit` events, besides older outages that have not ended.
+    Each category contributes at most `limit` events, besides older outages that have not ended.
     """
     sort_at = facts.now
     for position, group in enumerate(
@@ -92,16 +91,14 @@ def _recent_events(facts: OverviewFacts, limit: int, width: int) -> Iterator[_Pa
         yield _PanelEvent(
             group.started_at, label, effects, RowLink(EVENTS, group.id), sort_at, group.is_observed, priority
         )
-    for direction, phrase in (("stopped", "went idle"), ("began", "became active")):
-        notable = notable_changes(facts.rates, facts.snapshot.topics, direction, facts.now)
-        changes = list(islice(notable, max(0, limit)))
-        names = tuple(change.topic for change in changes)
-        for change in changes:
-            before = f"was {rate(change.before)} msg/s" if change.before else ""
-            name = short_name(change.topic, names, max(_MIN_NAME_WIDTH, width - _ACTIVITY_WIDTH))
-            label = TextRun(f"{name} {phrase}")
-            link = RowLink(Location(ScreenName.TOPIC, change.topic), direction)
-            yield _PanelEvent(change.at, label, before, link, change.at)
+    changes = notable_changes(facts.rates, facts.snapshot.topics)
+    names = tuple(sorted(changes, key=lambda name: -changes[name].at)[: max(0, limit)])
+    for topic in names:
+        change = changes[topic]
+        before = f"was {rate(change.before)} msg/s" if change.before else ""
+        name = short_name(topic, names, max(_MIN_NAME_WIDTH, width - _ACTIVITY_WIDTH))
+        link = RowLink(Location(ScreenName.TOPIC, topic), change.kind)
+        yield _PanelEvent(change.at, TextRun(f"{name} {VERBS[change.kind]}"), before, link, change.at)
 
 
 def _event_line(facts: OverviewFacts, event: _PanelEvent, title_width: int) -> Line:

@@ -12,6 +12,7 @@ from textual.geometry import Region, Size
 
 from ktui.adapters.timeline.milestones import with_milestones
 from ktui.frozen import frozen
+from ktui.tui.text._traffic_changes import notable_changes
 from ktui.tui.views.overview.broker_panel import broker_panel, preferred_broker_rows
 from ktui.tui.views.overview.event_panel import event_panel
 from ktui.tui.views.overview.facts import OverviewFacts
@@ -55,7 +56,7 @@ class PanelBand:
 def lay_out_panels(facts: OverviewFacts, size: Size) -> tuple[PlacedPanel, ...]:
     """Build the overview panels and position them in an area of the given size."""
     is_boxed = size.width >= BOXED_MIN_WIDTH
-    bands = list(_wide_bands(facts, size.width) if is_boxed else _narrow_bands(facts, size.width))
+    bands = list(_wide_bands(facts, size.width) if is_boxed else _narrow_bands(facts, size))
     frames = [2 if is_boxed and band.wanted else 1 for band in bands]
     has_traffic = any(value for _, value in facts.curve)
     heights = _allocate_heights(bands, frames, size.height, growing=1 if has_traffic or not is_boxed else 2)
@@ -95,26 +96,35 @@ def _wide_bands(facts: OverviewFacts, width: int) -> Iterator[PanelBand]:
         below=largest_topics_panel if facts.busiest else None,
         enough=broker_rows,
     )
-    list_rows = max(len(facts.busiest or facts.largest), len(facts.groups.listed), 3)
+    topics = {*notable_changes(facts.rates, facts.snapshot.topics), *(busy.name for busy in facts.busiest)}
+    list_rows = max(len(topics or facts.largest), len(facts.groups.listed), 3)
     yield PanelBand(
         [(0.56, busiest_topics_panel), (0.44, group_panel)], 3, min(PREFERRED_LIST_ROWS, list_rows), 2
     )
     yield PanelBand([(1.0, event_panel)], 1, _preferred_event_rows(facts), 3)
 
 
-def _narrow_bands(facts: OverviewFacts, width: int) -> Iterator[PanelBand]:
-    """Yield the bands for a narrow terminal, with one panel per band."""
-    yield _health_band(facts, width)
-    yield PanelBand([(1.0, chart_panel)], 3, 4, 2)
-    yield PanelBand([(1.0, broker_panel)], min(3, max(1, len(facts.snapshot.brokers))), 4, 1)
-    yield PanelBand([(1.0, group_panel)], 2, 3, 3)
-    yield PanelBand([(1.0, busiest_topics_panel)], 2, 4, 4)
-    yield PanelBand([(1.0, event_panel)], 1, 3, 5)
+def _narrow_bands(facts: OverviewFacts, size: Size) -> Sequence[PanelBand]:
+    """Return the bands for a narrow terminal, with one panel per band. Changed topics get the first spare rows."""
+    health = _health_band(facts, size.width)
+    above = [
+        PanelBand([(1.0, chart_panel)], 3, 4, 2),
+        PanelBand([(1.0, broker_panel)], min(3, max(1, len(facts.snapshot.brokers))), 4, 1),
+        PanelBand([(1.0, group_panel)], 2, 3, 3),
+    ]
+    events = PanelBand([(1.0, event_panel)], 1, 3, 5)
+    room = size.height - health.wanted - 2 - sum(band.least + 1 for band in (*above, events))
+    changed = min(3, len(notable_changes(facts.rates, facts.snapshot.topics)))
+    if changed and not with_milestones(facts.timeline):  # The Events panel would only repeat them.
+        room += events.least + 1
+    topics = PanelBand([(1.0, busiest_topics_panel)], max(2, min(room, 2 + changed)), 4 + changed, 4)
+    return health, *above, topics, events
 
 
 def _preferred_event_rows(facts: OverviewFacts) -> int:
     """Return the preferred number of rows for the events panel."""
-    return max(2, min(PREFERRED_EVENT_ROWS, len(with_milestones(facts.timeline))))
+    changes = notable_changes(facts.rates, facts.snapshot.topics)
+    return max(2, min(PREFERRED_EVENT_ROWS, len(with_milestones(facts.timeline)) + len(changes)))
 
 
 def _allocate_heights(

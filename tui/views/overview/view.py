@@ -59,7 +59,7 @@ class OverviewView(View):
             ("⡇ past", "traffic before ktui started, from record timestamps"),
             ("Bright blue", "the newest part of a curve"),
             ("Brokers", "ID and rack; ● up, ▲ fenced, ▼ shutting down, ✕ missing"),
-            ("Busiest topics", '1-minute average; "before" is the earlier rate'),
+            ("Busiest topics", "1-minute average; ▲ ▼ traffic changed, and when"),
             ("Groups", "groups with problems first, with their lag and time lag"),
         ),
         (

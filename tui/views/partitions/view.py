@@ -19,6 +19,7 @@ from ktui.aliases import method_aliases
 from ktui.tui._subject import Kind, Subject, partition_subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection, group_by_topic
+from ktui.tui.cells._rate_sparklines import with_span
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rates import OF_PARTITIONS, RATE
 from ktui.tui.console.state import ConsoleState
@@ -189,7 +190,8 @@ class PartitionTableView(TableView):
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         longest = max([8, *(chunk.longest_name for chunk in self.state.snapshot.topics.chunks)])
-        return partitions.columns(spark_width, longest, is_healthy=are_all_ok(self.state.snapshot))
+        columns = partitions.columns(spark_width, longest, is_healthy=are_all_ok(self.state.snapshot))
+        return with_span(columns, self.state.rates, spark_width, of_partitions=True)
 
     def show_model(self, model: RowModel) -> None:
         self._fit_columns()  # A topic with a longer name may have appeared.

@@ -11,8 +11,9 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import counted
 from ktui.adapters.rates.snapshot import EMPTY_RATES
+from ktui.tui.cells._rate_sparklines import draw, rate_cells, span_label
 from ktui.tui.cells.byte_rates import format_byte_rate
-from ktui.tui.cells.rates import RateRenderer, sparkline_samples
+from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size_with_unit, spaced_rate, topic_id
 from ktui.tui.text.labels import CLASS_TONE, PARTITION_CLASS_LABELS, topic_health_text
 from ktui.tui.text.node_states import topic_stall_label
@@ -20,7 +21,7 @@ from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
 from ktui.tui.views.topic.deletion_status import describe_deletion
-from ktui.widgets.charts.sparklines import colour_sparkline, render_sparkline
+from ktui.widgets.charts.sparklines import colour_sparkline
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 NO_RATES: Final = RateRenderer()
@@ -70,11 +71,14 @@ def _throughput_line(topic: Topic, renderer: RateRenderer) -> Line:
     record_bytes = rates.record_bytes(topic.name)
     if record_bytes is not None:
         parts.append(f"{size_with_unit(round(record_bytes))} per record")
-    sparkline = render_sparkline(sparkline_samples(rates, topic.name, width), width)
+    sparkline = draw(rates, topic.name, rate_cells(rates, topic.name, width), width)
     tone = Tone.NORMAL if per_s else Tone.MUTED
     return line(
         TextRun(f"{spaced_rate(per_s)} msg/s ", tone),
         *colour_sparkline(sparkline),
+        TextRun(
+            f" {span_label(rates, width).removeprefix('last ')}" if sparkline.strip() else "", Tone.MUTED
+        ),
         TextRun("   " + "   ".join(filter(None, parts))),
     )
 

@@ -10,6 +10,8 @@ from textual import on
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates._changes import Changes
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rates import RATE
 from ktui.tui.console.state import ConsoleState
@@ -31,7 +33,7 @@ class TopicChoice(TopicsView):
 
     ABOUT = HelpPage(
         "Select a topic to view its records.",
-        (("MSG/S", "messages per second (30-second average), busiest first"),),
+        (("MSG/S", "messages per second (1-minute average), busiest first"),),
         (
             ("open", "tail the topic's records"),
             ("filter", 'filter by name; "orders c42" searches orders for key c42'),
@@ -96,6 +98,9 @@ class TopicChoice(TopicsView):
         A user who wants a quiet topic knows its name.
         """
         return RATE
+
+    def _changes_first(self, rates: RatesSnapshot) -> Changes:
+        return {}
 
     def title(self) -> Line:
         topics = self.state.snapshot.topics

@@ -20,14 +20,15 @@ from ktui.frozen import frozen
 from ktui.tui.cells._offline_lag import (
     OFFLINE_SYMBOL,
 )
+from ktui.tui.cells._rate_sparklines import with_span
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.cells.rates import OF_PARTITIONS, RateRenderer, shared_scale_max
 from ktui.tui.lists.partition_health import unhealthy_partition_indexes
-from ktui.tui.text.chart_data import max_sample_gap_s
 from ktui.tui.text.formats import UNKNOWN, first_few, number
 from ktui.tui.text.past_traffic import backfilled_history
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views._small_charts import chart_gap_s, chart_span_s
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.overview.traffic import SPANS_S
 from ktui.tui.views.partitions import rows as partition_rows
@@ -198,19 +199,22 @@ def _consumer_row(consumer: TopicConsumer, topic: Topic, groups: GroupsSnapshot)
 
 def _rate_chart_lines(topic: Topic, context: TopicDetailContext, width: int) -> Sequence[Line]:
     """Return a chart of the topic's recent message rate, or no lines if it had no traffic."""
-    live = context.rates.rates.with_lower_bounds.history(topic.name, SPANS_S[-1])
-    points = backfilled_history(context.rates.rates, topic.name, live, SPANS_S[-1])
+    rates = context.rates.rates
+    longest_s = chart_span_s(rates)
+    points = backfilled_history(
+        rates, topic.name, rates.with_lower_bounds.history(topic.name, longest_s), longest_s
+    )
     known = [at for at, value in points if value is not None]
     if not any(value for _, value in points):
         return ()
-    span = next((span for span in SPANS_S if span >= points[-1].at - known[0]), SPANS_S[-1])
+    span = next((span for span in SPANS_S if span >= points[-1].at - known[0]), longest_s)
     data = AreaData(
         points,
         points[-1][0],
         span,
         short_number,
         context.zone,
-        joined_s=max_sample_gap_s(context.rates.rates),
+        joined_s=chart_gap_s(rates),
     )
     chart = area_chart(data, width, CHART_ROWS - 1, context.glyphs)
     return ((TextRun("   Messages per second", Tone.MUTED),), *chart)
@@ -224,7 +228,8 @@ def _partition_table_lines(
     count = topic.partition_count
     shown = range(count if count < height else height - 2)
     rates = context.rates.rates
-    scale_max = shared_scale_max(rates, [(topic.name, index) for index in shown], spark_width)
+    keys = [(topic.name, index) for index in shown]
+    scale_max = None if context.rates.top is None else shared_scale_max(rates, keys, spark_width)
     row_context = partition_rows.PartitionRowContext(
         context.states,
         with_topic=False,
@@ -236,7 +241,10 @@ def _partition_table_lines(
     )
     omitted = count - len(shown)
     more: Sequence[Line] = ((TextRun(f"   and {number(omitted)} more", Tone.MUTED),),) if omitted else ()
-    return (*_render_table(partition_rows.single_topic_columns(spark_width), rows, width), *more)
+    columns = with_span(
+        partition_rows.single_topic_columns(spark_width), rates, spark_width, of_partitions=True
+    )
+    return (*_render_table(columns, rows, width), *more)
 
 
 def _render_table(columns: Sequence[ColumnSpec], rows: Iterable[Row], width: int) -> Iterator[Line]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from dataclasses import replace
-from math import isclose
+from math import inf, isclose
 from typing import ClassVar, Final
 
 from textual import on
@@ -14,14 +14,16 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups._first_read import unread_groups
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
+from ktui.adapters.rates._changes import SHOWN_S, Changes
 from ktui.adapters.rates._long_means import has_traffic_left_window
 from ktui.adapters.rates.snapshot import CACHED_BUSIEST, RatesSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
+from ktui.tui.cells._rate_sparklines import past_start, span_s, with_span
 from ktui.tui.cells.partition_cells import BrokerStates
-from ktui.tui.cells.rates import RATE, SHARED_SCALE_TOPICS, RateRenderer
+from ktui.tui.cells.rates import RATE, SHARED_SCALE_TOPICS
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists._partition_name import named_partition
 from ktui.tui.lists.cached_order import CachedOrder
@@ -29,6 +31,7 @@ from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.lists.ordering import LIMIT, KeyOrder
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.topic_order import OrderedTopics, sort_topics
+from ktui.tui.text._traffic_changes import MARK_WIDTH, SHORT_MARK_WIDTH, notable_changes
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.verdict import NO_TOPICS
@@ -47,11 +50,14 @@ from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _RATE_COLUMNS: Final = (RATE, "bytes", "day")
+_READABLE_NAME_WIDTH: Final = 26
+_MARGINS: Final = 4
+"""The cells of the table's gutter and scrollbar."""
 BUSIEST: Final = "busiest"
 STOPPED: Final = "stopped"
 ACTIVITY_FILTERS: Final = {
-    STOPPED: "went idle in the last five minutes",
-    "began": "became active in the last five minutes",
+    STOPPED: "went idle in the last 15 minutes",
+    "began": "became active in the last 15 minutes",
 }
 """The title text for each location aspect that lists only topics whose activity changed recently."""
 
@@ -65,6 +71,7 @@ class TopicsView(DetailedTableView):
         (
             ("HEALTH", "the worst partition state and its partition count"),
             ("MSG/S", "messages per second; = toggles a shared sparkline scale"),
+            ("▲ ▼", "traffic changed: a surge, drop, stop or new traffic"),
             ("RF", "replication factor; ▲ warns of a single replica"),
             ("GROUPS", "consumer groups, worst first (not standalone consumers)"),
             ("RETENTION", "retention time; compact keeps each key's latest record"),
@@ -149,6 +156,7 @@ class TopicsView(DetailedTableView):
             rates = replace(rates, ordered_by=self._ordered_by[0])
         elif column == "size":
             context = replace(context, sizes=self._ordered_by[1])
+        rates = replace(rates, mark_width=self._mark_width())
         context = replace(context, rates=rates, readers=readers, written=self._last_writes.last_writes)
         return rows.TopicRows(index, context)
 
@@ -178,10 +186,15 @@ class TopicsView(DetailedTableView):
         return unread_groups(groups) if self.state.snapshot.is_loaded and not groups.faults else NO_INTEREST
 
     def _shows_same_rates(self, before: RatesSnapshot) -> bool:
-        """Ignore traffic that has left the sparklines. `tick` moves the chart in the details."""
+        """Ignore earlier traffic until the sparklines scroll. `tick` moves the chart in the details."""
         if "day" in self.table.shown_columns and has_traffic_left_window(before, self.state.rates):
             return False
-        return self.state.rates._is_like_within(before, self.spark_width + 1)
+        rates = self.state.rates
+        cell_s = span_s(rates, self.spark_width) / self.spark_width
+        has_scrolled = (
+            bool(rates.topics.slots or rates.shows_past) and rates.at // cell_s != before.at // cell_s
+        )
+        return not has_scrolled and rates._is_like_within(before, 1)
 
     def _update_preview_topic(self) -> bool:
         """Point the record preview at the selected topic, and return whether the preview is shown.
@@ -224,7 +237,7 @@ class TopicsView(DetailedTableView):
             BrokerStates.from_snapshot(snapshot),
             (yield from self._consumers.update(state.groups, state.problems, state.connectors)),
             state.groups,
-            RateRenderer(state.rates),
+            state.rate_renderer(self.spark_width, lambda: [topic.name]),
             state.times.shown_zone,
             state.glyphs,
             self._last_writes.last_writes,
@@ -270,6 +283,7 @@ class TopicsView(DetailedTableView):
             return rows.TopicsByName(topics, is_reversed=is_descending)
 
         rates, sizes, written = self.state.rates, snapshot.sizes, self._last_writes.last_writes
+        self._rate_ranks.put_first(self._changes_first(rates))
         key = rows.sort_key(
             column,
             sizes.by_topic,
@@ -301,10 +315,20 @@ class TopicsView(DetailedTableView):
         if column == RATE and self.is_untouched and self._has_late_rate():
             self._late_rates += 1
         has_rates = (rates.revision > 0, self._has_seen_traffic, self._late_rates)
-        cache_key = (self.sort, self._selector_key, has_rates, len(known.get(column, ())))
+        cache_key = (
+            self.sort,
+            self._has_user_sort,
+            self._selector_key,
+            has_rates,
+            len(known.get(column, ())),
+        )
         if column == RATE and self._has_rate_jumped():
             self._order._expire()
         return (yield from self._order.order(cache_key, topics, revision, sort))
+
+    def _changes_first(self, rates: RatesSnapshot) -> Changes:
+        """Return the changes that affect the order, which they do only until the user chooses one."""
+        return {} if self._has_user_sort else notable_changes(rates, self.state.snapshot.topics)
 
     def _has_late_rate(self) -> bool:
         """Return whether one of the busiest topics, visible or not, had no rate at the last sort."""
@@ -314,7 +338,7 @@ class TopicsView(DetailedTableView):
     def _has_rate_jumped(self) -> bool:
         """Return whether a visible topic's rate has changed so much since the last sort that it looks misplaced."""
         before, now = self._ordered_by[0].with_lower_bounds, self.state.rates.with_lower_bounds
-        return not all(
+        return self._changes_first(before).keys() != self._changes_first(now).keys() or not all(
             isclose(before.per_s(name) or 0.0, now.per_s(name) or 0.0, rel_tol=0.3, abs_tol=2.0)
             for name in self.visible_topics()
         )
@@ -358,11 +382,45 @@ class TopicsView(DetailedTableView):
         if self._has_user_sort or self.sort[0] != RATE:
             return super().sort_remark()
         health = self.state.snapshot.topics.health
-        order = "unwritable first" if health.offline or health.under_min_isr else "busiest first"
-        return (TextRun(order, Tone.MUTED),) if self.state.rates.revision else ()
+        usual = "changed first" if self._changes_first(self.state.rates) else "busiest first"
+        order = "unwritable first" if health.offline or health.under_min_isr else usual
+        return (TextRun(self._past_note() + order, Tone.MUTED),) if self.state.rates.revision else ()
+
+    def _past_note(self) -> str:
+        """Say where the sparklines' past comes from, for as long as they show it."""
+        past = self.state.rates.past
+        if past is None or self.state.rates.at > past.end_ms / 1000 + SHOWN_S:
+            return ""
+        if past_start(past) < inf:
+            return "past by record time, "
+        return (
+            f"{self.state.key('chart')} reads the past, "
+            if past.progress == 1 and self.state.rates.topics.slots
+            else ""
+        )
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        return rows.columns(spark_width, rows.TopicColumnWidths.from_snapshot(self.state.snapshot))
+        specs = rows.columns(spark_width, rows.TopicColumnWidths.from_snapshot(self.state.snapshot))
+        mark = self._mark_width()
+        return [
+            replace(spec, width=spec.width + mark, spark_width=spark_width + mark)
+            if spec.key == RATE
+            else spec
+            for spec in with_span(specs, self.state.rates, spark_width)
+        ]
+
+    def _mark_width(self) -> int:
+        """Return the room for marks, which displace neither readable names nor the sorted column."""
+        if not notable_changes(self.state.rates, self.state.snapshot.topics):
+            return 0
+        held = rows.TopicColumnWidths.from_snapshot(self.state.snapshot)
+        _, *others = rows.columns(self.spark_width, held)
+        kept = [
+            spec for spec in others if not (spec.rank or spec.yields_to_names) or spec.key == self.sort[0]
+        ]
+        name_width = min(_READABLE_NAME_WIDTH, held.name + held.size + 1)
+        room = self.available_width - _MARGINS - name_width - sum(spec.narrowest_width + 1 for spec in kept)
+        return MARK_WIDTH if room >= MARK_WIDTH else max(0, min(room, SHORT_MARK_WIDTH))
 
     def _topic_selector(self) -> TopicSelector | None:
         """Return the cached selector for the current filters, or None if no filter is active."""

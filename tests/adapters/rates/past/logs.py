@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
@@ -31,6 +31,10 @@ class FakeLogs(FakeCluster):
         self.configs: dict[str, Mapping[str, str] | None] = {}
         """The overrides of each topic, or None if describing them is denied."""
         self.delays_s: dict[int, float] = {}
+        self.network_s = 0.0
+        self.lookup_s: dict[str, float] = {}
+        """The time that a broker spends on one lookup, by topic."""
+        self.busy_s: defaultdict[int, float] = defaultdict(float)
         self.searches: list[Search] = []
         self.most_in_flight = 0
         self._in_flight: Counter[int] = Counter()
@@ -41,7 +45,7 @@ class FakeLogs(FakeCluster):
         return [lookup for search in self.searches for lookup in search.lookups]
 
     def round_trip_s(self, broker: int) -> float:
-        return 0.0
+        return self.network_s
 
     def silence_s(self, broker: int) -> float:
         return 0.0
@@ -55,7 +59,11 @@ class FakeLogs(FakeCluster):
             self.most_in_flight = max(self.most_in_flight, self._in_flight[node])
             await asyncio.sleep(self.delays_s.get(node, 0))
             self._in_flight[node] -= 1
-            return await respond(*args, **kwargs)
+            before_s = self.busy_s.get(node, 0.0)
+            response = await respond(*args, **kwargs)
+            if taken_s := self.network_s + self.busy_s.get(node, 0.0) - before_s:
+                await asyncio.sleep(taken_s)
+            return response
 
         link.request = request
         return link
@@ -79,6 +87,7 @@ class FakeLogs(FakeCluster):
             if at_ms in (-1, -2):
                 return {"partition_index": index, "offset": first if at_ms == -2 else len(log)}
             lookups.append((topic, index, at_ms))
+            self.busy_s[broker] += self.lookup_s.get(topic, 0.0)
             if at_ms == MAX_TIMESTAMP:
                 offset = log.index(max(log)) if log else -1
             else:

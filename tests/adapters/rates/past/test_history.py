@@ -199,3 +199,16 @@ def test_traffic_history_query_waits_for_the_in_flight_request_of_a_cancelled_qu
 def test_traffic_history_is_unknown_if_an_active_topic_has_only_old_timestamps(run: Run) -> None:
     assert counts(run(Cluster([1_000], []).read(active_topics={"orders"}))) == [None] * 8
     assert not run(Cluster([1_000], steady()).read(active_topics={"orders"})).doubts
+
+
+@pytest.mark.parametrize("round_trip_s", [0, 0.3])
+@pytest.mark.parametrize("lookup_s", [0.002, 0.02])
+def test_automatic_queries_cost_each_broker_half_a_second_at_any_distance(
+    run: Run, lookup_s: float, round_trip_s: float
+) -> None:
+    cluster = Cluster(*[steady()] * 120)
+    cluster.lookup_s["orders"], cluster.network_s = lookup_s, round_trip_s
+    for _ in range(2):
+        run(cluster.read(is_automatic=True))
+    assert dict(cluster.busy_s) == pytest.approx({1: 0.5, 2: 0.5, 3: 0.5}, abs=0.03)
+    assert counts(run(cluster.read())) == [240] * 8

@@ -21,7 +21,7 @@ from ktui.adapters.problems.model import (
     SuggestedAction,
 )
 from ktui.adapters.problems.tracker import ProblemsSnapshot, ProblemTracker
-from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates._change_rule import TrafficChange
 from ktui.adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.snapshot import RatesSnapshot
@@ -428,21 +428,25 @@ def test_overview_shows_message_rates_as_lower_bounds_while_some_partitions_are_
     assert plain(chart.title).endswith("≥ 104")
     assert "payments-0 and 1 more" in plain(chart.notes)
     rows = [row.split() for row in lines(busiest_topics_panel(outage, 76, 6))]
-    assert [(row[0], row[-2]) for row in rows] == [("payments", "≥104"), ("orders", "?")]
+    assert [(row[0], row[1]) for row in rows] == [("payments", "≥104"), ("orders", "?")]
 
 
-def test_broker_sparklines_share_one_scale() -> None:
+def test_broker_sparklines_can_share_one_scale() -> None:
     skewed = rates({1: (749.0,) * 30, 2: (12.0,) * 30, 3: (12.0,) * 30})
     traffic = [
-        row for row in lines(broker_panel(facts(small(), rates=skewed), 70, 20)) if row.startswith("●")
+        row
+        for row in lines(broker_panel(facts(small(), rates=skewed, has_common_scale=True), 70, 20))
+        if row.startswith("●")
     ]
     assert ["█" in row for row in traffic] == [True, False, False]
 
 
 def test_event_panel_lists_topics_that_went_idle_or_became_active() -> None:
     changed = busy(
-        stopped=(ActivityChange("orders", NOW - 30, 402.0), ActivityChange("old", NOW - 301, 1.0)),
-        began=(ActivityChange("payments", NOW - 5, 0.0), ActivityChange("__consumer_offsets", NOW - 5, 0.0)),
+        changes={
+            "orders": TrafficChange("stop", NOW - 30, 402, 0),
+            **dict.fromkeys(("payments", "__consumer_offsets"), TrafficChange("new", NOW - 5, 0, 9)),
+        }
     )
     assert lines(event_panel(facts(small(), rates=changed), 70, 6)) == [
         "13:59:55 payments became active",
@@ -528,7 +532,7 @@ def test_ongoing_outage_outranks_newer_events_and_a_long_name_leaves_the_verb() 
     scripted.wait(600)
     scripted.apply(scripted.topics(scripted_cluster.without(scripted_cluster.topic(changelog("a")), 2)))
     scripted.wait(20)
-    active = busy(began=(ActivityChange("payments", scripted.now, 0.0),))
+    active = busy(changes={"payments": TrafficChange("new", scripted.now, 0, 9)})
     shown = replace(facts(small(), rates=active), timeline=scripted.reducer.timeline.view, now=scripted.now)
     assert "broker 2" in lines(event_panel(shown, 76, 1))[0]
     created, outage = (plain(row.line)[:76] for row in event_panel(shown, 76, 2).rows)
@@ -564,15 +568,6 @@ def test_health_panel_names_an_offline_topic_whose_name_is_too_long_for_the_line
 def test_a_handful_of_records_is_not_a_surge() -> None:
     assert surge_label(BusyTopic("audit", 0.2, 0.07)) == surge_label(BusyTopic("audit", 0.2, 0.0)) == ""
     assert surge_label(BusyTopic("audit", 3.0, 0.1)) == "×30"
-
-
-def test_event_panel_does_not_report_a_trickle_as_having_become_active() -> None:
-    changed = rates(
-        {"invoices": (1.0, *(0.0,) * 19), "orders": (1.0,) * 20, "payments": (500.0, *(0.0,) * 19)},
-        began=tuple(ActivityChange(name, NOW - 19, 0.0) for name in ("invoices", "orders", "payments")),
-    )
-    shown = lines(event_panel(facts(small(), rates=changed), 70, 6))
-    assert {line.split()[1] for line in shown} == {"orders", "payments"}
 
 
 def test_health_panel_does_not_say_that_a_hung_broker_left() -> None:

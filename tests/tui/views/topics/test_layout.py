@@ -17,7 +17,7 @@ from tests.tui.rate_builders import rates
 STEMS = ("orders", "payments", "invoices", "refunds")
 
 
-@pytest.mark.parametrize(("width", "cells"), [(80, 8), (100, 8), (160, 20)])
+@pytest.mark.parametrize(("width", "cells"), [(80, 8), (100, 8), (160, 15)])
 async def test_topics_keep_their_sparklines_beside_long_names(width: int, cells: int) -> None:
     names = [naming(stem) for naming in LONG_NAMINGS for stem in STEMS]
     healthy = kraft([topic(name, 3) for name in names])
@@ -25,7 +25,7 @@ async def test_topics_keep_their_sparklines_beside_long_names(width: int, cells:
         await ui.command("topics")
         for snapshot, health in ((healthy, "ok"), (without_broker_2(healthy), "at min ISR")):
             ui.feed.publish(snapshot, rates=rates({names[0]: (20.0,) * 30}))
-            row = re.compile(f"{health} +20 █{{{cells}}}")
+            row = re.compile(f"{health} +20 ▄{{{cells}}}")
             await ui.until(lambda row=row: row.search(ui.text))
 
 

@@ -9,6 +9,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.tui._subject import Kind, Subject, partition_subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
+from ktui.tui.cells._rate_sparklines import with_span
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rates import OF_PARTITIONS
 from ktui.tui.views.messages import Navigate
@@ -51,7 +52,9 @@ class PartitionsTab(TopicTab):
             visible = ((model.topic, row) for row in self.table.visible_rows)
             self._change_marks.compare(visible, snapshot.topics)
         spark_width = OF_PARTITIONS.at(self.context.view.available_width)
-        columns = topic_partitions.columns(spark_width)
+        columns = with_span(
+            topic_partitions.columns(spark_width), self.state.rates, spark_width, of_partitions=True
+        )
         if columns != self.table.columns:
             self.table.set_columns(columns)
         visible_keys = [(topic.name, row) for row in self.table.visible_rows]

@@ -1,0 +1,81 @@
+"""The marks of traffic changes, against the changes that seeded traffic was given."""
+
+from __future__ import annotations
+
+from random import Random
+
+import pytest
+
+from tests.adapters.rates.arrivals import arrivals, mixed_topics, watch
+from tests.adapters.rates.samples import EPOCH, Cluster, topic
+
+
+@pytest.mark.parametrize(
+    ("kind", "before", "after"), [("stop", 12, 0), ("drop", 60, 20), ("surge", 20, 60), ("new", 0, 12)]
+)
+def test_change_is_marked_within_35_seconds_with_its_time_and_earlier_rate(
+    kind: str, before: int, after: int
+) -> None:
+    for rng in map(Random, range(10)):
+        at = rng.randrange(80, 200)
+        seen = list(watch({"t": arrivals(rng, [before] * at + [after] * 90)}))
+        assert not any(rates.changes for rates in seen[:at])
+        for rates in seen[at + 34 :]:
+            assert rates.changes["t"][:3] == (
+                kind,
+                pytest.approx(EPOCH + at, abs=8),
+                pytest.approx(before, rel=0.15),
+            )
+            assert (bool(rates.stopped), bool(rates.began)) == (kind == "stop", kind == "new")
+
+
+def test_stop_of_a_batch_job_is_marked_after_three_missing_batches() -> None:
+    *_, rates = watch({"t": ([6_000] + [0] * 59) * 10 + [0] * 250})
+    assert rates.changes["t"].kind == "stop"
+
+
+def test_mark_ends_when_the_traffic_returns_or_after_15_minutes() -> None:
+    seen = list(watch({"pauses": [50] * 100 + [0] * 45 + [50] * 865, "stops": [50] * 100 + [0] * 910}))
+    assert [set(seen[at].changes) for at in (140, 160, 990, -1)] == [
+        {"pauses", "stops"},
+        {"stops"},
+        {"stops"},
+        set(),
+    ]
+
+
+def test_trickle_and_single_batch_are_not_new_traffic() -> None:
+    topics = {"trickle": [0] * 100 + ([1] + [0] * 9) * 6, "batch": [0] * 100 + [500] + [0] * 59}
+    assert not any(rates.changes for rates in watch(topics))
+
+
+def test_only_the_latest_change_is_marked() -> None:
+    *_, rates = watch({"t": [0] * 100 + [50] * 200 + [0] * 60})
+    assert rates.changes["t"] == ("stop", pytest.approx(EPOCH + 300, abs=2), 50, 0)
+
+
+@pytest.mark.parametrize("is_measured", [True, False])
+def test_failover_and_its_backlog_are_no_change(is_measured: bool) -> None:
+    cluster = Cluster(topic("t", (1, 2)))
+    for second in range(300):
+        stalled = 100 < second < (115 if is_measured else 170)
+        offset = 500 * second if not stalled else 50_000 if is_measured else None
+        assert not cluster.tick({"t": [offset, second]}).changes
+
+
+def test_deleted_topic_loses_its_mark() -> None:
+    cluster = Cluster(topic())
+    assert cluster.ticks("t", *(50 * min(second, 100) for second in range(140))).changes
+    cluster.store.forget(["t"])
+    assert not cluster.tick({}).changes
+
+
+@pytest.mark.thorough
+def test_sixty_mixed_topics_get_under_one_false_mark_per_hour() -> None:
+    marked = {
+        (seed, name)
+        for seed in range(2)
+        for rates in watch(mixed_topics(seed, 3_600))
+        for name in rates.changes
+    }
+    assert len(marked) < 2

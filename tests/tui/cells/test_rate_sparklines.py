@@ -1,0 +1,48 @@
+from __future__ import annotations
+
+from random import Random
+
+import pytest
+
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.cells._rate_sparklines import draw, rate_cells, span_s
+from tests.adapters.rates.arrivals import arrivals, watch
+from tests.adapters.rates.samples import Cluster, topic
+
+
+def heights(rates: RatesSnapshot, name: str = "t") -> list[int]:
+    return ["▁▂▃▄▅▆▇█·".index(bar) for bar in draw(rates, name, rate_cells(rates, name, 15), 15).strip()]
+
+
+def test_span_grows_from_a_second_per_cell_to_15_minutes() -> None:
+    seen = list(watch({"t": [50] * 1_000}))
+    assert [span_s(seen[at], 15) for at in (2, 20, 100, 500, 999)] == [15, 30, 120, 600, 900]
+    assert (heights(seen[2]), heights(seen[-1])) == ([3] * 3, [3] * 15)
+
+
+@pytest.mark.parametrize("rate", [1, 10, 1_000])
+def test_threefold_change_shows_at_any_rate_and_chance_does_not(rate: int) -> None:
+    rng, levels = Random(rate), {"up": (1, 3), "down": (3, 1), "steady": (1, 1)}
+    *_, rates = watch(
+        {name: arrivals(rng, [rate * a] * 600 + [rate * b] * 300) for name, (a, b) in levels.items()}
+    )
+    up, down, steady = (heights(rates, name) for name in levels)
+    assert min(up[-4:]) >= max(up[:9]) + 2
+    assert max(down[-4:]) <= min(down[:9]) - 2
+    assert max(steady) - min(steady) <= 1
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_smoothing_draws_no_traffic_where_a_busy_topic_had_none(seed: int) -> None:
+    rng = Random(seed)
+    counts = arrivals(rng, rng.choices([12, 12, 0], k=14))
+    *_, rates = watch({"t": counts})
+    assert list(map(bool, heights(rates))) == list(map(bool, counts))
+
+
+def test_partly_measured_time_is_a_gap_and_its_backlog_flattens_nothing() -> None:
+    cluster = Cluster(topic("t", (1, 2)))
+    for second in range(13):
+        offset = None if 4 < second < 8 else 100 * second + 5_000 * (second > 9)
+        cluster.tick({"t": [offset, second]}, failed={"t": [0]} if offset is None else {})
+    assert heights(cluster.view) == [3] * 4 + [8] * 4 + [3, 7, 3, 3]

@@ -1,0 +1,101 @@
+"""What a new console draws and marks of the past, against the true arrivals."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from random import Random
+from typing import Final
+
+import pytest
+
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.rates.past.backfill import backfill_query
+from ktui.adapters.rates.past.history import TrafficHistory
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.cells._rate_sparklines import rate_cells
+from ktui.tui.console.past_traffic import PastTrafficSource
+from ktui.tui.text.past_traffic import backfilled_history
+from tests.adapters.rates.arrivals import arrivals, watch
+from tests.adapters.rates.past.logs import FakeLogs
+from tests.support.virtual_time import run_virtual
+from tests.tui.builders import NOW, kraft, topic
+
+SKEWS_S: Final[Mapping[str, Callable[[int], int]]] = {
+    "late-30s": lambda age: -30,
+    "late-3min": lambda age: -180,
+    "late-1day": lambda age: -86_400,
+    "fast-30s": lambda age: 30,
+    "fast-3min": lambda age: 180,
+    "one-future": lambda age: 3_000 * (age == 200),
+    "jitter-2min": lambda age: -Random(age).randrange(120),
+    "ended-replay": lambda age: -86_400 * (60 < age < 200),
+}
+"""How far a record's timestamp is from its arrival, by its age."""
+
+
+def log(counts: Sequence[int], skew_s: Callable[[int], int] = lambda _: 0) -> list[list[int]]:
+    ages = zip(range(len(counts), 0, -1), counts, strict=True)
+    return [[at for age, count in ages for at in [round(1000 * (NOW - age + skew_s(age)))] * count]]
+
+
+def opened(logs: FakeLogs, live: Mapping[str, Sequence[int]]) -> list[RatesSnapshot]:
+    """Return the displayed rates of each second."""
+    snapshot = kraft([topic(name, 1) for name in logs.logs])
+    source = PastTrafficSource(None, backfills=False)
+    source._cluster_id = snapshot.cluster_id
+    with pytest.MonkeyPatch.context() as patch:
+        source._store(
+            run_virtual(TrafficHistory(logs).read(backfill_query(snapshot, round(1000 * NOW))), patch)
+        )
+    return [source.displayed_rates(ClusterState(snapshot, rates=rates)) for rates in watch(live, NOW)]
+
+
+@pytest.mark.parametrize("lookup_s", [0, 0.025, 0.15], ids=["fine", "coarse", "spent"])
+@pytest.mark.parametrize("pattern", SKEWS_S)
+def test_bad_timestamps_draw_no_false_stop(pattern: str, lookup_s: float) -> None:
+    logs = FakeLogs(t=log([10] * 1_200, SKEWS_S[pattern]))
+    logs.lookup_s["t"] = lookup_s
+    for rates in opened(logs, {"t": [10] * 45}):
+        assert 0 not in rate_cells(rates, "t", 15)
+        assert not rates.changes
+    charted = [rate is None or rate > 0 for _, rate in backfilled_history(rates, "t", (), 900)]
+    # Jitter can empty single steps, as batches do. Twelve points are a minute.
+    length = 12 if pattern == "jitter-2min" else 1
+    assert all(any(charted[at : at + length]) for at in range(len(charted) - length + 1))
+
+
+@pytest.mark.parametrize(("lookup_s", "ago_s"), [(0, 70), (0, 310), (0, 700), (0.006, 310)])
+def test_changes_before_the_console_opened_are_marked_at_once(lookup_s: float, ago_s: int) -> None:
+    rng, levels = Random(ago_s), {"stop": (12, 0), "drop": (30, 10), "surge": (12, 36), "new": (0, 12)}
+    logs = FakeLogs(
+        **{kind: log(arrivals(rng, [a] * (960 - ago_s) + [b] * ago_s)) for kind, (a, b) in levels.items()}
+    )
+    logs.lookup_s = dict.fromkeys(levels, lookup_s)
+    for rates in opened(logs, {kind: [after] * 90 for kind, (_, after) in levels.items()}):
+        assert {name: change[:3] for name, change in rates.changes.items()} == {
+            kind: (kind, pytest.approx(NOW - ago_s, abs=15), pytest.approx(before, rel=0.1))
+            for kind, (before, _) in levels.items()
+        }
+
+
+def test_real_pause_is_drawn_and_the_past_of_a_compacted_topic_is_not() -> None:
+    paused = log([10] * 720 + [0] * 120 + [10] * 120)
+    logs = FakeLogs(t=paused, compacted=paused)
+    logs.configs["compacted"] = {"cleanup.policy": "compact"}
+    (rates,) = opened(logs, {"t": [10], "compacted": [10]})
+    assert rate_cells(rates, "t", 15) == (*[10] * 10, 0, 0, 10, 10, 10)
+    assert rate_cells(rates, "compacted", 15) == (10,)
+
+
+def test_topic_with_large_batches_does_not_use_up_the_budget_of_the_others() -> None:
+    logs = FakeLogs(small=log([10] * 960), large=log([250] * 960))
+    logs.lookup_s = {"small": 0.001, "large": 0.1}
+    (rates,) = opened(logs, {"small": [10], "large": [250]})
+    assert rate_cells(rates, "small", 15) == (10,) * 15
+    assert rate_cells(rates, "large", 15) == (250,)
+
+
+def test_changed_topic_gets_the_last_lookups_if_there_are_too_few_for_all() -> None:
+    steady = dict.fromkeys((f"steady-{number}" for number in range(400)), log([1, 0, 0, 0] * 240))
+    (rates,) = opened(FakeLogs(t=log([12] * 660 + [0] * 300), **steady), {"t": [0]})
+    assert rates.changes == {"t": ("stop", NOW - 300, 12, 0)}

@@ -1,0 +1,85 @@
+"""Selects what a console may draw of the backfill. Where timestamps may mislead, a gap is better than a false stop."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import replace
+from itertools import groupby, pairwise
+from typing import Final
+
+from ktui.adapters.rates._change_rule import Period
+from ktui.adapters.rates.keys import RateKey
+from ktui.adapters.rates.past.model import APPLICATIONS, Doubt, PastTraffic, TrafficSeries
+
+_MAX_PERIOD_S: Final = 120
+"""The mean of a longer period would draw traffic where there may have been none."""
+_BEYOND_CHANCE: Final = 20
+"""A number of missing or extra records that random arrivals do not explain."""
+_HARMLESS_IN_TOTALS: Final = Doubt.COARSE | Doubt.COMPACTED | Doubt.DELETED
+"""Nearly every broker leads some compacted or expired partition."""
+
+
+def trusted_past(past: PastTraffic) -> PastTraffic | None:
+    """Return the backfill with its `periods`, or None if it has no traffic and would only redraw an idle screen."""
+    active = {key: one for key, one in past.series.items() if any(step.messages for step in one.steps)}
+    if not active and not any(one.doubts & Doubt.UNREAD for one in past.series.values()):
+        return None
+    periods: dict[RateKey, Sequence[Period]] = {key: _periods(key, one) for key, one in active.items()}
+    misleading = {
+        key for key, one in active.items() if _is_too_coarse(one) or _has_pile_before_hole(periods[key])
+    }
+    return without(replace(past, series=active, periods=periods), misleading)
+
+
+def without(past: PastTraffic, keys: Collection[RateKey]) -> PastTraffic:
+    series = {key: one for key, one in past.series.items() if key not in keys}
+    periods = {key: own for key, own in past.periods.items() if key not in keys}
+    return replace(past, series=series, periods=periods)
+
+
+def ends_in_silence(series: TrafficSeries) -> bool:
+    """Return whether a past ends in an unusual silence. If records are arriving, their timestamps are old."""
+    if series.steps[-1].messages != 0:
+        return False
+    periods = [Period(step.start_ms / 1000, step.end_ms / 1000, step.rate or 0.0) for step in series.steps]
+    runs = groupby(periods, lambda period: period.rate > 0)
+    *earlier_s, last_s = (sum(end - start for start, end, _ in run) for is_busy, run in runs if not is_busy)
+    usual_s = max(earlier_s[0 if periods[0].rate else 1 :], default=0)
+    records = sum((end - start) * rate for start, end, rate in periods)
+    busy_s = sum(end - start for start, end, rate in periods if rate)
+    return last_s > max(10, 1.5 * usual_s) and records * last_s > _BEYOND_CHANCE * busy_s
+
+
+def _periods(key: RateKey, series: TrafficSeries) -> list[Period]:
+    """Return the periods between the times that were looked up, except the doubtful ones."""
+    name = key[0] if isinstance(key, tuple) else key
+    harmless = Doubt.COARSE if isinstance(name, str) and name != APPLICATIONS else _HARMLESS_IN_TOTALS
+    periods, start_ms, records, doubts = [], series.steps[0].start_ms, 0.0, 0
+    for step in series.steps:
+        records += step.messages or 0.0
+        doubts |= int(Doubt.UNREAD if step.messages is None else step.doubts)
+        if step.end_ms not in series.interpolated_ms:
+            if not doubts & ~int(harmless):
+                periods.append(
+                    Period(start_ms / 1000, step.end_ms / 1000, 1000 * records / (step.end_ms - start_ms))
+                )
+            start_ms, records, doubts = step.end_ms, 0.0, 0
+    return periods
+
+
+def _is_too_coarse(series: TrafficSeries) -> bool:
+    times = (series.steps[0].start_ms, *(step.end_ms for step in series.steps))
+    exact = (at_ms for at_ms in times if at_ms not in series.interpolated_ms)
+    return any(end - start > 1000 * _MAX_PERIOD_S for start, end in pairwise(exact))
+
+
+def _has_pile_before_hole(periods: Sequence[Period]) -> bool:
+    """Return whether steady traffic peaks just before a silence. Records with old timestamps are counted like that."""
+    for at in range(1, len(periods)):
+        if periods[at - 1].rate and not periods[at].rate:
+            usual = [each.rate for each in periods[: max(0, at - 2)][-4:] or periods[-4:]]
+            pile = periods[max(0, at - 2) : at]
+            excess = max((rate - 1.5 * max(usual)) * (end - start) for start, end, rate in pile)
+            if all(usual) and excess > _BEYOND_CHANCE:
+                return True
+    return False

@@ -1,0 +1,38 @@
+"""The words for a change in a topic's traffic. They inform, so they never take the tone of a warning."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.rates._change_rule import TrafficChange
+from ktui.adapters.rates._changes import Changes
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.text.formats import rate
+from ktui.widgets.text.cells import TextRun, Tone
+
+MARK_WIDTH: Final = len(" ▲ surge 14m ago, was 1.2k")
+SHORT_MARK_WIDTH: Final = len(" ▲ surge 14m")
+VERBS: Final = {"surge": "surged", "drop": "slowed down", "stop": "went idle", "new": "became active"}
+
+
+def notable_changes(rates: RatesSnapshot, topics: TopicMap) -> Changes:
+    """Return the changes, largest first, without those of internal and deleted topics."""
+    return {
+        name: change
+        for name, change in (rates.changes or {}).items()
+        if (topic := topics.get(name)) is not None and not topic.belongs_to_kafka
+    }
+
+
+def change_symbol(change: TrafficChange) -> str:
+    return "▲" if change.after > change.before else "▼"
+
+
+def change_mark(change: TrafficChange, now: float, width: int) -> TextRun:
+    """Return as much of ` ▼ stop 6m ago, was 12` as fits."""
+    symbol, age = change_symbol(change), f"{max(1, round((now - change.at) / 60))}m"
+    short = f" {symbol} {change.kind} {age}"
+    full = f"{short} ago, was {rate(change.before)}" if change.before else f"{short} ago"
+    forms = (full, f"{short} ago", short, f" {symbol}{change.kind} {age}", f" {symbol} {age}", symbol)
+    return TextRun(next((text for text in forms if len(text) <= width), ""), Tone.ACCENT)

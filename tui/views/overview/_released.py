@@ -1,0 +1,20 @@
+"""Released helpers that the Overview no longer uses. `src/ktui/old_names.toml` points at them."""
+
+from __future__ import annotations
+
+from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates.busiest import BusyTopic
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.lower_bound import LowerBound
+
+
+def surge_label(busy: BusyTopic) -> str:
+    """Return a label such as `×25` or `new` if a rate has doubled to at least 1 msg/s, or an empty string."""
+    if busy.before is None or isinstance(busy.before, LowerBound) or busy.per_s < max(1, 2 * busy.before):
+        return ""
+    return f"×{busy.per_s / busy.before:.0f}" if busy.per_s < 1_000 * busy.before else "new"
+
+
+def is_trickle(rates: RatesSnapshot, start: ActivityChange) -> bool:
+    """Return whether a topic became active with too few records to be marked, and is still slow."""
+    return start.topic not in (rates.changes or {}) and (rates.with_lower_bounds.per_s(start.topic) or 0) <= 2
