@@ -31,6 +31,8 @@ _PAUSE_S: Final = 0.5
 _RETRY_S: Final = 2.0
 _TOPIC_PAUSE_S: Final = 0.2
 _BURST_RECORDS: Final = 1_000
+_BURST_BATCH: Final = 10
+"""The rounds that a burst sends together, because waiting for each acknowledgement would take most of its time."""
 _ABORT_EVERY: Final = 5
 
 
@@ -122,7 +124,7 @@ async def _retry_forever(work: Callable[[], Coroutine[Any, Any, None]]) -> None:
 def write_burst(bootstrap_servers: str, brokers: int) -> int:
     """Create the sample topics, produce about a thousand records and commit group offsets.
 
-    Return the number of records, counting a transaction as one. Raises SandboxError if that fails.
+    Return the number of records, counting a transactional pair as one. Raises SandboxError if that fails.
     """
     from aiokafka.errors import KafkaError
 
@@ -131,12 +133,7 @@ def write_burst(bootstrap_servers: str, brokers: int) -> int:
     async def run_burst() -> None:
         """Create the topics, produce the records and commit the sample groups' offsets."""
         await _create_topics(bootstrap_servers, brokers, SAMPLE_TOPICS)
-        await asyncio.gather(
-            *(
-                produce_samples(bootstrap_servers, stream, rounds=rounds, pause_s=0)
-                for stream in ACTIVE_TOPICS
-            )
-        )
+        await asyncio.gather(*(_produce_burst(bootstrap_servers, stream, rounds) for stream in ACTIVE_TOPICS))
         for reader in SAMPLE_CONSUMERS:
             await commit_partial_offsets(bootstrap_servers, reader)
 
@@ -157,6 +154,12 @@ async def produce_samples(
         for number in itertools.count() if rounds is None else range(rounds):
             await _produce_round(producer, stream, number)
             await asyncio.sleep(pause_s)
+
+
+async def _produce_burst(servers: str, stream: SampleTopic, rounds: int) -> None:
+    async with _create_producer(servers, stream) as producer:
+        for number in range(rounds // _BURST_BATCH):
+            await _produce_round(producer, stream, number, _BURST_BATCH)
 
 
 async def _create_topics(servers: str, brokers: int, streams: Sequence[SampleTopic]) -> None:
@@ -216,14 +219,15 @@ def _create_producer(servers: str, stream: SampleTopic) -> Any:
     )
 
 
-async def _produce_round(producer: Any, stream: SampleTopic, number: int) -> None:
-    """Produce one record, or one transaction of two records. Every fifth transaction is aborted."""
+async def _produce_round(producer: Any, stream: SampleTopic, number: int, size: int = 1) -> None:
+    """Produce `size` records, or one transaction of twice as many. Every fifth transaction is aborted."""
+    if stream.is_transactional:
+        size *= 2
+        await producer.begin_transaction()
+    records = (_sample_record(stream, size * number + part) for part in range(size))
+    await asyncio.gather(*(producer.send_and_wait(**record) for record in records))
     if not stream.is_transactional:
-        await producer.send_and_wait(**_sample_record(stream, number))
         return
-    await producer.begin_transaction()
-    for part in range(2):
-        await producer.send_and_wait(**_sample_record(stream, 2 * number + part))
     if number % _ABORT_EVERY == _ABORT_EVERY - 1:
         await producer.abort_transaction()
     else:
