@@ -57,7 +57,8 @@ def test_admin_commands_succeed_right_after_the_active_controller_is_killed(
     assert real.client.topic(name)[0].leader == leader
 
     healed.inject_fault(FaultAction.KILL, controller)
-    real.done(*case.words.replace("NAME", name).split())
+    # A ZooKeeper session lasts 18 seconds, which is longer than ktui's default timeout.
+    real.done(*case.words.replace("NAME", name).split(), *(("--timeout", "60") if healed.zookeeper else ()))
     # A client that knew the old controller would keep waiting for it.
     witness = Librdkafka(healed.bootstrap_servers)
     wait_until(lambda: case.is_done(witness, name), WITHIN_S, "a witness sees it")

@@ -7,7 +7,7 @@ import json
 import os
 import subprocess
 import sys
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import pytest
@@ -229,7 +229,7 @@ async def test_topic_deletion_with_a_broker_down_is_queued_on_zookeeper_but_comp
 
 @pytest.mark.matrix
 async def test_create_topic_finds_the_new_controller_after_a_failover(fault_target: Real) -> None:
-    of = target(fault_target.cluster.bootstrap_servers)
+    of = replace(target(fault_target.cluster.bootstrap_servers), timeout_s=WITHIN_S)
     async with open_cluster(of) as cluster:
         snapshot = await cluster.snapshot()
         operator = ChangeExecutor(
