@@ -19,8 +19,10 @@ from typing import Final
 import click
 
 from ktui.tui.cli.root import LazyGroup
+from tests.support import other_work
 from tests.support.patience import PROCESS_PATIENCE_S, patient
 from tests.support.programs.fork_server import ROOT, ForkServer
+from tests.support.virtual_clock import CLOCK
 
 _START: Final = [sys.executable, "-m", "ktui"]
 _READ_AT_START: Final = ("PYTHON", "LANG", "LC_", "TZ", "LD_", "KRB5", "OPENSSL")
@@ -51,6 +53,7 @@ def run_command(
     name = _name_of(words)
     success = _succeeded / name if _succeeded and name else None
     if success and success.exists() and _read_at_start(env) == _read_at_start(_environment):
+        CLOCK.note_child()
         with _lock:
             server = _server()
         done = server.run(words, env, data, timeout)
@@ -82,5 +85,6 @@ def _read_at_start(env: Mapping[str, str]) -> set[tuple[str, str]]:
 @cache
 def _server() -> ForkServer:
     server = ForkServer(_succeeded, env=_environment)
+    other_work.children.discard(server._process)  # While it idles, no test waits for it.
     atexit.register(server.close)
     return server
