@@ -46,7 +46,7 @@ def _starts_with_string(data: bytes) -> bool:
     """Return whether data starts with a word and its length, as the first field of Protobuf or Avro does."""
     if len(data) < _MIN_WORD:
         return False
-    if data[0] == 0x0A and _is_word(data[2:], data[1]):
+    if data[0] == 0x0A and data[1] >= min(_MIN_WORD, len(data) - 2) and _is_word(data[2:], data[1]):
         return True
     return data[0] % 2 == 0 and data[0] >= max(2 * _MIN_WORD, len(data)) and _is_word(data[1:], data[0] // 2)
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import field, replace
+from operator import eq
 from typing import Final, Protocol
 
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
@@ -50,7 +51,7 @@ class FormatSample:
     """Examples of integers and UUIDs that have no other reading."""
     runs: Mapping[_Kind, tuple[bytes, ...]] = field(default_factory=dict)
     hashes: tuple[bytes, ...] = ()
-    """Examples of keys that have the size of a hash and no structure. No two of a size start or end alike."""
+    """Examples of keys that have the size of a hash and no structure."""
 
     def is_hash(self, key: bytes) -> bool:
         """Return whether a key is random bytes like its neighbors, even if it starts like a schema ID."""
@@ -185,12 +186,13 @@ def sample_records(topic: str, records: Sequence[_Contents]) -> Samples:
 
 
 def _is_new_hash(sample: FormatSample, key: bytes) -> bool:
-    """Return whether a key adds to the evidence for hashes. Serialized keys share their first or last bytes."""
+    """Return whether a key adds to the evidence for hashes. Serialized keys have bytes in common."""
     if len(key) not in _HASH_SIZES or is_text(key) or sample.is_hash(key) or is_mostly_printable(key):
         return False
-    is_uuid = len(key) == 16 and key[8] >> 6 == 0b10 and 1 <= key[6] >> 4 <= 8
+    # .NET stores the version one byte later.
+    is_uuid = len(key) == 16 and key[8] >> 6 == 0b10 and (1 <= key[6] >> 4 <= 8 or key[7] >> 4 == 4)
     peers = (each for each in sample.hashes if len(each) == len(key))
-    return not is_uuid and all(key[0] != each[0] and key[-1] != each[-1] for each in peers)
+    return not is_uuid and all(key[0] != each[0] and sum(map(eq, key, each)) < 2 for each in peers)
 
 
 def _with_example(sample: FormatSample, kind: _Kind, data: bytes) -> FormatSample:

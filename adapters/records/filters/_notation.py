@@ -6,7 +6,7 @@ import re
 from functools import lru_cache
 from typing import Final, Protocol
 
-_BYTE_NOTATION: Final = re.compile(rb"\A0x|\\x[0-9a-f]{2}")
+_BYTE_NOTATION: Final = re.compile(rb"\A0x|\A[0-9a-f]{16,}\Z|\\x[0-9a-f]{2}")
 _BYTE_NOTATION_IN_REGEX: Final = re.compile(r"(?<!\w)0x|\\\\x")
 
 
@@ -16,7 +16,7 @@ class _Search(Protocol):
 
 
 def uses_byte_notation(search: _Search) -> bool:
-    r"""Return whether a search is written as ktui prints bytes, with `0x` or `\x00`."""
+    r"""Return whether a search is written as ktui prints bytes: with `0x`, with `\x00`, or as a long hash."""
     if (pattern := getattr(search, "pattern", None)) is not None:
         return _BYTE_NOTATION_IN_REGEX.search(pattern.pattern) is not None
     return any(map(_BYTE_NOTATION.search, search.needles))

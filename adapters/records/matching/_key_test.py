@@ -17,6 +17,7 @@ from ktui.adapters.records.decoding.formats import is_text
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.filters._notation import uses_byte_notation, whole_number_pattern
 from ktui.adapters.records.filters._typed_key import Closeness
+from ktui.adapters.records.filters.needles import find_last
 from ktui.adapters.records.keys import KeyFormat
 from ktui.adapters.records.matching._key_field import KeyFieldTest
 from ktui.adapters.records.matching._key_shortcuts import KeyShortcuts
@@ -32,7 +33,7 @@ _DISPLAYED_INTEGER: Final = re.compile(rb"[-+.0-9e]*")
 _DISPLAYED_BINARY: Final = re.compile(rb"(?:.*@)?[-+.:/0-9a-finxTZ]*")
 """Part of a number, a UUID, hexadecimal bytes or a window."""
 _STRUCTURED_STARTS: Final = (b'{"', b"Struct{")
-_MIN_HASH_DIGITS: Final = 8
+_MIN_HASH_DIGITS: Final = 6
 """A hash of 16 bytes is displayed like a UUID, in which fewer characters than this occur by chance."""
 _MAX_SCHEMAS: Final = 1_000
 _ID_HEADER: Final = ID_HEADERS[RecordPart.KEY]
@@ -141,6 +142,19 @@ class KeyTest:
     def _look_inside(self, record: c.RecordContents, key: bytes, reading: DecodedText | None) -> None:
         if (wrapped := self._sought_inside) is not None and wrapped.is_in(key, reading):
             self.suspect = c.PartialRecord(key, headers=tuple(record.headers))
+        elif wrapped is not None and reading is not None and wrapped.has_same_number(reading):
+            self.example = c.PartialRecord(key, headers=tuple(record.headers))
+
+    def may_be_wrapped_in(self, records: Sequence[c.RecordContents]) -> bool:
+        """Return whether any of these keys, which pass for text, could have the typed key in a wrapper."""
+        if (wrapped := self._sought_inside) is None:
+            return False
+        return any(may_be_wrapper(key) and wrapped.is_in(key, None) for each in records if (key := each.key))
+
+    def is_sought_in(self, content: bytes, start: int, end: int) -> bool:
+        """Return whether nothing has matched yet, and the typed text occurs anywhere in this byte range."""
+        wrapped = self._sought_inside
+        return wrapped is not None and find_last(content, wrapped.text, start, end) >= 0
 
     @property
     def _sought_inside(self) -> WrappedKey | None:

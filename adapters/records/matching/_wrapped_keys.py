@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
 from ktui.adapters.common.decoded_text import DecodedText, TextForm
-from ktui.adapters.records._key_values import key_value, nested_values, selects
+from ktui.adapters.records._key_values import as_number, key_value, nested_values, selects
 from ktui.adapters.records.decoding._stray_bytes import is_binary_key
 from ktui.adapters.records.decoding._windows import split_window
 from ktui.adapters.records.filters._typed_key import TypedKey
@@ -35,12 +35,12 @@ class WrappedKey:
         self._uuid = typed.encodings.get(TextForm.UUID)
         number = typed.encodings.get(TextForm.INT64) if self._data else None
         self._protobuf_number = number and b"\x08" + uvarint_bytes(int.from_bytes(number))
-        self._text_needle = text.encode("utf-8", "replace")
+        self.text = text.encode("utf-8", "replace")
 
     def needles_for(self, example: bytes) -> list[bytes]:
         """Return byte strings of which a key in the example's format contains one if the typed key is in it."""
         if not is_binary_key(example):
-            return [self._text_needle] if may_be_wrapper(example) else []
+            return [self.text] if may_be_wrapper(example) else []
         return (
             []
             if _is_small_number(example)
@@ -60,6 +60,12 @@ class WrappedKey:
             selects(self._value, value) or (isinstance(value, str) and self._is_in_text(value))
             for value in nested_values(key_value(reading))
         )
+
+    def has_same_number(self, reading: DecodedText) -> bool:
+        """Return whether a key spells the typed number differently. "9.50" is the best example after missing 9.5."""
+        if "." not in reading.text or (number := as_number(self._value)) is None:
+            return False
+        return number in map(as_number, nested_values(key_value(reading)))
 
     def _is_in_text(self, text: str) -> bool:
         return bool(_BRACKETED.fullmatch(text) and self._in_text.search(text))

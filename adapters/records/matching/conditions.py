@@ -135,6 +135,8 @@ class ConditionRewriter:
         documents = self._documents[1]
         if documents and self._values._has_schemas and (reading := self._values.read(record)):
             documents = test._with_hidden_views(documents, reading)
+        if documents and self._values.envelope is not None:
+            documents = test._with_stored_payload(documents)
         return bool(documents) and test.holds(documents)
 
     def _parse(self, raw: c.JsonCondition, record: c.RecordContents) -> list[object]:

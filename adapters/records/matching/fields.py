@@ -82,6 +82,13 @@ class FieldTest:
             return documents
         return [*documents, try_parse_json(reading._underlying())]
 
+    def _with_stored_payload(self, documents: list[object]) -> list[object]:
+        """Add the payload of a Connect envelope, which is the last document, if its raw numbers are needed."""
+        match documents:
+            case [shown, *_, {"payload": stored}] if self._needs_stored_number(self._select(shown), shown):
+                return [*documents, stored]
+        return documents
+
     def _needs_stored_number(self, found: Sequence[object], document: object) -> bool:
         """Return whether the condition compares a number with a time, and may mean the number behind it."""
         expression = self._expression

@@ -191,7 +191,11 @@ class DisplayMatcher:
         expects_keys = tests_keys and (self._rewriter.key_conditions or self._keys.forms)
         if not self._checks_every_record and (key or not expects_keys):
             return False
-        return not all(map(self._are_plain, chunks))
+        sought = [test for test in self._key_tests if test.is_sought_in(content, start, end)]
+        return any(
+            not self._are_plain(records) or any(test.may_be_wrapped_in(records) for test in sought)
+            for records in chunks
+        )
 
     def _decoding_adds_nothing(self, records: Sequence[RecordContents]) -> bool:
         """Return whether the keys alone rule out a match. A number is common in values, but rare in keys."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from decimal import Decimal
 from random import Random
+from uuid import UUID
 
 import pytest
 
@@ -19,6 +20,7 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.tui.exports.record_json import record_line
 from tests.adapters.records.decoding.avro_samples import avro, framed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.adapters.records.matching.encoded_values import envelope
 from tests.support.searches import key_option, offsets, search, search_with
 from tests.tui.scripted_tail import record
 
@@ -83,6 +85,7 @@ async def test_schema_decides_how_dates_and_numeric_strings_are_compared(text, e
         ("x0a", "auto", []),
         (r"key*=11\x10", "auto", [11]),
         (f"key^=0x{b'..order-101'.hex().replace('2e', '0a')}", "auto", [10, 11]),
+        (f"key*={ORDERS[11].key.hex()}", "auto", [11]),
         ("key~^0x.*3131", "auto", [11]),
         ('key*="31 31"', "hex", [11]),
     ],
@@ -121,6 +124,32 @@ def test_random_keys_are_hardly_ever_taken_for_binary_text(size, form):
 async def test_field_of_a_mongodb_key_is_found_by_its_value(text):
     keys = [json.dumps({"id": json.dumps({"$oid": each})}).encode() for each in ("65a0", "65a1")]
     assert offsets(await search(text, [record(n, key) for n, key in enumerate(keys)])) == [1]
+
+
+async def test_composite_binary_keys_are_not_taken_for_hashes():
+    records = [record(n, Random(n).randbytes(16) + (1_000 + n).to_bytes(4)) for n in range(30)]
+    assert (await search("key=1007", records)).view().has_undecoded
+
+
+async def test_dotnet_guid_is_found_by_its_displayed_start():
+    keys = [UUID(int=Random(n).getrandbits(128), version=4).bytes_le for n in range(30)]
+    assert offsets(await search(f"key*={keys[9].hex()[:5]}", list(map(record, range(30), keys)))) == [9]
+
+
+async def test_miss_shows_the_key_that_spells_the_number_differently():
+    view = (await search("key=9.5", [record(0, b"Struct{a=1.00}"), record(1, b"Struct{a=9.50}")])).view()
+    assert (view.counts.matched, view.hints[-1].split()[-1]) == (0, "Struct{a=9.50}")
+
+
+@pytest.mark.parametrize("key", [b"Key(id=order-7777)", b"\n\norder-7777"])
+async def test_exhaustive_search_notices_a_wrapper_in_the_middle_of_a_batch(key):
+    records = [*(record(n, b"order-%d" % n) for n in range(10)), record(10, key)]
+    assert (await search("key=order-7777", records, all_partitions=True)).view().has_undecoded
+
+
+async def test_number_is_compared_with_the_stored_time_in_a_connect_envelope():
+    records = [record(n, value=envelope(1, at, "Ann")) for n, at in enumerate((5, 30_000))]
+    assert offsets(await search(".at > 20000", records)) == [1]
 
 
 def test_whole_key_with_wildcards_gets_the_filter_that_was_meant():
