@@ -8,6 +8,7 @@ from collections.abc import Container, Iterable, Sequence
 from typing import Final
 
 from ktui.adapters.common.exact_json import ExactFloat
+from ktui.adapters.records.queries._stored_keys import ReadableKey
 from ktui.adapters.records.queries.json_values import Selected
 from ktui.adapters.records.query_spec import Absence, GroupCount, RecordCounts, RecordField
 from ktui.tui.exports.csv_table import csv_line
@@ -30,7 +31,10 @@ def value_label(value: Selected, literals: Container[str] = ()) -> str:
 def group_labels(group: GroupCount, counts: RecordCounts) -> list[str]:
     """Return the label of each value in a row of a count."""
     gap = f" ({group.intervals:,} empty intervals)" if group.intervals > 1 else ""
-    return [value_label(value, counts.literals) + gap for value in group.values]
+    return [
+        (value.label if isinstance(value, ReadableKey) else value_label(value, counts.literals)) + gap
+        for value in group.values
+    ]
 
 
 def group_cells(group: GroupCount, counts: RecordCounts) -> list[object]:

@@ -6,8 +6,10 @@ import re
 from functools import lru_cache
 from typing import Final, Protocol
 
-_BYTE_NOTATION: Final = re.compile(rb"\A0x|\A[0-9a-f]{16,}\Z|\\x[0-9a-f]{2}")
+_BYTE_NOTATION: Final = re.compile(rb"\A0x|\\x[0-9a-f]{2}")
 _BYTE_NOTATION_IN_REGEX: Final = re.compile(r"(?<!\w)0x|\\\\x")
+_HASH: Final = re.compile(rb"(?=.*[a-f])[0-9a-f]{8,}|\d{16,}")
+"""Hexadecimal digits that are too many to occur by chance."""
 
 
 class _Search(Protocol):
@@ -17,6 +19,8 @@ class _Search(Protocol):
 
 def uses_byte_notation(search: _Search) -> bool:
     r"""Return whether a search is written as ktui prints bytes: with `0x`, with `\x00`, or as a long hash."""
+    if any(map(_HASH.fullmatch, search.needles)):
+        return True
     if (pattern := getattr(search, "pattern", None)) is not None:
         return _BYTE_NOTATION_IN_REGEX.search(pattern.pattern) is not None
     return any(map(_BYTE_NOTATION.search, search.needles))

@@ -10,10 +10,10 @@ from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.masking import MASK
 from ktui.adapters.parsing.json_fields import FieldPath
 from ktui.adapters.records._key_values import has_type_of, key_value, selects
-from ktui.adapters.records.decoding._binary_keys import read_binary
+from ktui.adapters.records.decoding._binary_keys import is_undecoded, read_binary
 from ktui.adapters.records.decoding._stray_bytes import is_binary_key
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.filters.conditions import PartialRecord
+from ktui.adapters.records.filters.conditions import KeyContains, KeyMatches, KeyStarts, PartialRecord
 from ktui.adapters.records.matching._key_test import KeyTest
 from ktui.adapters.records.matching._matched_keys import MAX_COUNTED
 from ktui.adapters.records.matching.fields import format_path
@@ -35,6 +35,13 @@ def describe_example(test: KeyTest, topic: str, decoder: Decoder) -> str:
         return (
             f"{test.typed.typed.decode()} is only a placeholder. To find such keys, use the filter {wanted}."
         )
+    is_hex = is_undecoded(reading) and text.startswith("0x")
+    if (
+        is_hex
+        and isinstance(test.condition, KeyContains | KeyStarts | KeyMatches)
+        and not test._uses_notation
+    ):
+        return f"To search the hexadecimal digits of keys, start with 0x or use --key-format hex. {EXAMPLE}{text}"
     if not test.is_impossible:
         return EXAMPLE + text
     advice = _field_advice(test, reading, has_type_of)

@@ -1,4 +1,4 @@
-"""Keeps keys apart in a count if they are displayed alike, but stored as different bytes."""
+"""The values of the field `key` that need more than their text: keys that look alike, and readable binary keys."""
 
 from __future__ import annotations
 
@@ -33,6 +33,18 @@ class StoredKey(str):
     __hash__ = str.__hash__
 
 
+class ReadableKey(str):
+    """A binary key whose value is hexadecimal, as exports have it, but whose label for people is escaped text."""
+
+    __slots__ = ("label",)
+    label: str
+
+    def __new__(cls, value: str, label: str) -> ReadableKey:
+        key = super().__new__(cls, value)
+        key.label = label
+        return key
+
+
 def lookalikes(keys: Iterable[FieldValue]) -> set[str]:
     """Return the values that stand for several stored keys."""
     return {value for value, count in Counter(map(str, set(keys))).items() if count > 1}
@@ -40,7 +52,7 @@ def lookalikes(keys: Iterable[FieldValue]) -> set[str]:
 
 def row_value(key: FieldValue, ambiguous: set[str]) -> FieldValue:
     """Return the value of a key's row: as it is displayed or, if that is ambiguous, as it is stored."""
-    if not isinstance(key, str):
+    if not isinstance(key, str) or isinstance(key, ReadableKey):
         return key
     if (value := str(key)) not in ambiguous:
         return value

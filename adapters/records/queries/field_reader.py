@@ -21,7 +21,7 @@ from ktui.adapters.records.decoding._stray_bytes import has_stray_bytes, repair_
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.formats import as_json, is_text
 from ktui.adapters.records.lazy_records import LazyRecords
-from ktui.adapters.records.queries._stored_keys import StoredKey
+from ktui.adapters.records.queries._stored_keys import ReadableKey, StoredKey
 from ktui.adapters.records.queries.json_values import (
     Selected,
     one_or_many,
@@ -140,6 +140,8 @@ class FieldReader:
         if reading.shows_bytes and (is_undecoded or is_guess):
             return _bytes_value(data, is_value=is_value)
         value = select(_WHOLE, parse_document(as_json(in_hex(reading, data))))
+        if reading._is_escaped and isinstance(value, str):
+            return ReadableKey(value, reading.text)
         # Rows must not tell masked keys apart.
         is_identified = self._identifies_keys and not is_value and reading.shows_bytes
         return StoredKey(value, data) if is_identified and isinstance(value, str) else value

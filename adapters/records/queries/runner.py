@@ -173,7 +173,8 @@ class QueryRunner:
                         await asyncio.sleep(0)
         if dropped := before - sum(latest.matches.values()):
             self._hints += (
-                f"Left out {counted(dropped, 'similar key')}, because the key exists exactly as typed.",
+                "The key exactly as typed wins, even if it was deleted. "
+                f"{counted(dropped, 'similar key')} still {plural(dropped, 'has', 'have')} a value.",
             )
 
     async def _emit_latest(self, latest: LatestRecords) -> None:

@@ -6,6 +6,7 @@ import sys
 from collections.abc import Callable, Sequence
 
 from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.queries._stored_keys import ReadableKey
 from ktui.adapters.records.queries.field_reader import FieldReader
 from ktui.adapters.records.query_spec import RecordField
 from ktui.adapters.records.record import Record
@@ -26,7 +27,10 @@ def field_formatter(
         elif as_csv:
             line = safe(fields_csv(row)) if is_terminal else fields_csv(row)
         else:
-            line = "\t".join(safe(value_label(value)) for value in row)
+            line = "\t".join(
+                safe(value.label if is_terminal and isinstance(value, ReadableKey) else value_label(value))
+                for value in row
+            )
         # A JSON string can hold half of a surrogate pair.
         return line.encode("utf-8", "backslashreplace").decode() + "\n"
 

@@ -126,6 +126,12 @@ async def test_field_of_a_mongodb_key_is_found_by_its_value(text):
     assert offsets(await search(text, [record(n, key) for n, key in enumerate(keys)])) == [1]
 
 
+async def test_hash_is_found_by_eight_characters_and_fewer_get_advice():
+    records = [record(0, bytes.fromhex("1966e694bad9") + Random(1).randbytes(14))]
+    assert offsets(await search("key~1966e694", records)) == [0]
+    assert "--key-format hex" in (await search("key*=1966", records)).view().hints[0]
+
+
 async def test_composite_binary_keys_are_not_taken_for_hashes():
     records = [record(n, Random(n).randbytes(16) + (1_000 + n).to_bytes(4)) for n in range(30)]
     assert (await search("key=1007", records)).view().has_undecoded

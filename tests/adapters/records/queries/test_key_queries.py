@@ -17,6 +17,7 @@ from ktui.adapters.records.queries.field_reader import FieldReader
 from ktui.adapters.records.queries.field_syntax import parse_fields
 from ktui.adapters.records.queries.runner import QueryRunner
 from ktui.adapters.records.query_spec import Absence, RecordQuery
+from ktui.tui.exports.record_fields import group_cells, group_labels
 from tests.support.queries import serve_records
 from tests.support.searches import key_option
 from tests.tui.scripted_tail import record
@@ -71,6 +72,13 @@ async def test_each_stored_key_has_its_own_row_which_opens_its_records(formats, 
     for group, key in zip(groups, reversed(keys), strict=True):
         _, offsets = await run(RecordQuery(group=((*BY_KEY, *group.values),)), (), Decoder(formats=formats))
         assert [stored[n] for n in offsets] == [key] * group.records
+
+
+async def test_count_shows_a_readable_binary_key_as_text_and_exports_it_in_hexadecimal(monkeypatch):
+    serve_records(monkeypatch, [record(0, b"dev-012\0")])
+    counts = (await run(RecordQuery(count_by=BY_KEY)))[0].counts()
+    assert group_labels(counts.groups[0], counts) == [r"dev-012\x00"]
+    assert group_cells(counts.groups[0], counts) == ["0x6465762d30313200"]
 
 
 async def test_count_does_not_tell_masked_keys_apart(monkeypatch):
