@@ -50,8 +50,7 @@ BUNDLE_LOCK = ROOT / "locks/requirements-bundle.lock"
 MUTATION_LOCK = ROOT / "locks/requirements-mutation.lock"
 DIST = ROOT / "dist"
 LINKS = [f"src/ktui/{folder}" for folder in ("adapters", "tui", "widgets")]
-# With this kind of scheduler, xdist hangs after it replaces a crashed worker.
-PARALLEL_OPTIONS = ("-n", "auto", "--dist", "loadscope", "--no-loadscope-reorder", "--max-worker-restart=0")
+PARALLEL_OPTIONS = ("-n", "auto", "--dist", "loadscope", "--no-loadscope-reorder")
 PYTHON_VARIABLES = ("PYTHONHOME", "PYTHONPATH", "PYTHONSTARTUP")
 IGNORED_VARIABLES = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT", "UV_FIND_LINKS", *PYTHON_VARIABLES)
 

@@ -9,6 +9,7 @@ import os
 import shutil
 import sys
 import tempfile
+import time
 from collections.abc import Generator, Iterator
 from pathlib import Path
 from typing import Any
@@ -19,7 +20,7 @@ import pytest
 from tests.support.virtual_clock import CLOCK
 
 # isort: split
-from ktui.adapters.common import _running_work
+from ktui.adapters.common import _running_work, steps
 from ktui.adapters.common.gc_tuning import collect_with_short_pauses
 from ktui.widgets.text._labels import KNOWN_NAMES
 from tests.support import other_work, patience, sweeps
@@ -182,6 +183,9 @@ def isolated_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatc
     use_empty_home(request.config.stash[temporary_root], monkeypatch)
     use_idle_detection(monkeypatch)
     parse_styles_once(monkeypatch)
+    # Computing takes no virtual time, so long work would never yield to other tasks.
+    reads = itertools.count()
+    monkeypatch.setattr(steps, "monotonic", lambda: time.monotonic() + next(reads) * steps.STEP_S / 20)
     # fsync is slow, and only a power failure could show the difference.
     monkeypatch.setattr(os, "fsync", lambda descriptor: None)
 

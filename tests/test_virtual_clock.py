@@ -7,11 +7,12 @@ import inspect
 import sys
 import threading
 import time
+from time import monotonic
 
 import pytest
 from textual._time import get_time
 
-from ktui.adapters.common import daemon_thread, steps
+from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.login_backoff import LoginBackoff
 from tests.support import other_work
 from tests.support.patience import PATIENCE_S, PROCESS_PATIENCE_S
@@ -24,7 +25,7 @@ HOUR_S = 3_600
 
 async def test_idle_loop_advances_every_clock_also_after_an_executor_job():
     default = inspect.signature(LoginBackoff).parameters["clock"].default
-    clocks = (time.monotonic, time.time, lambda: time.time_ns() / 1e9, steps.monotonic, get_time, default)
+    clocks = (time.monotonic, time.time, lambda: time.time_ns() / 1e9, monotonic, get_time, default)
     await asyncio.to_thread(int)
     before = [clock() for clock in clocks]
     await asyncio.sleep(HOUR_S)
@@ -85,7 +86,7 @@ def test_clock_runs_on_after_the_loop_ends():
 def test_simulation_counts_exactly_from_zero(monkeypatch):
     async def simulate():
         await asyncio.sleep(HOUR_S)
-        return steps.monotonic()
+        return monotonic()
 
     assert run_virtual(simulate(), monkeypatch) == HOUR_S
 

@@ -43,8 +43,11 @@ def listed(*rows: str) -> Callable[[list[str]], bool]:
 @contextmanager
 def three_clusters(directory: Path) -> Iterator[list[Sandbox]]:
     """Start three clusters, the first with two brokers."""
+    quick = {"broker.heartbeat.interval.ms": "500", "broker.session.timeout.ms": "3000"}
     specs = [
-        SandboxSpec(SandboxMode.KRAFT, directory / str(at), brokers=1 + (at == 0), controllers=1)
+        SandboxSpec(
+            SandboxMode.KRAFT, directory / str(at), brokers=1 + (at == 0), controllers=1, properties=quick
+        )
         for at in range(3)
     ]
     sandboxes = [new_sandbox(spec, has_faults=True) for spec in specs]

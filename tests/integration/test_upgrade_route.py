@@ -91,7 +91,9 @@ def migrate(cluster: Upgrading) -> None:
 
 def upgrade(cluster: Upgrading) -> None:
     assert cluster.check("--to", "3.9")["steps"] == []
-    assert [*findings(cluster.expect("upgrade-nodes"), "warning")] == ["zookeeper-config"]
+    report = cluster.expect("upgrade-nodes")
+    assert [*findings(report, "warning")] == ["zookeeper-config"]
+    assert "inter.broker.protocol.version" in json.dumps(report["findings"])
     cluster.sandbox.set_broker_properties(MIN_ISR)
     remove_property(cluster.sandbox, "zookeeper.session.timeout.ms")
     cluster.wait_until_in_sync()

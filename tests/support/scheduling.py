@@ -78,10 +78,17 @@ def _cluster_workers(config: pytest.Config, workers: int) -> int:
     return min(max(2, workers // 3), workers - 1)
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    """End the run if a worker crashes, because its replacement would not collect the same files."""
+    config.option.maxworkerrestart = "0"
+
+
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Skip the files of other workers. Every worker collects the files that the command line names."""
     if not hasattr(config, "workerinput") or not collection_path.match("test_*.py"):
         return None
+    if config.getoption("lf", False):
+        return None  # A worker that collects no failed test would run all of its tests.
     number, workers = _number(config.workerinput["workerid"]), config.workerinput["workercount"]
     with_clusters, path = _cluster_workers(config, workers), os.path.relpath(collection_path, config.rootpath)
     if with_clusters and path.startswith(INTEGRATION):

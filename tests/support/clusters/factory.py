@@ -2,7 +2,7 @@
 
 `ktui sandbox` takes a pause of two seconds for a failure. Here, a cluster for faults has Kafka's default timeouts, so
 that tests see what users see, and any other cluster has long ones. A spec may shorten a timeout that is not the
-subject of its test.
+subject of its test. Benchmarks may create a plain `Sandbox` instead.
 """
 
 from __future__ import annotations

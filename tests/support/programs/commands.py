@@ -27,6 +27,8 @@ from tests.support.virtual_clock import CLOCK
 _START: Final = [sys.executable, "-m", "ktui"]
 _READ_AT_START: Final = ("PYTHON", "LANG", "LC_", "TZ", "LD_", "KRB5", "OPENSSL")
 """The prefixes of environment variables that would have no effect on a forked process."""
+_OTHER_IMPORTS: Final = frozenset(("--json", "--execute"))
+"""The options with which a command imports other modules, and needs another real start."""
 _lock: Final = threading.Lock()
 _succeeded: Path | None = None
 _environment: dict[str, str] = {}
@@ -51,7 +53,11 @@ def run_command(
     words, env = list(map(str, command[len(_START) :])), dict(os.environ if env is None else env)
     data, timeout = input.encode() if isinstance(input, str) else input, patient(timeout)
     name = _name_of(words)
-    success = _succeeded / name if _succeeded and name else None
+    success = (
+        _succeeded / " ".join([name, *sorted(_OTHER_IMPORTS.intersection(words))])
+        if _succeeded and name
+        else None
+    )
     if success and success.exists() and _read_at_start(env) == _read_at_start(_environment):
         CLOCK.note_child()
         with _lock:
