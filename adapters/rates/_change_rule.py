@@ -54,7 +54,9 @@ def _cells(periods: Sequence[Period], cell_s: float) -> list[Period]:
     merged = (
         _merge([*own]) for _, own in groupby(usable, lambda each: (each.start + each.end) / 2 // cell_s)
     )
-    return [cell for cell in merged if cell.end - cell.start > 0.4 * cell_s]
+    cells = [cell for cell in merged if cell.end - cell.start > 0.4 * cell_s]
+    # Part of a cell misjudges batches. Only the newest is worth that, because it shows a change sooner.
+    return [cell for cell in cells if cell.end - cell.start > 0.75 * cell_s or cell is cells[-1]]
 
 
 def _merge(periods: Sequence[Period]) -> Period:
@@ -72,8 +74,8 @@ def _latest_change(cells: Sequence[Period], cell_s: float) -> TrafficChange | No
     for at in range(len(cells) - 3):  # This cell may hold the transition, so it counts for neither side.
         if (count := at - first) >= _MIN_EARLIER_CELLS:
             was, root = (sums[at] - sums[first]) / count, (roots[at] - roots[first]) / count
-            # The root of a random count has a variance of 0.25 at any rate.
-            margin = _DEVIATIONS * sqrt(max(0.25 / cell_s, was - root * root))
+            # The root of a random count has a variance of 0.25 at any rate. Few cells understate a larger one.
+            margin = _DEVIATIONS * sqrt(max(0.25 / cell_s, (was - root * root) * (1 + 10 / count)))
             low, level, high = sorted(rates[at + 1 : at + 4])
             is_up = low > _FACTOR * was and sqrt(low) > root + margin
             if is_up or (high < was / _FACTOR and sqrt(high) < root - margin):
