@@ -147,6 +147,9 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
         other_work.ignore_existing()
     if needs_servers(item) or item.get_closest_marker("real_time"):
         return (yield)
+    item.add_report_section(
+        "setup", "clock", "This test ran on virtual time. The `real_time` marker turns that off."
+    )
     with CLOCK.virtual():
         return (yield)
 

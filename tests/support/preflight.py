@@ -34,7 +34,9 @@ def pytest_sessionstart(session: pytest.Session) -> None:
         for release in RELEASES.values():
             class_path(release, config.get_terminal_writer().line)
     except SandboxError as error:
-        raise pytest.UsageError(f"Kafka cannot be started ({error}), but {_WITHOUT_SERVERS}.") from error
+        raise pytest.UsageError(
+            f"Kafka cannot be started, but {_WITHOUT_SERVERS}.\nCause: {error}"
+        ) from error
 
 
 def data_directory(*candidates: Path) -> Path:
