@@ -5,11 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import accumulate, groupby
 from math import sqrt
+from statistics import median
 from typing import Final, Literal, NamedTuple
 
 _CELLS_S: Final = (10, 60)
 """Short cells show a change soon. Long ones show it in slow or batched traffic."""
 _MIN_EARLIER_CELLS: Final = 5
+_UNBROKEN_CELLS: Final = 18
+_STRAY_RECORDS: Final = 2
+BEYOND_CHANCE_RECORDS: Final = 20
 _FACTOR: Final = 2.0
 _DEVIATIONS: Final = 4.0
 _LASTING_FACTOR: Final = 1.25
@@ -42,18 +46,33 @@ class TrafficChange(NamedTuple):
 def find_change(periods: Sequence[Period], current: float) -> TrafficChange | None:
     """Return the latest change in a history, if the `current` rate agrees with it."""
     for cell_s in _CELLS_S:
-        if (change := _latest_change(_cells(periods, cell_s), cell_s)) and change.holds_at(current):
-            is_silent = not any(each.rate for each in periods if each.start > change.at + cell_s)
-            return change._replace(kind="stop") if is_silent and change.kind == "drop" else change
+        change = _latest_change(cells := _cells(periods, cell_s), cell_s)
+        if (change := _stop(periods, cells, cell_s, change) or change) and change.holds_at(current):
+            return change
+    return None
+
+
+def _stop(
+    periods: Sequence[Period], cells: Sequence[Period], cell_s: float, change: TrafficChange | None
+) -> TrafficChange | None:
+    """Find a drop to nothing, or a final silence after traffic that never paused, however much it varied."""
+    last = next((each.end for each in reversed(periods) if each.rate), 0.0)
+    drop = change if change and change.kind == "drop" else None
+    if drop and sum((b - a) * rate for a, b, rate in periods if a > drop.at + cell_s) <= _STRAY_RECORDS:
+        return drop._replace(kind="stop")
+    run = [cell.rate for cell in cells if (drop.at if drop else 0) <= cell.start < last][-_UNBROKEN_CELLS:]
+    silent = sum(cell.start >= last for cell in cells)
+    is_unbroken = all(run) and len(run) >= (1 if drop else max(_MIN_EARLIER_CELLS, 120 / cell_s))
+    if is_unbroken and silent >= 3 and median(run[-5:]) * silent * cell_s > BEYOND_CHANCE_RECORDS:
+        return TrafficChange("stop", last, drop.before if drop else median(run), 0.0)
     return None
 
 
 def _cells(periods: Sequence[Period], cell_s: float) -> list[Period]:
     # A longer period hides the pauses that shorter ones show, so the two cannot be compared.
     usable = (each for each in periods if each.end - each.start <= 1.5 * cell_s)
-    merged = (
-        _merge([*own]) for _, own in groupby(usable, lambda each: (each.start + each.end) / 2 // cell_s)
-    )
+    groups = groupby(usable, lambda each: (each.start + each.end) / 2 // cell_s)
+    merged = (_merge([*own]) for _, own in groups)
     cells = [cell for cell in merged if cell.end - cell.start > 0.4 * cell_s]
     # Part of a cell misjudges batches. Only the newest is worth that, because it shows a change sooner.
     return [cell for cell in cells if cell.end - cell.start > 0.75 * cell_s or cell is cells[-1]]
@@ -71,19 +90,24 @@ def _latest_change(cells: Sequence[Period], cell_s: float) -> TrafficChange | No
     rates = [cell.rate for cell in cells]
     sums, roots = [0.0, *accumulate(rates)], [0.0, *accumulate(map(sqrt, rates))]
     change, first, first_before = None, 0, 0
+    left: list[float] = []  # Returning to a level that the traffic has left is a recovery.
     for at in range(len(cells) - 3):  # This cell may hold the transition, so it counts for neither side.
-        if (count := at - first) >= _MIN_EARLIER_CELLS:
+        # A short history needs more later cells instead. One or two cells with records may be a batch.
+        end = at + 4 + 2 * max(0, _MIN_EARLIER_CELLS - (count := at - first))
+        if count >= (_MIN_EARLIER_CELLS if first else 3 if sums[at] else 1) and end <= len(cells):
             was, root = (sums[at] - sums[first]) / count, (roots[at] - roots[first]) / count
             # The root of a random count has a variance of 0.25 at any rate. Few cells understate a larger one.
             margin = _DEVIATIONS * sqrt(max(0.25 / cell_s, (was - root * root) * (1 + 10 / count)))
-            low, level, high = sorted(rates[at + 1 : at + 4])
+            low, level, high = sorted(rates[at + 1 : end])[:: (end - at - 1) // 2]
             is_up = low > _FACTOR * was and sqrt(low) > root + margin
             if is_up or (high < was / _FACTOR and sqrt(high) < root - margin):
                 began = _transition(cells[first : at + 2], was, level)
                 change = TrafficChange(("surge" if was else "new") if is_up else "drop", began, was, level)
+                is_back = any(each / _FACTOR < level < each * _FACTOR for each in left)
+                change, left = (None, []) if is_back else (change, [*left, was])
                 first_before, first = first, at + 2
         if change and not any(map(change.holds_at, rates[at : at + 4])):
-            change, first = None, first_before  # It was a burst or a pause, and now counts as usual.
+            change, first, left = None, first_before, []  # A burst or a pause, which now counts as usual.
     return change
 
 

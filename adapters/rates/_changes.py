@@ -23,7 +23,8 @@ def find_changes(rates: RatesSnapshot, known: Changes, suspects: Iterable[str] =
     for name, slot in rates.topics.slots.items():
         counts = [10 * rate for _, _, values in frames if slot < len(values) and (rate := values[slot]) >= 0]
         minutes = [sum(counts[at : at + 6]) for at in range(len(counts) % 6, len(counts), 6)]
-        if _may_have_changed(counts) or _may_have_changed(minutes):
+        switched_early = 0 < len(counts) < 16 and bool(counts[0]) != bool(counts[-1])
+        if switched_early or _may_have_changed(counts) or _may_have_changed(minutes):
             sizes[name] = (max(counts) - min(counts)) / 10
         if not slot % 100:
             yield

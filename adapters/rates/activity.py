@@ -35,9 +35,5 @@ class TopicActivity:
 
     @property
     def stop_threshold(self) -> int:
-        """Return roughly how many samples without traffic it takes for a busy topic to count as stopped."""
-        return 30
-
-    def _record(self, rate: float, clock: float) -> None:
-        if rate or self.idle_since is None:
-            self.idle_since = None if rate else clock
+        """Return the number of samples without traffic after which `ActivityTracker` reports a stop."""
+        return 3 + round(12 * (self.interval - 1.0))

@@ -40,7 +40,7 @@ def busiest_topics(rates: RatesSnapshot, count: int) -> Generator[None, None, tu
                 names[name] = None
             if number % _TOPICS_PER_STEP == 0:
                 yield
-    earlier = rates.topics.tiers[1][-30:] or frames
+    earlier = rates.topics.tiers[1][-30:-3] or frames[:-30]  # The last 30 s may hold a change.
     return tuple(
         BusyTopic(name, current.per_s(name) or 0.0, _slot_mean(earlier, slots[name]))
         for name in list(names)[:count]
@@ -68,5 +68,4 @@ def unmeasured_topics(rates: RatesSnapshot, count: int) -> Generator[None, None,
 
 def _slot_mean(frames: Sequence[RateFrame], slot: int) -> float | None:
     """Return the mean of one slot across `frames`, or None if it has no known value."""
-    values = [frame.values[slot] for frame in frames if slot < len(frame.values)]
-    return unpack_rate(packed_mean(values))
+    return unpack_rate(packed_mean([frame.values[slot] for frame in frames if slot < len(frame.values)]))

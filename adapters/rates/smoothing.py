@@ -22,7 +22,7 @@ _BURST_MEMORY_S: Final = 150.0
 class SmoothedRate:
     """The last minute's mean, or since four samples in a row left the median, which batches do not move."""
 
-    __slots__ = ("_bursty_until", "_is_partial", "_rates", "_records", "_shift", "_times", "value")
+    __slots__ = ("_bursty_until", "_floor", "_is_partial", "_rates", "_records", "_shift", "_times", "value")
 
     def __init__(self) -> None:
         # Running totals at the start of the window and after each sample. Their differences are exactly zero when idle.
@@ -31,7 +31,7 @@ class SmoothedRate:
         self._rates = array("f")
         self._shift = 0
         """Whether the window began with a rise (1) or a fall (-1)."""
-        self._bursty_until = 0.0
+        self._bursty_until = self._floor = 0.0
         self._is_partial = False
         self.value: float | None = None
 
@@ -75,13 +75,10 @@ class SmoothedRate:
         is_bursty = times[-1] < self._bursty_until
         if (is_bursty and shift > 0) or (shift < 0 < self._shift and times[-_RUN] - times[0] < _MAX_BURST_S):
             self._bursty_until = times[-1] + _BURST_MEMORY_S
-        if not is_bursty:
-            del (
-                times[:-_RUN],
-                self._records[:-_RUN],
-                rates[: 1 - _RUN],
-            )  # The first sample holds the transition.
-            self._shift = shift
+        if not is_bursty or max(rates[-_RUN:]) < self._floor:  # No batch ends below the rate before it.
+            # The first sample holds the transition.
+            del times[:-_RUN], self._records[:-_RUN], rates[: 1 - _RUN]
+            self._shift, self._floor = shift, low if shift > 0 else min(self._floor, *rates)
 
     def add_lower_bound(self, rate: float, seconds: float) -> None:
         """Add the rate of the measured part, or become unknown if that is NaN."""

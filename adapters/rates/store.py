@@ -160,7 +160,8 @@ class RateStore:
         seconds = tick.clock - before if before is not None else tick.seconds
         track.shown.add(rate, seconds)
         track.missed, track.has_value, track.covers_from = 0, True, tick.clock
-        track.activity._record(rate, tick.clock)
+        if rate or track.activity.idle_since is None:
+            track.activity.idle_since = None if rate else tick.clock
         if name not in self.topics:
             if not rate:
                 self._quiet.put(name, tick.clock - seconds)

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from math import inf, isclose
 
+from ktui.adapters.rates._change_rule import TrafficChange
 from ktui.adapters.rates._changes import CHECK_INTERVAL_S, SHOWN_S, Changes, find_changes
 from ktui.adapters.rates.activity import MAX_CHANGES
 from ktui.adapters.rates.past.model import PastTraffic
@@ -34,7 +36,21 @@ class DisplayedChanges:
                 suspects = [*rates.busiest(MAX_CHANGES), *(change.topic for change in rates.stopped)]
             self._changes = run_steps_sync(find_changes(rates, {**live, **self._changes}, suspects))
             self._checked_at, self._past, self._live = rates.at, past, live
+        if rates.changes is None:
+            return _with_recorded(rates, self._changes)
         return rates._with_changes(self._changes)
+
+
+def _with_recorded(rates: RatesSnapshot, found: Changes) -> RatesSnapshot:
+    """Add changes to a recording's rates, and keep the stops and starts that it holds."""
+    changes = dict(found)
+    for name, at, before in rates.stopped:
+        if rates.at - at < SHOWN_S and (name not in found or found[name].kind != "stop"):
+            changes[name] = TrafficChange("stop", at, before, 0.0)
+    shown = rates._with_changes(dict(sorted(changes.items(), key=lambda item: -item[1].size)))
+    # A recorded start may be a single record, so it is listed but not marked.
+    began = {start.topic: start for start in (*rates.began, *shown.began)}
+    return replace(shown, began=tuple(sorted(began.values(), key=lambda start: -start.at)))
 
 
 def _unlike_their_past(rates: RatesSnapshot, past: PastTraffic) -> list[str]:

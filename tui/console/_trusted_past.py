@@ -4,17 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from dataclasses import replace
-from itertools import groupby, pairwise
+from itertools import groupby, pairwise, takewhile
+from statistics import median
 from typing import Final
 
-from ktui.adapters.rates._change_rule import Period
+from ktui.adapters.rates._change_rule import BEYOND_CHANCE_RECORDS, Period
 from ktui.adapters.rates.keys import RateKey
 from ktui.adapters.rates.past.model import APPLICATIONS, Doubt, PastTraffic, TrafficSeries
 
 _MAX_PERIOD_S: Final = 120
 """The mean of a longer period would draw traffic where there may have been none."""
-_BEYOND_CHANCE: Final = 20
-"""A number of missing or extra records that random arrivals do not explain."""
 _HARMLESS_IN_TOTALS: Final = Doubt.COARSE | Doubt.COMPACTED | Doubt.DELETED
 """Nearly every broker leads some compacted or expired partition."""
 
@@ -37,17 +36,19 @@ def without(past: PastTraffic, keys: Collection[RateKey]) -> PastTraffic:
     return replace(past, series=series, periods=periods)
 
 
-def ends_in_silence(series: TrafficSeries) -> bool:
-    """Return whether a past ends in an unusual silence. If records are arriving, their timestamps are old."""
+def silence_to_confirm_s(series: TrafficSeries) -> float | None:
+    """If a past ends in an unusual silence, return how long it must go on live to rule out old timestamps."""
     if series.steps[-1].messages != 0:
-        return False
+        return None
     periods = [Period(step.start_ms / 1000, step.end_ms / 1000, step.rate or 0.0) for step in series.steps]
     runs = groupby(periods, lambda period: period.rate > 0)
     *earlier_s, last_s = (sum(end - start for start, end, _ in run) for is_busy, run in runs if not is_busy)
     usual_s = max(earlier_s[0 if periods[0].rate else 1 :], default=0)
     records = sum((end - start) * rate for start, end, rate in periods)
     busy_s = sum(end - start for start, end, rate in periods if rate)
-    return last_s > max(10, 1.5 * usual_s) and records * last_s > _BEYOND_CHANCE * busy_s
+    unusual_s = max(10, 1.5 * usual_s, BEYOND_CHANCE_RECORDS * busy_s / records)
+    unseen_s = median(_lookup_intervals_s(series))  # Shorter pauses leave no period empty.
+    return max(unusual_s, usual_s + unseen_s) if last_s > unusual_s else None
 
 
 def _periods(key: RateKey, series: TrafficSeries) -> list[Period]:
@@ -68,9 +69,13 @@ def _periods(key: RateKey, series: TrafficSeries) -> list[Period]:
 
 
 def _is_too_coarse(series: TrafficSeries) -> bool:
+    return any(seconds > _MAX_PERIOD_S for seconds in _lookup_intervals_s(series))
+
+
+def _lookup_intervals_s(series: TrafficSeries) -> list[float]:
     times = (series.steps[0].start_ms, *(step.end_ms for step in series.steps))
     exact = (at_ms for at_ms in times if at_ms not in series.interpolated_ms)
-    return any(end - start > 1000 * _MAX_PERIOD_S for start, end in pairwise(exact))
+    return [(end - start) / 1000 for start, end in pairwise(exact)]
 
 
 def _has_pile_before_hole(periods: Sequence[Period]) -> bool:
@@ -80,6 +85,8 @@ def _has_pile_before_hole(periods: Sequence[Period]) -> bool:
             usual = [each.rate for each in periods[: max(0, at - 2)][-4:] or periods[-4:]]
             pile = periods[max(0, at - 2) : at]
             excess = max((rate - 1.5 * max(usual)) * (end - start) for start, end, rate in pile)
-            if all(usual) and excess > _BEYOND_CHANCE:
+            hole_s = sum(end - start for start, end, _ in takewhile(lambda each: not each.rate, periods[at:]))
+            # A producer's final flush is far smaller than what the silence lacks.
+            if all(usual) and excess > max(BEYOND_CHANCE_RECORDS, min(usual) * hole_s / 4):
                 return True
     return False

@@ -17,7 +17,7 @@ from ktui.adapters.rates.keys import CLUSTER, RateKey
 from ktui.adapters.rates.past.model import APPLICATIONS, PastTraffic
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.tui.console._traffic_changes import DisplayedChanges
-from ktui.tui.console._trusted_past import ends_in_silence, trusted_past, without
+from ktui.tui.console._trusted_past import silence_to_confirm_s, trusted_past, without
 from ktui.tui.console.feed import FeedPort
 
 if TYPE_CHECKING:
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 MAX_BACKFILLED_PARTITIONS: Final = 1_500
 """The size up to which the budget of lookups gives every partition at least its average."""
 _WATCHED_S: Final = 60
-"""How long live records refute a silence at the end of the past. Later ones mean that the traffic has resumed."""
+"""The longest that live records refute a silence at the end of the past. Later ones mean that traffic resumed."""
 
 
 class PastTrafficSource:
@@ -41,7 +41,7 @@ class PastTrafficSource:
         self._backfill: PastTraffic | None = None
         self._checked: PastTraffic | None = None
         self._trusted: PastTraffic | None = None
-        self._silent: set[RateKey] = set()
+        self._silent: dict[RateKey, float] = {}
         self._changes = DisplayedChanges()
         self._cluster_id: str | None = None
         self._live = self._joined = EMPTY_RATES
@@ -93,12 +93,18 @@ class PastTrafficSource:
         """Return the backfill without the series that seem to have stopped, but are receiving records."""
         if past is not self._checked or self._trusted is None:
             self._checked = self._trusted = past
-            self._silent = {key for key in past.series if ends_in_silence(past.series[key])}
+            self._silent = {
+                key: wait_s for key, one in past.series.items() if (wait_s := silence_to_confirm_s(one))
+            }
         elif live.at > past.end_ms / 1000 + _WATCHED_S:
             return self._trusted
         if refuted := {key for key in self._silent if _live_rate(live, key)}:
-            self._silent -= refuted
             self._trusted = without(self._trusted, refuted)
+        self._silent = {
+            key: wait_s
+            for key, wait_s in self._silent.items()
+            if key not in refuted and (live.at < past.end_ms / 1000 + wait_s or _live_rate(live, key) is None)
+        }
         return self._trusted
 
     def _is_slow(self, broker: int) -> bool:

@@ -15,8 +15,7 @@ from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, N
 from ktui.adapters.client.reader import Fetcher
 from ktui.adapters.client.types import OffsetSearch, OffsetSpec, Timestamps, TopicPartition
 from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
-from ktui.adapters.rates.past._tolerance import tolerance_ms
-from ktui.adapters.rates.past.counting import PartitionSearch
+from ktui.adapters.rates.past.counting import PartitionSearch, _tolerance_ms
 from ktui.adapters.rates.past.model import Doubt
 from ktui.adapters.rates.past.pacing import PacedBroker
 from ktui.adapters.rates.past.time_index import TimeIndex
@@ -39,7 +38,7 @@ def search_order(boundaries: Sequence[int]) -> list[int]:
     return [
         boundaries[0],
         boundaries[-1],
-        boundaries[-1] + tolerance_ms(boundaries),
+        boundaries[-1] + _tolerance_ms(boundaries),
         *(boundaries[n] for n in inner),
     ]
 
@@ -89,9 +88,8 @@ class LeaderSearch:
                 wanted = [key for key in keys if self._indexes[key].offset_at(at_ms) is None]
                 if self._allowance is not None:
                     free = [key for key in wanted if lookup.is_settled(key, at_ms)]
-                    is_spent |= (
-                        self.lookups + len(wanted) - len(free) > (1 - _RESERVED_SHARE) * self._allowance
-                    )
+                    cost = len(wanted) - len(free)
+                    is_spent |= self.lookups + cost > (1 - _RESERVED_SHARE) * self._allowance
                     wanted = free if is_spent or self._broker._automatic_left_s <= 0 else wanted
                 for key, result in (await lookup.find(wanted, at_ms)).items():
                     self._store(key, at_ms, result)
@@ -127,7 +125,7 @@ class LeaderSearch:
 
     async def _check_new_records(self, boundaries: Sequence[int], watched_until: float) -> None:
         """Mark the logs that have grown during the search, although they have no record with a recent timestamp."""
-        recent_ms = boundaries[-1] - tolerance_ms(boundaries)
+        recent_ms = boundaries[-1] - _tolerance_ms(boundaries)
         idle = [
             key for key, index in self._indexes.items() if index.end and not index.has_record_since(recent_ms)
         ]

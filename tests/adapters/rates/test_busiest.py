@@ -59,3 +59,8 @@ def test_earlier_rate_ignores_the_backlog_that_follows_a_failover() -> None:
         written = 500 * (60 if 70 <= second < 72 else second)
         cluster.tick({"clicks": [None if 60 < second < 70 else written]})
     assert run_steps_sync(busiest_topics(cluster.view, 1)) == (("clicks", 500, 500),)
+
+
+def test_earlier_rate_leaves_out_a_recent_surge() -> None:
+    rates = Cluster(topic()).ticks("t", *(10 * at + 240 * max(0, at - 100) for at in range(126)))
+    assert run_steps_sync(busiest_topics(rates, 1)) == (("t", 250, 10),)

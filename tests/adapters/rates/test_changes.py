@@ -79,3 +79,31 @@ def test_sixty_mixed_topics_get_under_one_false_mark_per_hour() -> None:
         for name in rates.changes
     }
     assert len(marked) < 2
+
+
+@pytest.mark.parametrize(
+    ("earlier", "within_s"),
+    [
+        pytest.param([100] * 400 + [30] * 45, 40, id="drop"),
+        pytest.param([100] * 400 + [500] * 45, 40, id="surge"),
+        pytest.param([100] * 400 + [100 - at // 3 for at in range(300)], 40, id="ramp"),
+        pytest.param([100] * 300 + [30_000] + [100] * 200, 40, id="spike"),
+        pytest.param([100] * 300 + [0] * 45 + [100] * 200, 40, id="pause"),
+        pytest.param([100] * 40, 80, id="short"),
+    ],
+)
+def test_stop_is_dated_at_the_last_record_whatever_came_before(earlier: list[int], within_s: int) -> None:
+    for rates in list(watch({"t": earlier + [0] * 400}))[len(earlier) + within_s :]:
+        assert [stop.at - EPOCH for stop in rates.stopped] == [pytest.approx(len(earlier), abs=10)]
+
+
+def test_topic_that_starts_soon_after_it_appears_is_new() -> None:
+    for rates in list(watch({"t": [0] * 15 + [500] * 285}))[140:]:
+        assert rates.changes["t"] == ("new", pytest.approx(EPOCH + 15, abs=2), 0, 500)
+
+
+@pytest.mark.parametrize("between", [[400] * 200, [0] * 200, [400] * 500, [30] * 100 + [0] * 100])
+def test_recovery_is_not_a_change(between: list[int]) -> None:
+    seen = list(watch({"t": [100] * 300 + between + [100] * 300}))
+    assert seen[-301].changes
+    assert not any(rates.changes for rates in seen[-285:])

@@ -110,3 +110,7 @@ def test_reset_clears_the_smoothed_rate() -> None:
     made.reset()
     assert made.value is None
     assert made.add(7, 1.0) == 7
+
+
+def test_earlier_burst_does_not_delay_a_stop() -> None:
+    assert shown(*[100] * 100, *[300] * 10, *[100] * 60, *[0] * 5).value == 0

@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from random import Random
 from typing import Final
 
 import pytest
 
 from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.past.backfill import backfill_query
 from ktui.adapters.rates.past.history import TrafficHistory
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.cells._rate_sparklines import rate_cells
+from ktui.tui.console._traffic_changes import DisplayedChanges
 from ktui.tui.console.past_traffic import PastTrafficSource
 from ktui.tui.text.past_traffic import backfilled_history
 from tests.adapters.rates.arrivals import arrivals, watch
@@ -99,3 +102,24 @@ def test_changed_topic_gets_the_last_lookups_if_there_are_too_few_for_all() -> N
     steady = dict.fromkeys((f"steady-{number}" for number in range(400)), log([1, 0, 0, 0] * 240))
     (rates,) = opened(FakeLogs(t=log([12] * 660 + [0] * 300), **steady), {"t": [0]})
     assert rates.changes == {"t": ("stop", NOW - 300, 12, 0)}
+
+
+@pytest.mark.parametrize(
+    ("earlier", "live"),
+    [
+        pytest.param([20] * 660, [0] * 20 + [1] + [0] * 100, id="stray-record"),
+        pytest.param([20] * 200 + [6_000] + [20] * 459, [0] * 5, id="spike"),
+        pytest.param([20] * 655 + [70] * 5, [0] * 5, id="flush"),
+    ],
+)
+def test_real_stop_stays_drawn_and_marked(earlier: list[int], live: list[int]) -> None:
+    for rates in opened(FakeLogs(t=log(earlier + [0] * 300)), {"t": live}):
+        assert {0, 20} <= set(rate_cells(rates, "t", 15))
+        assert rates.stopped == (("t", pytest.approx(NOW - 300, abs=10), pytest.approx(20, rel=0.1)),)
+
+
+def test_replay_keeps_recorded_stops_and_starts() -> None:
+    *_, rates = watch({"t": [100] * 10 + [0] * 20, "u": [0] * 29 + [1]}, NOW)
+    stopped, began = (ActivityChange("t", NOW + 10, 100),), (ActivityChange("u", NOW + 30, 0),)
+    shown = DisplayedChanges().add_to(replace(rates, changes=None, stopped=stopped, began=began))
+    assert (shown.stopped, shown.began, shown.changes["t"].kind) == (stopped, began, "stop")
