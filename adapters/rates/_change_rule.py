@@ -71,8 +71,7 @@ def _stop(
 def _cells(periods: Sequence[Period], cell_s: float) -> list[Period]:
     # A longer period hides the pauses that shorter ones show, so the two cannot be compared.
     usable = (each for each in periods if each.end - each.start <= 1.5 * cell_s)
-    groups = groupby(usable, lambda each: (each.start + each.end) / 2 // cell_s)
-    merged = (_merge([*own]) for _, own in groups)
+    merged = (_merge([*own]) for _, own in groupby(usable, lambda one: (one.start + one.end) / 2 // cell_s))
     cells = [cell for cell in merged if cell.end - cell.start > 0.4 * cell_s]
     # Part of a cell misjudges batches. Only the newest is worth that, because it shows a change sooner.
     return [cell for cell in cells if cell.end - cell.start > 0.75 * cell_s or cell is cells[-1]]
@@ -92,9 +91,10 @@ def _latest_change(cells: Sequence[Period], cell_s: float) -> TrafficChange | No
     change, first, first_before = None, 0, 0
     left: list[float] = []  # Returning to a level that the traffic has left is a recovery.
     for at in range(len(cells) - 3):  # This cell may hold the transition, so it counts for neither side.
-        # A short history needs more later cells instead. One or two cells with records may be a batch.
+        # A short history needs more later cells instead. Two busy cells, or just one silent, may be batching.
         end = at + 4 + 2 * max(0, _MIN_EARLIER_CELLS - (count := at - first))
-        if count >= (_MIN_EARLIER_CELLS if first else 3 if sums[at] else 1) and end <= len(cells):
+        needed = _MIN_EARLIER_CELLS if first else 3 if sums[at] else 1 if rates[1] < 0.7 * rates[2] else 2
+        if count >= needed and end <= len(cells):
             was, root = (sums[at] - sums[first]) / count, (roots[at] - roots[first]) / count
             # The root of a random count has a variance of 0.25 at any rate. Few cells understate a larger one.
             margin = _DEVIATIONS * sqrt(max(0.25 / cell_s, (was - root * root) * (1 + 10 / count)))

@@ -9,7 +9,6 @@ from ktui.adapters.rates.frames import TIERS, RateFrame
 from ktui.adapters.rates.snapshot import RatesSnapshot
 
 _WINDOW_S: Final = 300
-_COARSE_FRAMES: Final = round(_WINDOW_S / TIERS[1].step_s)
 _MIN_COARSE_FRAMES: Final = 6
 _DAY_S: Final = 86_400
 
@@ -43,4 +42,4 @@ def has_traffic_left_window(before: RatesSnapshot, rates: RatesSnapshot) -> bool
 
 
 def _coarse_frames(rates: RatesSnapshot) -> Sequence[RateFrame]:
-    return rates.topics.tiers[1][-_COARSE_FRAMES:]
+    return rates.topics.tiers[1][-round(_WINDOW_S / TIERS[1].step_s) :]

@@ -10,7 +10,7 @@ from __future__ import annotations
 from array import array
 from collections import deque
 from collections.abc import Sequence
-from math import nan
+from math import isnan, nan
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.steps import Steps
@@ -162,12 +162,13 @@ class FrameHistory:
         self._frames[tier_index].append(RateFrame(newest.at, newest.clock, mean))
 
     def fill(self, slot: int, after: float, until: float, value: float) -> None:
-        """Backfill a slot with `value` in the frames that lie between two monotonic times."""
+        """Backfill a slot with `value` between two monotonic times. Zero also fills a partly covered, empty frame."""
         if self._journal is not None:
             self._journal.append(SlotBackfill(slot, after, until, value))
         for tier, frames in zip(self.tiers, self._frames, strict=True):
             for frame in reversed(frames):
-                if frame.clock <= after + tier.step_s - self.tiers[0].step_s:
+                is_only_silence = value == 0 and all(map(isnan, frame.values[slot : slot + 1]))
+                if frame.clock <= after + (0 if is_only_silence else tier.step_s - self.tiers[0].step_s):
                     break
                 if frame.clock <= until:
                     frame.values.extend([nan] * (slot + 1 - len(frame.values)))

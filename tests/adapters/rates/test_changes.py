@@ -6,6 +6,7 @@ from random import Random
 
 import pytest
 
+from ktui.adapters.rates.tracker import TopicRateTracker
 from tests.adapters.rates.arrivals import arrivals, mixed_topics, watch
 from tests.adapters.rates.samples import EPOCH, Cluster, topic
 
@@ -97,9 +98,13 @@ def test_stop_is_dated_at_the_last_record_whatever_came_before(earlier: list[int
         assert [stop.at - EPOCH for stop in rates.stopped] == [pytest.approx(len(earlier), abs=10)]
 
 
-def test_topic_that_starts_soon_after_it_appears_is_new() -> None:
-    for rates in list(watch({"t": [0] * 15 + [500] * 285}))[140:]:
-        assert rates.changes["t"] == ("new", pytest.approx(EPOCH + 15, abs=2), 0, 500)
+@pytest.mark.parametrize("created_s", [20, 23, 26, 29])
+def test_topic_that_starts_soon_after_its_creation_is_new(created_s: int) -> None:
+    cluster = Cluster(topic("other"))
+    cluster.ticks("other", *range(created_s))
+    cluster.tracks["t"] = TopicRateTracker(topic("t"))
+    rates = cluster.ticks("t", *(500 * max(0, second - 15) for second in range(145)))
+    assert rates.changes["t"] == ("new", pytest.approx(EPOCH + created_s + 15, abs=3), 0, 500)
 
 
 @pytest.mark.parametrize("between", [[400] * 200, [0] * 200, [400] * 500, [30] * 100 + [0] * 100])
