@@ -5,9 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from math import inf, isclose
 
-from ktui.adapters.rates._change_rule import TrafficChange
 from ktui.adapters.rates._changes import CHECK_INTERVAL_S, SHOWN_S, Changes, find_changes
-from ktui.adapters.rates.activity import MAX_CHANGES
+from ktui.adapters.rates.activity import MAX_CHANGES, ActivityChange
 from ktui.adapters.rates.past.model import PastTraffic
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.lists.slices import run_steps_sync
@@ -36,21 +35,17 @@ class DisplayedChanges:
                 suspects = [*rates.busiest(MAX_CHANGES), *(change.topic for change in rates.stopped)]
             self._changes = run_steps_sync(find_changes(rates, {**live, **self._changes}, suspects))
             self._checked_at, self._past, self._live = rates.at, past, live
-        if rates.changes is None:
-            return _with_recorded(rates, self._changes)
-        return rates._with_changes(self._changes)
+        shown = rates._with_changes(self._changes)
+        if rates.changes is not None:
+            return shown
+        # A recorded stop or start may be a brief pause or a single record, so it is listed but not marked.
+        began, stopped = _per_topic(*rates.began, *shown.began), _per_topic(*rates.stopped, *shown.stopped)
+        return replace(shown, began=began, stopped=stopped)
 
 
-def _with_recorded(rates: RatesSnapshot, found: Changes) -> RatesSnapshot:
-    """Add changes to a recording's rates, and keep the stops and starts that it holds."""
-    changes = dict(found)
-    for name, at, before in rates.stopped:
-        if rates.at - at < SHOWN_S and (name not in found or found[name].kind != "stop"):
-            changes[name] = TrafficChange("stop", at, before, 0.0)
-    shown = rates._with_changes(dict(sorted(changes.items(), key=lambda item: -item[1].size)))
-    # A recorded start may be a single record, so it is listed but not marked.
-    began = {start.topic: start for start in (*rates.began, *shown.began)}
-    return replace(shown, began=tuple(sorted(began.values(), key=lambda start: -start.at)))
+def _per_topic(*changes: ActivityChange) -> tuple[ActivityChange, ...]:
+    """Return the last given change of each topic, newest first."""
+    return tuple(sorted({each.topic: each for each in changes}.values(), key=lambda each: -each.at))
 
 
 def _unlike_their_past(rates: RatesSnapshot, past: PastTraffic) -> list[str]:

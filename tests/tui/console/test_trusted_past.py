@@ -122,4 +122,4 @@ def test_replay_keeps_recorded_stops_and_starts() -> None:
     *_, rates = watch({"t": [100] * 10 + [0] * 20, "u": [0] * 29 + [1]}, NOW)
     stopped, began = (ActivityChange("t", NOW + 10, 100),), (ActivityChange("u", NOW + 30, 0),)
     shown = DisplayedChanges().add_to(replace(rates, changes=None, stopped=stopped, began=began))
-    assert (shown.stopped, shown.began, shown.changes["t"].kind) == (stopped, began, "stop")
+    assert (shown.stopped, shown.began) == (stopped, began)
