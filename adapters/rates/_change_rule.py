@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import accumulate, groupby
+from itertools import accumulate, groupby, pairwise
 from math import sqrt
 from statistics import median
 from typing import Final, Literal, NamedTuple
@@ -12,6 +12,7 @@ _CELLS_S: Final = (10, 60)
 """Short cells show a change soon. Long ones show it in slow or batched traffic."""
 _MIN_EARLIER_CELLS: Final = 5
 _UNBROKEN_CELLS: Final = 18
+_MAX_GAP_S: Final = 30
 _STRAY_RECORDS: Final = 2
 BEYOND_CHANCE_RECORDS: Final = 20
 _FACTOR: Final = 2.0
@@ -33,10 +34,7 @@ class TrafficChange(NamedTuple):
     at: float
     before: float
     after: float
-
-    @property
-    def size(self) -> float:
-        return abs(self.after - self.before)
+    may_be_earlier: bool = False
 
     def holds_at(self, rate: float) -> bool:
         low, high = (self.before, rate) if self.after > self.before else (rate, self.before)
@@ -45,11 +43,15 @@ class TrafficChange(NamedTuple):
 
 def find_change(periods: Sequence[Period], current: float) -> TrafficChange | None:
     """Return the latest change in a history, if the `current` rate agrees with it."""
+    undated: TrafficChange | None = None
     for cell_s in _CELLS_S:
         change = _latest_change(cells := _cells(periods, cell_s), cell_s)
         if (change := _stop(periods, cells, cell_s, change) or change) and change.holds_at(current):
-            return change
-    return None
+            gaps = ((a.end, b.start) for a, b in pairwise(cells) if b.start - a.end > _MAX_GAP_S)
+            if not (ends := [end for start, end in gaps if start - cell_s < change.at < end + cell_s]):
+                return undated if undated and undated.kind != change.kind else change
+            undated = undated or change._replace(at=max(change.at, *ends), may_be_earlier=True)
+    return undated
 
 
 def _stop(

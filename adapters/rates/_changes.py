@@ -18,8 +18,9 @@ Changes = Mapping[str, TrafficChange]
 
 
 def find_changes(rates: RatesSnapshot, known: Changes, suspects: Iterable[str] = ()) -> Steps[Changes]:
-    """Return the changes of the last 15 minutes, largest first. Older ones must be `known` or among `suspects`."""
-    frames, sizes = rates.topics.tiers[1][-42:], {name: change.size for name, change in known.items()}
+    """Return the changes of the last 15 minutes. Older ones must be `known` or among `suspects`."""
+    frames = rates.topics.tiers[1][-42:]
+    sizes = {name: abs(change.after - change.before) for name, change in known.items()}
     for name, slot in rates.topics.slots.items():
         counts = [10 * rate for _, _, values in frames if slot < len(values) and (rate := values[slot]) >= 0]
         minutes = [sum(counts[at : at + 6]) for at in range(len(counts) % 6, len(counts), 6)]
@@ -35,7 +36,7 @@ def find_changes(rates: RatesSnapshot, known: Changes, suspects: Iterable[str] =
         if change and 0 <= rates.at - change.at < SHOWN_S:
             found[name] = change
         yield
-    return dict(sorted(found.items(), key=lambda item: (-item[1].size, item[0])))
+    return dict(sorted(found.items()))
 
 
 def _may_have_changed(counts: Sequence[float]) -> bool:

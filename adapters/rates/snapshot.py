@@ -85,7 +85,7 @@ class RatesSnapshot:
     application_totals: SeriesSnapshot[int | ClusterKey] = field(default=EMPTY_TOTAL_SERIES, kw_only=True)
     """`totals` without Kafka's internal topics. It is empty in recordings of earlier releases."""
     changes: Mapping[str, TrafficChange] | None = field(default=None, kw_only=True)
-    """The recent traffic changes by topic, largest first. They are not recorded, because the history implies them."""
+    """The recent traffic changes by topic. They are not recorded, because the history implies them."""
     _has_lower_bounds: bool = field(default=False, init=False, repr=False)
 
     @cached_property
@@ -158,9 +158,7 @@ class RatesSnapshot:
         The resolution is 1 second for up to five minutes, 10 seconds for up to an hour, and 5 minutes beyond
         that. The most recent points come from the finer tiers.
         """
-        coarsest = next(
-            (n for n, tier in enumerate(TIERS) if tier.step_s * tier.count >= span_s), len(TIERS) - 1
-        )
+        coarsest = sum(tier.step_s * tier.count < span_s for tier in TIERS[:-1])
         points: list[RatePoint] = []
         for tier in range(coarsest, -1, -1):
             last = points[-1].at if points else self.at - span_s
@@ -178,11 +176,9 @@ class RatesSnapshot:
         if not messages:
             return BytesRate(0.0, RateMethod.LOG_GROWTH) if messages == 0.0 else None
         size = self.record_sizes.get(key) if isinstance(key, str) else self.total_record_sizes.get(key)
-        return (
-            None
-            if size is None
-            else BytesRate(derived_from([messages], messages * size), RateMethod.LOG_GROWTH)
-        )
+        if size is None:
+            return None
+        return BytesRate(derived_from([messages], messages * size), RateMethod.LOG_GROWTH)
 
     def bytes_out_per_s(self, key: str | int | ClusterKey) -> float | None:
         """Return the byte rate sent to consumers, or None if broker metrics are unavailable."""

@@ -13,14 +13,20 @@ from ktui.widgets.text.cells import TextRun, Tone
 
 MARK_WIDTH: Final = len(" ▲ surge 14m ago, was 1.2k")
 SHORT_MARK_WIDTH: Final = len(" ▲ surge 14m")
+TINY_MARK_WIDTH: Final = len("▲14m")
+_RANKS: Final = {"stop": 0, "drop": 1, "surge": 1, "new": 2}
 VERBS: Final = {"surge": "surged", "drop": "slowed down", "stop": "went idle", "new": "became active"}
 
 
 def notable_changes(rates: RatesSnapshot, topics: TopicMap) -> Changes:
-    """Return the changes, largest first, without those of internal and deleted topics."""
+    """Return the changes of applications' topics: stops first, new traffic last, and otherwise largest first."""
+    ranked = sorted(
+        (rates.changes or {}).items(),
+        key=lambda item: (_RANKS[item[1].kind], -abs(item[1].after - item[1].before)),
+    )
     return {
         name: change
-        for name, change in (rates.changes or {}).items()
+        for name, change in ranked
         if (topic := topics.get(name)) is not None and not topic.belongs_to_kafka
     }
 
@@ -32,7 +38,11 @@ def change_symbol(change: TrafficChange) -> str:
 def change_mark(change: TrafficChange, now: float, width: int) -> TextRun:
     """Return as much of ` ▼ stop 6m ago, was 12` as fits."""
     symbol, age = change_symbol(change), f"{max(1, round((now - change.at) / 60))}m"
+    if change.may_be_earlier:
+        seconds = max(0, int(now - change.at))
+        age = f"≥{seconds // 60}m" if seconds >= 60 else "?m"
     short = f" {symbol} {change.kind} {age}"
     full = f"{short} ago, was {rate(change.before)}" if change.before else f"{short} ago"
-    forms = (full, f"{short} ago", short, f" {symbol}{change.kind} {age}", f" {symbol} {age}", symbol)
+    tiny = f" {symbol} {age}", f" {symbol}{age}", f"{symbol}{age}", symbol
+    forms = (full, f"{short} ago", short, f" {symbol}{change.kind} {age}", *tiny)
     return TextRun(next((text for text in forms if len(text) <= width), ""), Tone.ACCENT)

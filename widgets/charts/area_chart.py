@@ -31,6 +31,8 @@ BRAILLE: Final = 0x2800
 _ZERO: Final = "_"
 _UNKNOWN: Final = {Glyphs.BLOCKS: "·", Glyphs.ASCII: "?"}
 _LOWER_BOUND: Final = {Glyphs.BLOCKS: "░", Glyphs.ASCII: "/"}
+_ESTIMATE: Final = {Glyphs.BLOCKS: " ⢀⢄⢔░", Glyphs.ASCII: " ,;//"}
+"""A shaded cell by its height in dots, so that an estimate is as high as an exact value beside it."""
 _SPIKE_SAMPLES: Final = 3
 """The number of samples that may always be clipped. More may be, within both of the following limits."""
 _MAX_SPIKE_S: Final = 20.0
@@ -129,6 +131,9 @@ def _stack(left: float | None, right: float | None, top: float, rows: int, glyph
     if left is None and right is None:
         return _UNKNOWN[glyphs].rjust(rows)
     heights = _height_in_dots(left, top, rows), _height_in_dots(right, top, rows)
+    if any(heights) and PastEstimate in (type(left), type(right)):
+        dots = (_dots_in_cell(max(heights), row * DOTS_PER_CELL) for row in reversed(range(rows)))
+        return "".join(_ESTIMATE[glyphs][count] for count in dots)
     if isinstance(left, LowerBound | PastEstimate) or isinstance(right, LowerBound | PastEstimate):
         # "At least zero" says no more about the total than "unknown".
         filled = min(rows, max(1, round(max(heights) / DOTS_PER_CELL)))

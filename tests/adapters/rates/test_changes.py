@@ -6,6 +6,7 @@ from random import Random
 
 import pytest
 
+from ktui.adapters.rates._change_rule import Period, find_change
 from ktui.adapters.rates.tracker import TopicRateTracker
 from tests.adapters.rates.arrivals import arrivals, mixed_topics, watch
 from tests.adapters.rates.samples import EPOCH, Cluster, topic
@@ -52,7 +53,7 @@ def test_trickle_and_single_batch_are_not_new_traffic() -> None:
 
 def test_only_the_latest_change_is_marked() -> None:
     *_, rates = watch({"t": [0] * 100 + [50] * 200 + [0] * 60})
-    assert rates.changes["t"] == ("stop", pytest.approx(EPOCH + 300, abs=2), 50, 0)
+    assert rates.changes["t"] == ("stop", pytest.approx(EPOCH + 300, abs=2), 50, 0, False)
 
 
 @pytest.mark.parametrize("is_measured", [True, False])
@@ -104,7 +105,7 @@ def test_topic_that_starts_soon_after_its_creation_is_new(created_s: int) -> Non
     cluster.ticks("other", *range(created_s))
     cluster.tracks["t"] = TopicRateTracker(topic("t"))
     rates = cluster.ticks("t", *(500 * max(0, second - 15) for second in range(145)))
-    assert rates.changes["t"] == ("new", pytest.approx(EPOCH + created_s + 15, abs=3), 0, 500)
+    assert rates.changes["t"] == ("new", pytest.approx(EPOCH + created_s + 15, abs=3), 0, 500, False)
 
 
 @pytest.mark.parametrize("between", [[400] * 200, [0] * 200, [400] * 500, [30] * 100 + [0] * 100])
@@ -112,3 +113,19 @@ def test_recovery_is_not_a_change(between: list[int]) -> None:
     seen = list(watch({"t": [100] * 300 + between + [100] * 300}))
     assert seen[-301].changes
     assert not any(rates.changes for rates in seen[-285:])
+
+
+@pytest.mark.parametrize(("step_s", "ago_s"), [(15, 840), (30, 720), (60, 720)])
+def test_stop_near_the_start_of_the_past_is_marked(step_s: int, ago_s: int) -> None:
+    periods = [Period(at, at + step_s, 20 * (at < 900 - ago_s)) for at in range(0, 900, step_s)]
+    assert find_change(periods, 0) == ("stop", 900 - ago_s, 20, 0, False)
+
+
+@pytest.mark.parametrize(("before", "after"), [(20, 0), (0, 20), (60, 20), (20, 60)])
+@pytest.mark.parametrize(
+    ("changed_s", "dated"), [(300, (300, False)), (660, (720, True)), (800, (800, False))]
+)
+def test_only_a_change_in_a_gap_is_undated(before: int, after: int, changed_s: int, dated: object) -> None:
+    times = (*range(0, 600, 10), *range(720, 1_000, 10))
+    change = find_change([Period(at, at + 10, before if at < changed_s else after) for at in times], after)
+    assert (change.at, change.may_be_earlier) == dated

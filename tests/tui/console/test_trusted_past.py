@@ -17,6 +17,7 @@ from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.cells._rate_sparklines import rate_cells
 from ktui.tui.console._traffic_changes import DisplayedChanges
 from ktui.tui.console.past_traffic import PastTrafficSource
+from ktui.tui.text._traffic_changes import change_mark
 from ktui.tui.text.past_traffic import backfilled_history
 from tests.adapters.rates.arrivals import arrivals, watch
 from tests.adapters.rates.past.logs import FakeLogs
@@ -101,7 +102,7 @@ def test_topic_with_large_batches_does_not_use_up_the_budget_of_the_others() -> 
 def test_changed_topic_gets_the_last_lookups_if_there_are_too_few_for_all() -> None:
     steady = dict.fromkeys((f"steady-{number}" for number in range(400)), log([1, 0, 0, 0] * 240))
     (rates,) = opened(FakeLogs(t=log([12] * 660 + [0] * 300), **steady), {"t": [0]})
-    assert rates.changes == {"t": ("stop", NOW - 300, 12, 0)}
+    assert rates.changes == {"t": ("stop", NOW - 300, 12, 0, False)}
 
 
 @pytest.mark.parametrize(
@@ -123,3 +124,16 @@ def test_replay_keeps_recorded_stops_and_starts() -> None:
     stopped, began = (ActivityChange("t", NOW + 10, 100),), (ActivityChange("u", NOW + 30, 0),)
     shown = DisplayedChanges().add_to(replace(rates, changes=None, stopped=stopped, began=began))
     assert (shown.stopped, shown.began) == (stopped, began)
+
+
+def test_start_in_an_omitted_past_is_not_dated_at_the_opening() -> None:
+    logs = FakeLogs(t=log([10] * 90))
+    logs.configs["t"] = {"cleanup.policy": "compact"}
+    seen = opened(logs, {"t": [10] * 140})
+    ages = {change_mark(rates.changes["t"], rates.at, 12).text.split()[-1] for rates in seen if rates.changes}
+    assert ages == {"?m", "≥1m", "≥2m"}
+
+
+def test_partition_has_a_gap_while_its_topic_was_not_visible() -> None:
+    *_, rates = opened(FakeLogs(t=log([10] * 960)), {"t": [10] * 120})
+    assert rate_cells(rates, ("t", 0), 10)[:-1] == (*[10] * 5, *[None] * 4)

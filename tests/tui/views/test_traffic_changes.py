@@ -7,6 +7,8 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.rates._change_rule import TrafficChange
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from tests.adapters.rates.arrivals import watch
 from tests.tui.builders import NOW, kraft, topic
 from tests.tui.harness import console
@@ -32,3 +34,52 @@ async def test_changed_topics_stay_in_sight_beside_the_busiest(is_recorded: bool
         await ui.until(lambda: "refunds" not in ui.text or "busy-24" in ui.text)
         await ui.press("7")
         await ui.until(lambda: re.search("13:58:00 scans .* 60 ", ui.text))
+
+
+STARTS = {f"busy-{number}": TrafficChange("new", NOW - 60, 0, 900) for number in range(12)}
+STOP = TrafficChange("stop", NOW - 420, 12, 0)
+
+
+def marked(changes: dict[str, TrafficChange], seconds: int = 20) -> RatesSnapshot:
+    *_, rates = watch({name: [b] * seconds for name, (_, b) in LEVELS.items()}, NOW - seconds)
+    return rates._with_changes(changes)
+
+
+async def test_late_small_stop_comes_before_many_large_starts() -> None:
+    async with console(kraft([topic(name, 1) for name in LEVELS]), size=(80, 24)) as ui:
+        await ui.move(marked(STARTS), 0)
+        await ui.press("3")
+        assert "refunds" not in ui.text
+        await ui.move(marked(STARTS | {"refunds": STOP}, 21), 11)
+        await ui.until(lambda: "refunds" in ui.lines[4])
+        await ui.press("1")
+        await ui.until(lambda: "▼ stop" in ui.text and "refunds went idle" in ui.text)
+        await ui.press("7")
+        await ui.until(lambda: ":stopped" in ui.text and ":topics" in ui.text)
+
+
+async def test_events_counts_the_changes_and_lists_all_that_fit() -> None:
+    async with console(kraft([topic(name, 1) for name in LEVELS]), size=(160, 45)) as ui:
+        await ui.move(marked(STARTS | {"refunds": STOP._replace(may_be_earlier=True)}), 0)
+        await ui.press("7")
+        await ui.until(lambda: ui.text.count(":started") == 12)
+        assert "13 traffic" in ui.lines[2]
+        assert "by then" in ui.line_with("refunds")
+
+
+async def test_mark_shrinks_beside_long_names_and_keeps_the_size() -> None:
+    names = ["refunds", *(f"{name}.logistics.fleet.vehicle-positions.v2" for name in LEVELS)]
+    async with console(kraft([topic(name, 1) for name in names]), size=(80, 24)) as ui:
+        await ui.move(marked({"refunds": STOP}), 0)
+        await ui.press("3")
+        await ui.until(lambda: "▼7m" in ui.text and "SIZE" in ui.text)
+
+
+@pytest.mark.parametrize(("ago_s", "span"), [(120, "[5 min]"), (420, "[1 h]")])
+async def test_chart_opens_with_the_marked_change_in_range(ago_s: int, span: str) -> None:
+    async with console(kraft([topic("refunds", 1)])) as ui:
+        await ui.move(marked({"refunds": STOP._replace(at=NOW - ago_s)}), 0)
+        await ui.press("3", "c")
+        await ui.until(lambda: span in ui.text)
+        await ui.press("[")
+        await ui.until(lambda: "[5 min]" in ui.text)

@@ -6,6 +6,7 @@ from dataclasses import replace
 from datetime import UTC
 
 from ktui.lower_bound import LowerBound
+from ktui.past_rate import PastEstimate, PastRate
 from ktui.widgets.charts.area_chart import AreaData, area_chart
 from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.marks import ChartEvent
@@ -103,3 +104,9 @@ def test_label_moves_to_the_time_axis_instead_of_covering_the_curve() -> None:
     *curve, axis = drawn(replace(full, happened=(event,)), height=3)
     assert [row.replace("┊", "⣿") for row in curve] == drawn(full, height=3)[:-1]
     assert f" {event.words} " in axis
+
+
+def test_estimates_are_as_high_as_exact_values() -> None:
+    values = (kind(rate) for rate in (150, 800, 2_000) for kind in (PastEstimate, PastRate))
+    lines = drawn(steps(*values, each=10), width=63, height=4)
+    assert [line[8::10] for line in lines[:3]] == ["    ░⡇", "  ⢀⡀░⡇", "⢀⡀░⡇░⡇"]

@@ -31,6 +31,7 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _SPAN_STEPS: Final = {"shorter": -1, "longer": 1}
+_BEFORE_CHANGE_S: Final = 30
 
 
 class ChartView(View):
@@ -95,8 +96,16 @@ class ChartView(View):
     def show_location(self, place: Location) -> None:
         if place.subject != self._subject:
             self._subject, self._cursor, self._breakdown = place.subject, None, ()
-        self._span = min(self._span, len(self._spans) - 1)
+        self._span = min(max(self._span, self._span_of_marks()), len(self._spans) - 1)
         super().show_location(place)
+
+    def _span_of_marks(self) -> int:
+        """Return the shortest range that shows the topics' marked changes, unless the user is inspecting another."""
+        if self._cursor is not None or self._breakdown:
+            return 0
+        rates, keys = self.state.rates, chart.parse_chart_subject(self._subject)
+        ages_s = [rates.at - change.at for name, change in (rates.changes or {}).items() if name in keys]
+        return sum(span.seconds < max(ages_s, default=0) + _BEFORE_CHANGE_S for span in self._spans)
 
     def hide(self) -> None:
         super().hide()

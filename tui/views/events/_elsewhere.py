@@ -13,20 +13,21 @@ from ktui.tui.text.formats import rate
 from ktui.tui.text.names import short_name
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
-_MAX_TOPICS: Final = 3
+_MIN_TOPICS: Final = 3
 _NAME_WIDTH: Final = 30
 _COMMANDS: Final = {"stop": ":stopped", "new": ":started"}
 
 
-def changes_elsewhere(state: ConsoleState) -> Iterator[Line]:
-    """Yield a line for group problems and the largest traffic changes, with the command that lists more."""
+def changes_elsewhere(state: ConsoleState, rows: int) -> Iterator[Line]:
+    """Yield a line for group problems and the traffic changes that fit in `rows`, with the command that lists more."""
     if groups := len(problem_tones(state.problems)):
         yield _pointer(f"Problems affect {counted(groups, 'consumer group')}", ":problems")
     changes = notable_changes(state.rates, state.snapshot.topics)
-    names = tuple(changes)[:_MAX_TOPICS]
+    names = tuple(changes)[: max(_MIN_TOPICS, rows)]
     for name in sorted(names, key=lambda name: -changes[name].at):
-        kind, at, before, _ = changes[name]
+        kind, at, before, _, may_be_earlier = changes[name]
         text = f"{state.times.short(at, state.now())} {short_name(name, names, _NAME_WIDTH)} {VERBS[kind]}"
+        text += " by then" if may_be_earlier else ""
         yield _pointer(
             f"{text}, was {rate(before)} msg/s" if before else text, _COMMANDS.get(kind, ":topics")
         )

@@ -5,11 +5,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from functools import partial
-from typing import ClassVar
+from typing import ClassVar, Final
 
 from textual import on
 from textual.widget import Widget
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.milestones import Milestone
@@ -21,6 +22,7 @@ from ktui.tui.exports.event_json import entry_line
 from ktui.tui.exports.new_files import write_new_files
 from ktui.tui.lists._matching import EffectMatcher
 from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.text._traffic_changes import notable_changes
 from ktui.tui.text.events import OBSERVED, summarize_event_group
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.detailed_table import DetailedTableView
@@ -34,7 +36,10 @@ from ktui.tui.views.messages import Navigate, Say
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import Line
+from ktui.widgets.text.cells import Line, TextRun, Tone
+
+_RESERVED_ROWS: Final = 9
+"""The height of the title, an empty table and the other hints."""
 
 
 class EventsView(DetailedTableView):
@@ -94,7 +99,9 @@ class EventsView(DetailedTableView):
     def _show_hints(self) -> None:
         """Point to what the list lacks. Earlier events are mentioned if they were recorded or it is empty."""
         state = self.state
-        lines = [] if self._broker is not None else [*changes_elsewhere(state)]
+        free, listed = self.size.height - _RESERVED_ROWS, self.table.model.count
+        rows = (free - listed) // 2 if listed else free  # The other half is for the details.
+        lines = [] if self._broker is not None else [*changes_elsewhere(state, rows)]
         if state.player is None and (self._is_recorded or not self.table.model.count):
             lines += earlier_events_hint(state.snapshot.mode, is_recorded=self._is_recorded)
         if self._hint_panel.display != bool(lines):
@@ -143,7 +150,12 @@ class EventsView(DetailedTableView):
 
     def title(self) -> Line:
         suffix = "" if self._broker is None else f" for broker {self._broker}"
-        return events.title_line(self.state.timeline, self.state.times, self.state.now(), suffix)
+        title = events.title_line(self.state.timeline, self.state.times, self.state.now(), suffix)
+        if self._broker is None and (
+            changes := notable_changes(self.state.rates, self.state.snapshot.topics)
+        ):
+            return *title, TextRun(f"  +{counted(len(changes), 'traffic change')}", Tone.ACCENT)
+        return title
 
     def empty_text(self, model: RowModel) -> str:
         since = self.state.timeline.since

@@ -45,7 +45,7 @@ class _PanelEvent(NamedTuple):
     """The time that orders the event. It differs from `at` if the clock has since been set back."""
     is_observed: bool = False
     priority: int = 0
-    """The claim to a row: 2 for an ongoing outage, 1 for another recent change to the cluster, and otherwise 0."""
+    """The claim to a row: 3 for an ongoing outage, 2 for another recent change to the cluster, 1 for a stop."""
 
 
 def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
@@ -83,7 +83,7 @@ def _recent_events(facts: OverviewFacts, limit: int, width: int) -> Iterator[_Pa
         is_outage = group.is_open and event_group_tone(group) is not Tone.NORMAL
         if position >= limit and not is_outage:
             continue
-        priority = 2 if is_outage else int(facts.now - sort_at < _RECENT_S)
+        priority = 3 if is_outage else 2 * (facts.now - sort_at < _RECENT_S)
         effects = ", ".join(
             part for part in (describe_consequences(group), describe_outcome(group, facts.now)) if part
         )
@@ -92,13 +92,16 @@ def _recent_events(facts: OverviewFacts, limit: int, width: int) -> Iterator[_Pa
             group.started_at, label, effects, RowLink(EVENTS, group.id), sort_at, group.is_observed, priority
         )
     changes = notable_changes(facts.rates, facts.snapshot.topics)
-    names = tuple(sorted(changes, key=lambda name: -changes[name].at)[: max(0, limit)])
+    ranked = sorted(changes, key=lambda name: (changes[name].kind != "stop", -changes[name].at))
+    names = tuple(ranked[: max(0, limit)])
     for topic in names:
         change = changes[topic]
         before = f"was {rate(change.before)} msg/s" if change.before else ""
         name = short_name(topic, names, max(_MIN_NAME_WIDTH, width - _ACTIVITY_WIDTH))
         link = RowLink(Location(ScreenName.TOPIC, topic), change.kind)
-        yield _PanelEvent(change.at, TextRun(f"{name} {VERBS[change.kind]}"), before, link, change.at)
+        label = TextRun(f"{name} {VERBS[change.kind]}{' by then' if change.may_be_earlier else ''}")
+        priority = int(change.kind == "stop")
+        yield _PanelEvent(change.at, label, before, link, change.at, change.may_be_earlier, priority)
 
 
 def _event_line(facts: OverviewFacts, event: _PanelEvent, title_width: int) -> Line:

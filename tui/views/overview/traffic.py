@@ -137,7 +137,7 @@ def _chart_data(facts: OverviewFacts) -> AreaData:
     span = next((span for span in SPANS_S if span >= length), chart_span_s(facts.rates))
     changes = notable_changes(facts.rates, facts.snapshot.topics).values()
     ticks: list[ChartEvent] = []
-    for change in changes:
+    for change in (each for each in changes if not each.may_be_earlier):
         if all(abs(change.at - tick.at) > span / 20 for tick in ticks):  # Close labels would pile up.
             ticks.append(ChartEvent(change.at, change_symbol(change), Tone.ACCENT))
     marks = [*ticks[:MAX_EVENT_MARKS], *timeline_markers(facts.timeline)[-MAX_EVENT_MARKS:]]

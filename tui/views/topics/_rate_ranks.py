@@ -10,7 +10,7 @@ from ktui.lower_bound import LowerBound
 from ktui.tui.cells.rates import rate_sort_key
 
 _MAX_FIRST: Final = 8
-"""The number of changed topics that go to the top, which leaves room for the busiest ones."""
+"""The number of changed topics that go to the top, which leaves room for the busiest ones. Stops always do."""
 _FIRST: Final = 1 << 50
 
 
@@ -22,9 +22,10 @@ class RateRanks:
         self._changed: dict[str, int] = {}
 
     def put_first(self, changes: Changes) -> None:
-        """Rank the largest changes first, and the other changed topics by the higher of their two rates."""
+        """Rank stops first, then the leading changes, and the other changed topics by the higher of their two rates."""
         self._changed = {
-            name: -round(1_000 * max(change.before, change.after)) - _FIRST * (place < _MAX_FIRST)
+            name: -round(1_000 * max(change.before, change.after))
+            - _FIRST * (2 if change.kind == "stop" else place < _MAX_FIRST)
             for place, (name, change) in enumerate(changes.items())
         }
 

@@ -31,7 +31,7 @@ from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.lists.ordering import LIMIT, KeyOrder
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.topic_order import OrderedTopics, sort_topics
-from ktui.tui.text._traffic_changes import MARK_WIDTH, SHORT_MARK_WIDTH, notable_changes
+from ktui.tui.text._traffic_changes import MARK_WIDTH, SHORT_MARK_WIDTH, TINY_MARK_WIDTH, notable_changes
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.verdict import NO_TOPICS
@@ -51,6 +51,7 @@ from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _RATE_COLUMNS: Final = (RATE, "bytes", "day")
 _READABLE_NAME_WIDTH: Final = 26
+_LONG_NAME_WIDTH: Final = 32
 _MARGINS: Final = 4
 """The cells of the table's gutter and scrollbar."""
 BUSIEST: Final = "busiest"
@@ -410,7 +411,7 @@ class TopicsView(DetailedTableView):
         ]
 
     def _mark_width(self) -> int:
-        """Return the room for marks, which displace neither readable names nor the sorted column."""
+        """Return the room for marks, which shrink before names or sizes do, and never displace the sorted column."""
         if not notable_changes(self.state.rates, self.state.snapshot.topics):
             return 0
         held = rows.TopicColumnWidths.from_snapshot(self.state.snapshot)
@@ -418,8 +419,10 @@ class TopicsView(DetailedTableView):
         kept = [
             spec for spec in others if not (spec.rank or spec.yields_to_names) or spec.key == self.sort[0]
         ]
-        name_width = min(_READABLE_NAME_WIDTH, held.name + held.size + 1)
-        room = self.available_width - _MARGINS - name_width - sum(spec.narrowest_width + 1 for spec in kept)
+        free = self.available_width - _MARGINS - sum(spec.narrowest_width + 1 for spec in kept)
+        size_width = 0 if self.sort[0] == "size" else held.size + 1
+        least = min(TINY_MARK_WIDTH, free - min(_READABLE_NAME_WIDTH, held.name + size_width))
+        room = max(least, free - size_width - min(_LONG_NAME_WIDTH, held.name))
         return MARK_WIDTH if room >= MARK_WIDTH else max(0, min(room, SHORT_MARK_WIDTH))
 
     def _topic_selector(self) -> TopicSelector | None:
