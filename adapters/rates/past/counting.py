@@ -9,6 +9,7 @@ from itertools import pairwise
 from operator import add, or_
 from typing import Final, NamedTuple
 
+from ktui.adapters.rates.past._tolerance import tolerance_ms
 from ktui.adapters.rates.past.model import Doubt, TrafficSeries, TrafficStep
 from ktui.adapters.rates.past.time_index import TimeIndex
 
@@ -74,7 +75,7 @@ def count_partition(search: PartitionSearch, boundaries: Sequence[int]) -> StepC
 
 def _partition_doubts(doubts: Doubt, index: TimeIndex, boundaries: Sequence[int]) -> tuple[int, int]:
     """Return the doubts of all steps, and the offset from which a future timestamp hides the records."""
-    future = index.offset_at(boundaries[-1] + _tolerance_ms(boundaries))
+    future = index.offset_at(boundaries[-1] + tolerance_ms(boundaries))
     if future is None or future >= index.end:
         return int(doubts), index.end + 1
     # Timestamps that run past the present come from a fast clock, which shifts the earlier steps too.
@@ -101,8 +102,3 @@ def build_series(
         and any(index is not None and index.end > index.first for index in indexes),
         frozenset(at for at, own in zip(boundaries, counts.doubts, strict=False) if own & _INTERPOLATED),
     )
-
-
-def _tolerance_ms(boundaries: Sequence[int]) -> int:
-    """Return how far a timestamp may be off: a minute, or 10 s if a minute would empty some of the steps."""
-    return 60_000 if boundaries[1] - boundaries[0] >= 60_000 else 10_000

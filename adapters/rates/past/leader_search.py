@@ -15,7 +15,8 @@ from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, N
 from ktui.adapters.client.reader import Fetcher
 from ktui.adapters.client.types import OffsetSearch, OffsetSpec, Timestamps, TopicPartition
 from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
-from ktui.adapters.rates.past.counting import PartitionSearch, _tolerance_ms
+from ktui.adapters.rates.past._tolerance import tolerance_ms
+from ktui.adapters.rates.past.counting import PartitionSearch
 from ktui.adapters.rates.past.model import Doubt
 from ktui.adapters.rates.past.pacing import PacedBroker
 from ktui.adapters.rates.past.time_index import TimeIndex
@@ -38,7 +39,7 @@ def search_order(boundaries: Sequence[int]) -> list[int]:
     return [
         boundaries[0],
         boundaries[-1],
-        boundaries[-1] + _tolerance_ms(boundaries),
+        boundaries[-1] + tolerance_ms(boundaries),
         *(boundaries[n] for n in inner),
     ]
 
@@ -125,7 +126,7 @@ class LeaderSearch:
 
     async def _check_new_records(self, boundaries: Sequence[int], watched_until: float) -> None:
         """Mark the logs that have grown during the search, although they have no record with a recent timestamp."""
-        recent_ms = boundaries[-1] - _tolerance_ms(boundaries)
+        recent_ms = boundaries[-1] - tolerance_ms(boundaries)
         idle = [
             key for key, index in self._indexes.items() if index.end and not index.has_record_since(recent_ms)
         ]

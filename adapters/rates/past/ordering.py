@@ -13,7 +13,8 @@ from typing import Final
 
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.common.steps import Steps, coalesce_steps, run_steps
-from ktui.adapters.rates.past.counting import PartitionSearch, _tolerance_ms
+from ktui.adapters.rates.past._tolerance import tolerance_ms
+from ktui.adapters.rates.past.counting import PartitionSearch
 from ktui.adapters.rates.past.model import Doubt
 from ktui.adapters.rates.past.time_index import TimeIndex
 from ktui.adapters.records.reading.record_stream import RecordStream
@@ -41,7 +42,7 @@ async def check_ordering(
     for _, partition, step_starts in nlargest(_CHECKED_PARTITIONS, suspects):
         for offset, start_ms in step_starts.items():
             stream = RecordStream(reader, partition, range(offset, offset + 1), fetch_bytes=1)
-            if any(each.timestamp < start_ms - _tolerance_ms(boundaries) for each in await stream.read(1)):
+            if any(each.timestamp < start_ms - tolerance_ms(boundaries) for each in await stream.read(1)):
                 searches[partition].doubts |= Doubt.OLD_TIMESTAMPS
                 return
 

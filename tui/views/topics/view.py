@@ -306,26 +306,30 @@ class TopicsView(DetailedTableView):
             (*_RATE_COLUMNS, rows.LAST_WRITE_COLUMN), rates.revision
         )
         revision = (revisions | {"size": sizes.revision, "readers": consumers}).get(column, 0)
+        cache_key = self._order_key(column, rates)
+        if column == RATE and self._has_rate_jumped():
+            self._order._expire()
+        return (yield from self._order.order(cache_key, topics, revision, sort))
+
+    def _order_key(self, column: str, rates: RatesSnapshot) -> Hashable:
+        """Return a value that changes when the topics must be sorted again at once."""
         # Values that have just become known take their place at once, instead of waiting for the next re-sort.
         known = {
             "bytes": rates.record_sizes,
             "day": rates.record_sizes,
-            rows.LAST_WRITE_COLUMN: written.at_ms,
+            rows.LAST_WRITE_COLUMN: self._last_writes.last_writes.at_ms,
         }
         self._has_seen_traffic |= self.is_untouched and bool(rates.topics.slots)
         if column == RATE and self.is_untouched and self._has_late_rate():
             self._late_rates += 1
         has_rates = (rates.revision > 0, self._has_seen_traffic, self._late_rates)
-        cache_key = (
+        return (
             self.sort,
             self._has_user_sort,
             self._selector_key,
             has_rates,
             len(known.get(column, ())),
         )
-        if column == RATE and self._has_rate_jumped():
-            self._order._expire()
-        return (yield from self._order.order(cache_key, topics, revision, sort))
 
     def _changes_first(self, rates: RatesSnapshot) -> Changes:
         """Return the changes that affect the order, which they do only until the user chooses one."""
