@@ -15,6 +15,8 @@ _LETTER: Final = r"[-.:/@0-9A-Za-z_\u00c0-\u00ff]"
 _WORD: Final = re.compile(f"{_LETTER}+")
 _TERMINATED: Final = re.compile(rf"{_LETTER}+\0|{_LETTER}{{6,}}\0+")
 _MIN_WORD: Final = 4
+_MIN_TAGGED_WORD: Final = 3
+"""A Protobuf tag and a fitting length are evidence too, so a shorter word is enough after them."""
 _CERTAIN_WORD: Final = 10
 """The length of a word that practically never occurs in random bytes."""
 SCALAR_SIZES: Final = (4, 8, 16)
@@ -46,7 +48,7 @@ def _starts_with_string(data: bytes) -> bool:
     """Return whether data starts with a word and its length, as the first field of Protobuf or Avro does."""
     if len(data) < _MIN_WORD:
         return False
-    if data[0] == 0x0A and data[1] >= min(_MIN_WORD, len(data) - 2) and _is_word(data[2:], data[1]):
+    if data[0] == 0x0A and data[1] >= min(_MIN_TAGGED_WORD, len(data) - 2) and _is_word(data[2:], data[1]):
         return True
     return data[0] % 2 == 0 and data[0] >= max(2 * _MIN_WORD, len(data)) and _is_word(data[1:], data[0] // 2)
 

@@ -114,6 +114,8 @@ class DisplayMatcher:
         if records and (key := records[0].key) and self._may_fit_now(key):
             self._shapes.add(key_shape(key))
         is_plain = self._trusts_first_key and self._records_to_decode <= 0 and not self._keys.forms
+        # Until a key has had the right type, a batch of text keys may be the first that does.
+        is_plain = is_plain and not any(test.is_impossible for test in self._key_tests)
         self.plain_key = plain_key_pattern(excludes_numbers=self._rewriter.seeks_number) if is_plain else None
 
     def needs_decoding(

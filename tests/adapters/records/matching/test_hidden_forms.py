@@ -132,6 +132,11 @@ async def test_hash_is_found_by_eight_characters_and_fewer_get_advice():
     assert "--key-format hex" in (await search("key*=1966", records)).view().hints[0]
 
 
+async def test_short_protobuf_key_is_not_searched_as_the_long_of_its_bytes():
+    key = b"\n\x03c-7\x10\xac\x02"
+    assert offsets(await search(f"key*={str(int.from_bytes(key))[:4]}", [record(0, key)])) == []
+
+
 async def test_composite_binary_keys_are_not_taken_for_hashes():
     records = [record(n, Random(n).randbytes(16) + (1_000 + n).to_bytes(4)) for n in range(30)]
     assert (await search("key=1007", records)).view().has_undecoded
