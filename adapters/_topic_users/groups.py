@@ -12,6 +12,7 @@ from ktui.adapters._topic_users.sources import TIMED_OUT
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
 from ktui.adapters.groups._coverage import read_coverage
@@ -150,7 +151,10 @@ class GroupScan:
 
     async def _read_consumers(self, link: Link, broker: int, groups: Sequence[GroupListing]) -> None:
         if self._max_groups is not None and len(groups) > self._max_groups:
-            self._note(f"broker {broker} has too many groups for a quick check; use ktui group list --lag")
+            self._note(
+                f"broker {broker} has too many groups for a quick check; use "
+                + suggest("group", "list", "--lag")
+            )
             return
         if self.saves_round_trips and len(groups) <= _MAX_GROUPS_READ_WHOLE:
             by_type = ([one for one in groups if one.type is kind] for kind in GroupType)

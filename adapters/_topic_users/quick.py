@@ -12,12 +12,12 @@ from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common._suggestions import suggest
 
 _TIMEOUT_SHARE: Final = 0.25
 """The part of the timeout that a search may take, so that a silent Connect worker does not hold up a command."""
 _MAX_COMMAND_BROKERS: Final = 12
 """A command that reads a few topics does not connect to every broker of a larger cluster."""
-_TOO_MANY_BROKERS: Final = "too many brokers for a quick check; use ktui group list --lag"
 
 
 async def find_topic_users(
@@ -41,6 +41,9 @@ async def find_topic_users(
     search.groups.saves_round_trips = is_distant
     brokers = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
     if all_names is None and len(brokers) > _MAX_COMMAND_BROKERS:
-        brokers, search.groups.omission = [], _TOO_MANY_BROKERS
+        brokers, search.groups.omission = (
+            [],
+            f"too many brokers for a quick check; use {suggest('group', 'list', '--lag')}",
+        )
     await search.run(brokers, within_s=_TIMEOUT_SHARE * target.timeout_s)
     return {name: search.result(name) for name in counts}

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.authentication.certificate_validity import parse_validity
+from ktui.adapters.common._suggestions import unbroken
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.password_hints import describe_stray_whitespace
 from ktui.adapters.common.secret import Secret
@@ -157,8 +158,10 @@ def validate_pem(text: str, what: str, role: StorePurpose, *, path: str = "FILE"
     labels = [label for label, _ in _PEM_BLOCK.findall(text)]
     for label in labels:
         if label in _CONVERSION_COMMANDS:
-            instructions = _CONVERSION_COMMANDS[label].format(
-                path=_shell_quote(path), pem=_shell_quote(f"{Path(path).stem}-plain.pem")
+            instructions = unbroken(
+                _CONVERSION_COMMANDS[label].format(
+                    path=_shell_quote(path), pem=_shell_quote(f"{Path(path).stem}-plain.pem")
+                )
             )
             raise ConfigError(
                 f"{what}: BEGIN {label} blocks are not supported; convert the file ({instructions})"
@@ -257,10 +260,10 @@ def conversion_advice(kind: StoreKind, path: str, given_type: str | None, *, has
         case StoreKind.CERTIFICATE:
             return "is a DER certificate without a private key; use a PEM file that contains both"
         case StoreKind.KEY:
-            instructions = f"openssl pkey -inform DER -in {source} -out {pem}"
+            instructions = unbroken(f"openssl pkey -inform DER -in {source} -out {pem}")
             return f"is a DER private key; convert it ({instructions}) and append its certificate to the .pem file"
         case StoreKind.PKCS7:
-            instructions = f"openssl pkcs7 -inform DER -print_certs -in {source} -out {pem}"
+            instructions = unbroken(f"openssl pkcs7 -inform DER -print_certs -in {source} -out {pem}")
             return f"is a PKCS7 file; convert it ({instructions}) and use the .pem file instead"
         case _:
             return _java_store_advice(kind, path, given_type, has_key=has_key)
@@ -272,7 +275,7 @@ def _java_store_advice(kind: StoreKind, path: str, given_type: str | None, *, ha
     if name in _DETECTABLE_TYPES:
         return f"is not a JKS, PKCS12 or PEM {'keystore' if has_key else 'truststore'}, or it is damaged"
     source, target = _shell_quote(path), _shell_quote(f"{Path(path).stem}-converted.p12")
-    command = (
+    command = unbroken(
         f"keytool -importkeystore -srckeystore {source} -srcstoretype {shlex.quote(name)} "
         f"-destkeystore {target} -deststoretype PKCS12"
     )

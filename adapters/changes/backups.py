@@ -37,6 +37,7 @@ from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import OffsetSpec, TopicDescription
 from ktui.adapters.common._last_attempt import LastAttempt
 from ktui.adapters.common._running_work import RunningWork, track
+from ktui.adapters.common._suggestions import STATUS
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError
 from ktui.adapters.common.formats import counted
@@ -147,7 +148,7 @@ async def _confirmed_topic(admin: AdminClient, change: DeleteTopic) -> TopicDesc
     topic = await _describe_on_all_brokers(admin, change.name)
     if topic._doubt is not None:
         raise AdapterError(
-            f"{topic._doubt.sentence} Another broker may have newer records. Check `ktui status`, and try again. "
+            f"{topic._doubt.sentence} Another broker may have newer records. Check `{STATUS}`, and try again. "
             f"{_OVERRIDE}"
         )
     if change.topic_id is not None and topic.id != change.topic_id:

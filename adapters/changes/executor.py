@@ -37,16 +37,17 @@ from ktui.adapters.changes.shell import (
     format_kafka_command,
     format_ktui_command,
     format_rollback_command,
-    with_connection_args,
 )
 from ktui.adapters.changes.topics.definition import save_definition
 from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections._cluster_options import cluster_options
 from ktui.adapters.client.connections.blocking._policy import Purpose, sending_as
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common._last_attempt import LastAttempt
 from ktui.adapters.common._running_work import RunningWork, track
+from ktui.adapters.common._suggestions import naming_cluster
 from ktui.adapters.common.concurrency import _in_background, gather_pair
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -145,8 +146,14 @@ class ChangeExecutor:
         that a later topic with the same name is not affected. Raises ConfigError for an invalid value, and
         RequestError if the cluster would refuse the change.
         """
-        with sending_as(Purpose.ESSENTIAL):
+        with self._working():
             return await self._plan(change)
+
+    @contextlib.contextmanager
+    def _working(self) -> Iterator[None]:
+        """Mark the block's requests as essential, and have the commands that it suggests name this cluster."""
+        with sending_as(Purpose.ESSENTIAL), naming_cluster(cluster_options(self._target)):
+            yield
 
     async def _plan(self, change: Change) -> ChangePlan:
         operation = operation_for(change)
@@ -232,10 +239,6 @@ class ChangeExecutor:
         objections = self._guard.refusals(
             _guarded_change(change, identity.cluster_id, is_internal=is_internal)
         )
-        warnings = (with_connection_args(warning, self._target) for warning in draft.warnings)
-        refusals = (
-            replace(one, sentence=with_connection_args(one.sentence, self._target)) for one in draft.refusals
-        )
         return ChangePlan(
             change=change,
             operation=operation.name,
@@ -246,7 +249,7 @@ class ChangeExecutor:
             receiver=draft.receiver or identity.receiver,
             facts=draft.facts,
             impact=draft.impact,
-            warnings=(*self._guard.near_misses(operation.topics(change)), *warnings),
+            warnings=(*self._guard.near_misses(operation.topics(change)), *draft.warnings),
             undo=draft.undo,
             command=" && ".join(
                 format_ktui_command(operation.command_args(part), self._target)
@@ -254,7 +257,7 @@ class ChangeExecutor:
             ),
             kafka_command=format_kafka_command(kafka_args, self._target) if kafka_args else None,
             confirmation=operation.confirmation(change),
-            refusals=(*objections, *missing, *refusals),
+            refusals=(*objections, *missing, *draft.refusals),
             definitions=draft.definitions,
             disks=draft.disks,
             disk_limit=draft.disk_limit,
@@ -270,7 +273,7 @@ class ChangeExecutor:
         operation = operation_for(change)
         operation.check(change)
         try:
-            with sending_as(Purpose.ESSENTIAL):
+            with self._working():
                 return await operation.validate(self.admin, change, self._target.timeout_s)
         except NoResponseError as error:
             raise with_message(error, f"Cannot validate the change: {error}") from error
@@ -289,7 +292,7 @@ class ChangeExecutor:
         if self.is_dry_run:
             raise GuardError(GuardName.DRY_RUN, "Nothing was changed, because this is a dry run.")
         try:
-            with sending_as(Purpose.ESSENTIAL), self._tracked(plan, report or _ignore_progress) as stages:
+            with self._working(), self._tracked(plan, report or _ignore_progress) as stages:
                 return await self._apply(plan, typed, stages)
         except (GuardError, RequestError, UnknownOutcomeError, ConfigError):
             raise
@@ -320,9 +323,8 @@ class ChangeExecutor:
             return
 
         def message() -> str:
-            return with_connection_args(
-                operation.interruption_message(plan.change, stages.stage), self._target
-            )
+            with self._working():  # The exit paths call this from other tasks.
+                return operation.interruption_message(plan.change, stages.stage)
 
         title = f"{plan.operation.replace('-', ' ').capitalize()}: {plan.subject.text}"
         last_attempt = self._last_attempt(plan.operation, plan.cluster_id, plan.subject)
@@ -364,7 +366,6 @@ class ChangeExecutor:
                 plan.operation, plan.cluster_id, ChangeSubject.topics(deleted.name)
             ).forget_subject()
         notes = outcome.notes if audit_note is None else (*outcome.notes, audit_note)
-        notes = tuple(with_connection_args(note, self._target) for note in notes)
         file = outcome.rollback_path
         rollback = (
             None if file is None else format_rollback_command(file, self._target, outcome.rollback_options)

@@ -9,15 +9,17 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.changes.topic_spec import CreateTopic, format_assignment
+from ktui.adapters.client.connections._cluster_options import cluster_options
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.shell_words import Positional, join_ktui_args
+from ktui.adapters.common._suggestions import SuggestedCommand, unbroken
+from ktui.adapters.common.shell_words import Positional
 
 _RUN_COMMAND: Final = re.compile(r"ktui (partition balance --(?:resume|cancel))")
 
 
 def format_ktui_command(words: Sequence[str], target: ConnectionConfig) -> str:
     """Return a shell-quoted `ktui` command with these arguments and the options that connect to the same cluster."""
-    return join_ktui_args([*words, *_connection_args(target)])
+    return SuggestedCommand(words).render(cluster_options(target))
 
 
 def format_kafka_command(words: Sequence[str], target: ConnectionConfig) -> str:
@@ -26,7 +28,7 @@ def format_kafka_command(words: Sequence[str], target: ConnectionConfig) -> str:
     connection = ["--bootstrap-server", servers]
     if target.command_config:
         connection += ["--command-config", target.command_config]
-    return shlex.join([words[0], *connection, *words[1:]])
+    return unbroken(shlex.join([words[0], *connection, *words[1:]]))
 
 
 def create_topic_args(change: CreateTopic) -> tuple[str, ...]:
@@ -56,7 +58,7 @@ def format_rollback_command(file: Path, target: ConnectionConfig, options: tuple
 def with_connection_args(advice: str, target: ConnectionConfig) -> str:
     """Add the connection options to the resume and cancel commands in a message.
 
-    Without them, a pasted command would act at once on the default cluster, which may be another one.
+    This is kept for compatibility. ktui's own messages use `SuggestedCommand`.
     """
     return _RUN_COMMAND.sub(lambda match: format_ktui_command(match[1].split(), target), advice)
 
@@ -72,20 +74,4 @@ def topic_spec_args(change: CreateTopic) -> list[str]:
         args += ["--replication-factor", str(change.replication_factor)]
     for name, value in change.configs.items():
         args += ["--config", f"{name}={value}"]
-    return args
-
-
-def _connection_args(target: ConnectionConfig) -> list[str]:
-    """Return the ktui options that select the same profile or cluster."""
-    if target.name:
-        return ["--profile", target.name, *target.typed_words]
-    args = [*target.typed_words]
-    if target.bootstrap_servers:
-        args += ["--bootstrap-server", ",".join(str(address) for address in target.bootstrap_servers)]
-    elif target.zookeeper:
-        args += ["--zookeeper", target.zookeeper]
-    elif target.bootstrap_controllers:
-        args += ["--bootstrap-controller", ",".join(map(str, target.bootstrap_controllers))]
-    if target.command_config:
-        args += ["--command-config", target.command_config]
     return args

@@ -8,6 +8,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.common._suggestions import unbroken
 from ktui.adapters.common.atomic_file import write_atomically
 
 _MAX_AGE_S: Final = 30 * 86_400
@@ -37,7 +38,8 @@ class LastAttempt:
             return None
         when = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(saved_at))
         # Later attempts leave no record if they fail or are killed.
-        return f"An earlier attempt ({when}) was interrupted{message.removeprefix('Interrupted')}"
+        text = f"An earlier attempt ({when}) was interrupted{message.removeprefix('Interrupted')}"
+        return unbroken(text) if "ktui " in message else text  # Another process has rendered its commands.
 
     def was_within(self, seconds: float) -> bool:
         """Return whether an attempt was stopped this recently."""

@@ -28,7 +28,7 @@ RESPONSE_TIMEOUT_S: Final = 10.0
 """The request timeout. A concurrent request for log directories can occupy a busy broker for seconds."""
 LEFTOVER_THROTTLE_MESSAGE: Final = (
     "a replication throttle is set although no reassignment is in progress, so recovering replicas will "
-    "catch up slowly. Remove the throttle with ktui partition reassignments --clear-throttle"
+    "catch up slowly"
 )
 
 

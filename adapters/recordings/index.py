@@ -8,6 +8,7 @@ import shlex
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.common._suggestions import unbroken
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.recordings.frames import (
     FILE_HEADER_BYTES,
@@ -55,7 +56,7 @@ def map_file(path: Path) -> Buffer:
     """Memory-map a file read-only. Raises ConfigError if it cannot be read."""
     try:
         if path.is_dir():
-            command = f"ktui replay --metadata-log {shlex.quote(str(path))}"
+            command = unbroken(f"ktui replay --metadata-log {shlex.quote(str(path))}")
             raise ConfigError(f"{path} is a directory; to replay a metadata log, run {command}")
         with path.open("rb") as file:
             if not path.is_file():

@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION
+from ktui.adapters.common._suggestions import SuggestedCommand
 from ktui.adapters.upgrades.facts import UpgradeFacts
 from ktui.adapters.upgrades.levels import BRIDGE, LEVELS, FeatureUpdate, Release, pending_updates
 from ktui.adapters.upgrades.migration_znode import znode_fault
@@ -32,13 +33,14 @@ _INSTRUCTIONS: Final[Mapping[Step, str]] = {
     Step.MIGRATE_BROKERS: "Restart each broker in KRaft mode",
     Step.FINALIZE_MIGRATION: "Finalize the migration: restart each controller without its ZooKeeper settings",
     Step.UPGRADE_NODES: "Restart each controller and broker on Kafka {target}",
-    Step.FINALIZE_FEATURES: "Finalize the feature levels: ktui upgrade finalize --release-version {target}",
+    Step.FINALIZE_FEATURES: "Finalize the feature levels: {finalize}",
 }
 
 
 def instruction(step: Step, target: Release) -> str:
     """Return what the user does in a step."""
-    return _INSTRUCTIONS[step].format(target=target)
+    finalize = SuggestedCommand(("upgrade", "finalize", "--release-version", str(target)))
+    return _INSTRUCTIONS[step].format(target=target, finalize=finalize)
 
 
 def remaining_steps(facts: UpgradeFacts, target: Release) -> tuple[Step, ...]:

@@ -119,9 +119,10 @@ def test_topic_describe_recognizes_a_dead_letter_topic_by_its_name_or_record_hea
         [letter, Written(ordinary, 0, b"k", b"v"), Written(named, 0, b"k", b"v")],
     )
     output = real.done("topic", "describe", named, vague, ordinary)
+    cluster = f"--bootstrap-server {real.cluster.bootstrap_servers}"
     assert [line.strip() for line in output.splitlines() if "dead letters" in line] == [
-        f"contains dead letters, judging by the topic name (see ktui dlq causes {named})",
-        f"contains dead letters, written by Spring Kafka (see ktui dlq causes {vague})",
+        f"contains dead letters, judging by the topic name (see ktui dlq causes {named} {cluster})",
+        f"contains dead letters, written by Spring Kafka (see ktui dlq causes {vague} {cluster})",
     ]
     for name in (named, vague, ordinary):
         real.client.delete(name)

@@ -103,7 +103,7 @@ class Outage:
         zookeeper = self.real.cluster.zookeeper
         text = self.real.ktui("status", "--all", *(("-z", zookeeper) if zookeeper else ())).stdout
         logging.getLogger(__name__).warning(text)  # A failed test shows the advice that it followed.
-        for command in re.findall(r"ktui partition (?:elect|reassign) .*", text):
+        for command in re.findall(r"ktui partition (?:elect|reassign) .*(?= --bootstrap-server)", text):
             self._run(command)
         step = re.search(r"^Next: (.*?)(?:, then|$)", text, re.MULTILINE) or re.search(
             r"  ((?:start|check) .*)", text

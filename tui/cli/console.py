@@ -6,7 +6,9 @@ import os
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
+from ktui.adapters.client.connections._cluster_options import cluster_options
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common._suggestions import naming_cluster
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE, freeze_allocations
 from ktui.tui.application.replay_switch import run_with_replays
@@ -132,7 +134,8 @@ def run_console(
             app = KtuiApp(feed, settings)
         app.state.take(feed.picture)  # Include the state received so far in the first frame.
         _show_connection_notes(app, target)
-        app = run_with_replays(app)
+        with naming_cluster(() if terminal.is_served() else cluster_options(target)):
+            app = run_with_replays(app)
         if app.failure is not None or ask is None or not app.wants_another_cluster:
             exit_console(app, feed if others is None else others.stoppable_for(feed))
         if others is None:

@@ -24,7 +24,6 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.live.advice import with_advice
 from ktui.tui.cli._fitting.width import fit_text
-from ktui.tui.cli._suggested_commands import name_cluster
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty._installation import REPLACED_MESSAGE, was_replaced
 
@@ -135,7 +134,7 @@ def report_internal_error(error: Exception) -> ExitCode:
 
 def print_error(sentence: str) -> None:
     """Print a sanitised message to standard error with the prefix `ktui: `, preserving its line breaks."""
-    lines = (name_cluster(safe(line), sys.stderr) for line in sentence.splitlines())
+    lines = map(safe, sentence.splitlines())
     write_error(fit_text("ktui: " + "\n".join(lines), sys.stderr) + "\n")
 
 

@@ -195,6 +195,9 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
     @wraps(command)
     def with_target(**given: Any) -> R:
         """Build the target from the options, authenticate to its tunnel if it has one, and call the command."""
+        from ktui.adapters.client.connections._cluster_options import cluster_options
+        from ktui.adapters.common._suggestions import naming_cluster
+
         context = click.get_current_context()
         root_options: dict[str, Any] = context.find_root().obj or {}
         for name in _CONNECTION_PARAMS & root_options.keys():
@@ -209,7 +212,8 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
         context.meta[TARGET] = target
         if target.via is not None:
             target.via.log_in()
-        return command(target=target, **given)
+        with naming_cluster(cluster_options(target)):
+            return command(target=target, **given)
 
     return add_connection_options(with_target)
 

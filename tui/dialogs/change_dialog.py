@@ -24,7 +24,7 @@ from ktui.aliases import method_aliases
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_plan import READING, is_successful, outcome_lines, plan_lines, target_line
-from ktui.tui.text.console_advice import with_console_keys
+from ktui.tui.text._console_commands import for_console
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.confirm import ConfirmName
 from ktui.widgets.text.cells import Line, TextRun, Tone, line, plain
@@ -194,12 +194,13 @@ class ChangeDialog(ConfirmName):
             plan = await shielded(planning)
         except AdapterError as error:
             where = target_line(self._subject, settings.name, settings.environment)
-            self.set_body((where, (TextRun(f"✕ {safe(str(error))}", Tone.BAD),)))
+            reason = line(TextRun(f"✕ {safe(str(error))}", Tone.BAD))
+            self.set_body(for_console((where, reason), self._state.key))
             self.refuse()
             return
         self._command = safe(plan.command)
         self.query_one("#box").border_subtitle = self._key_hints(plan)
-        self.set_body(self.format_plan(plan))
+        self.set_body(for_console(self.format_plan(plan), self._state.key))
         if plan.refusals:
             self.refuse()
 
@@ -266,7 +267,7 @@ class ChangeDialog(ConfirmName):
         closes.
         """
         self._state.refresh()
-        lines = with_console_keys(lines, self._state.key)
+        lines = for_console(lines, self._state.key)
         if self.is_open and not succeeded:
             self._failure_lines = lines
             self.finish(lines)

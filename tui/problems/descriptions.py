@@ -6,21 +6,15 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.common._suggestions import naming_cluster
 from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.formats import and_more, counted, name_brokers, plural
 from ktui.adapters.common.formats import join_with_conjunction as join_with_conjunction
-from ktui.adapters.common.shell_words import Positional, join_ktui_args
-from ktui.adapters.problems.model import (
-    TRANSACTION_KINDS,
-    Problem,
-    ProblemImpact,
-    ProblemKind,
-    Severity,
-    SuggestedAction,
-)
+from ktui.adapters.common.shell_words import join_ktui_args
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 from ktui.frozen import frozen
+from ktui.tui.problems._commands import cli_arguments, voter_steps
 from ktui.tui.problems._partition_counts import impact_counts
-from ktui.tui.text._voter_steps import add_voter_step, replace_voter_steps
 from ktui.tui.text.formats import age, number, rate
 from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
@@ -31,8 +25,6 @@ SEVERITY_TONE: Final = {Severity.RED: Tone.BAD, Severity.AMBER: Tone.WARN, Sever
 SEVERITY_SIGN: Final = {Severity.RED: "✕", Severity.AMBER: "▲", Severity.NOTE: "·"}
 MIN_NAME_WIDTH: Final = 12
 """The minimum width of a shortened name."""
-DISK_RELIEF_PERCENT: Final = 80
-"""The usage that is suggested as the goal for a nearly full disk, which is enough to end the problem."""
 
 
 @frozen
@@ -385,13 +377,6 @@ def _start_verb(problem: Problem) -> str:
     return "start" if problem.next is SuggestedAction.START and not problem.may_be_running else "check"
 
 
-def _manual_steps(problem: Problem) -> Sequence[str]:
-    """Return the commands for a next step that changes the voters, or nothing for any other."""
-    if problem.next is SuggestedAction.REPLACE_VOTER:
-        return replace_voter_steps(problem.about.controller, problem.about.directory_id)
-    return (add_voter_step(problem.about.controller),) if problem.next is SuggestedAction.ADD_VOTER else ()
-
-
 def _component_to_start(problem: Problem) -> str:
     """Return the name of the broker, Connect worker, controllers or ZooKeeper that must be started to fix the
     problem.
@@ -435,42 +420,7 @@ def _controllers_for_majority(problem: Problem) -> str:
 
 def shell_step(problem: Problem, format_command: Callable[[Sequence[str]], str] = join_ktui_args) -> str:
     """Return the next step for CLI and JSON output: a ktui command if one applies, or else a description."""
-    if arguments := _cli_arguments(problem):
+    if arguments := cli_arguments(problem):
         return format_command(arguments)
-    return ", then ".join(_manual_steps(problem)) or next_step(problem).words
-
-
-def _cli_arguments(problem: Problem) -> Sequence[str]:
-    """Return the ktui arguments that carry out the problem's next step, or an empty sequence if no command applies."""
-    about = problem.about
-    match problem.next:
-        case SuggestedAction.WHY if about.group is not None:
-            return ("group", "why", Positional(about.group))
-        case SuggestedAction.DIAGNOSE_BROKER:
-            return ("broker", "why", str(about.broker))
-        case SuggestedAction.RESTART if about.connector is not None:
-            if about.connect is None:
-                return ("connector", "restart", Positional(about.connector))
-            name = about.connector.removesuffix(f" at {about.connect}")
-            return ("connector", "restart", Positional(name), "--kafka-connect", about.connect)
-        case SuggestedAction.ELECT:
-            return ("partition", "elect", "--all-topic-partitions")
-        case SuggestedAction.REASSIGN if about.topic is not None:
-            factor = str(problem.replication_factor)
-            return ("partition", "reassign", "--topic", about.topic, "--replication-factor", factor)
-        case SuggestedAction.FREE_SPACE:
-            needs_relief = 100 * (problem.effect.used or 0) > DISK_RELIEF_PERCENT
-            return ("partition", "balance", *(("--below", str(DISK_RELIEF_PERCENT)) if needs_relief else ()))
-        case SuggestedAction.CLEAR_THROTTLE:
-            return ("partition", "reassignments", "--clear-throttle")
-        case SuggestedAction.ABORT if about.topic is not None:
-            where = ("--partition", str(about.place), "--start-offset", str(about.start_offset))
-            return ("transaction", "abort", Positional(about.topic), *where)
-        case SuggestedAction.LOOK if problem.kind in TRANSACTION_KINDS:
-            return ("transaction", "list", *(() if about.topic is None else ("--topic", about.topic)))
-        case SuggestedAction.CHECK_UPGRADE:
-            return ("upgrade", "check")
-        case SuggestedAction.CHECK_MIRROR:
-            return ("mirror", "status")
-        case _:
-            return ()
+    with naming_cluster(()):  # Scripts append their own options.
+        return ", then ".join(voter_steps(problem)) or next_step(problem).words

@@ -8,6 +8,7 @@ from typing import Any
 
 from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemSubject
+from ktui.tui.problems._commands import next_command
 from ktui.tui.problems.descriptions import shell_step
 
 Json = dict[str, Any]
@@ -28,6 +29,7 @@ def problem_document(problem: Problem) -> Json:
             if isinstance(value, int | float)
         },
         "next": shell_step(problem),
+        "next_command": next_command(problem),
         "explained_by": problem.explained_by,
     }
 

@@ -9,12 +9,12 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
+from ktui.tui.problems._commands import voter_steps
 from ktui.tui.problems._partition_counts import impact_counts
 from ktui.tui.problems.descriptions import (
     MIN_NAME_WIDTH,
     SEVERITY_SIGN,
     SEVERITY_TONE,
-    _manual_steps,
     describe_effect,
     fit_problem_title,
     next_step,
@@ -201,7 +201,7 @@ def impact_lines(
         yield (TextRun("Error    ", Tone.TITLE), TextRun(safe(zookeeper_error(problem.reason)), Tone.MUTED))
     elif problem.reason:
         yield (TextRun(safe(problem.reason), Tone.MUTED),)
-    for position, step in enumerate(_manual_steps(problem), 1):
+    for position, step in enumerate(map(safe, voter_steps(problem)), 1):
         yield (TextRun(f"{position}. {step}"),)
     if problem.kind is ProblemKind.UNCLEAN_ELECTION:
         yield (TextRun(_unclean_explanation(problem), Tone.MUTED),)

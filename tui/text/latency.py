@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.formats import name_brokers
 from ktui.adapters.latency.diagnosis import unchecked_causes
 from ktui.adapters.latency.model import Activity, BrokerLatency, Cause, Doubt
@@ -122,7 +123,7 @@ def explain_cause(cause: Cause, latency: BrokerLatency) -> str:
         case Cause.THROTTLED:
             clients = first_few([*map(safe, activity.throttled_clients)], _MAX_NAMES) or "some clients"
             delay = f" ({milliseconds(activity.throttle_ms)} per request)" if activity.throttle_ms else ""
-            return f"A quota throttles {clients}{delay}. See `ktui quota list`."
+            return f"A quota throttles {clients}{delay}. See `{suggest('quota', 'list')}`."
 
 
 def _describe_threads(threads: str, idle: float | None, activity: Activity, queue: Phase) -> str:

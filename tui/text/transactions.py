@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.formats import and_more
-from ktui.adapters.common.shell_words import Positional, join_ktui_args
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.text.sanitise import safe
 
@@ -51,9 +52,9 @@ def format_groups(groups: Sequence[str] | None, limit: int = _MAX_NAMED_GROUPS) 
 def abort_command(topic: str, partition: int | None, start_offset: int | None) -> str:
     """Return the command that aborts a hanging transaction, after checking it and asking for confirmation."""
     where = ("--partition", str(partition), "--start-offset", str(start_offset))
-    return safe(join_ktui_args(("transaction", "abort", Positional(topic), *where)))
+    return safe(suggest("transaction", "abort", Positional(topic), *where))
 
 
 def fence_command(transactional_id: str) -> str:
     """Return the command that fences a producer, after asking for confirmation."""
-    return safe(join_ktui_args(("transaction", "fence", Positional(transactional_id))))
+    return safe(suggest("transaction", "fence", Positional(transactional_id)))

@@ -24,6 +24,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import Mode, Quorum
 from ktui.adapters.cluster.problems._quorum_replicas import is_dynamic, replicas_of
 from ktui.adapters.common._request_errors import kafka_error
+from ktui.adapters.common._suggestions import STATUS, suggest
 from ktui.adapters.common.errors import NoResponseError, RequestError
 from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.frozen import frozen
@@ -110,9 +111,7 @@ class VoterOperation(Operation[V]):
             response = await read_quorum(context.admin)
         except NoResponseError as error:
             # A broker holds DescribeQuorum while there is no leader to forward it to.
-            reason = (
-                f"{error}. The quorum may have no leader, which a change of voters needs. Run `ktui status`"
-            )
+            reason = f"{error}. The quorum may have no leader, which a change of voters needs. Run `{STATUS}`"
             raise NoResponseError(self._failure(change, reason)) from error
         if not is_dynamic(response.quorum):
             raise self._error(change, ErrorCode.UNSUPPORTED_VERSION, STATIC_QUORUM)
@@ -146,7 +145,8 @@ class VoterOperation(Operation[V]):
             if not progress.was_listed:
                 raise refusal_error(result, self.not_done_text(change).capitalize(), needs="Alter on Cluster")
             lost = "The leader has not committed the new voters."
-        unknown = f"It is unknown whether controller {change.controller} was {self.done}. Run `ktui quorum describe`."
+        describe = suggest("quorum", "describe")
+        unknown = f"It is unknown whether controller {change.controller} was {self.done}. Run `{describe}`."
         return ChangeEvidence(lost, is_seen, done=done, unknown=" ".join((*reasons, unknown)))
 
 

@@ -23,6 +23,7 @@ from ktui.adapters.client.requests.topic_partitions import ElrPartition, describ
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import MIN_ISR
 from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common._suggestions import STATUS
 from ktui.adapters.common.errors import AdapterError, NotSupportedError
 from ktui.adapters.common.formats import name_brokers
 from ktui.adapters.parsing.fields import Field
@@ -90,7 +91,7 @@ async def unclean_election_warnings(admin: AdminClient, owner: ConfigOwner) -> t
         return ()
     return (
         f"Offline now: {name_partitions(offline)}. Kafka may elect a stale replica at once, or the first one that "
-        "returns. Start the brokers that `ktui status` names instead, if they can come back.",
+        f"returns. Start the brokers that `{STATUS}` names instead, if they can come back.",
     )
 
 
@@ -173,7 +174,7 @@ def _lost_eligibility(candidates: _Candidates) -> Iterator[str]:
 def _way_back(candidates: _Candidates | Unknown) -> str:
     """Say which brokers to start so that the offline partitions get a leader."""
     if candidates is UNKNOWN:
-        return "First start the brokers that `ktui status` names."
+        return f"First start the brokers that `{STATUS}` names."
     offline = [row for row in candidates.values() if row.leader < 0]
     # A broker leaves the ELR if it crashed, which shows only when it returns. The last leader is the fallback.
     needed = sorted({broker for row in offline for broker in row.eligible or row.last_known})

@@ -24,6 +24,7 @@ from ktui.adapters.client.retries import MAY_FOLLOW_APPEND, error_codes_in
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common._request_errors import kafka_error
+from ktui.adapters.common._suggestions import STATUS
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -89,7 +90,7 @@ async def _reject_offline(admin: AdminClient, unlisted: Collection[str]) -> None
         return
     for name in filter(coverage.is_offline, unlisted):
         code = ErrorCode.COORDINATOR_NOT_AVAILABLE
-        text = f"Cannot read group {name}: its {OFFSETS_TOPIC} partition has no leader. Check `ktui status`."
+        text = f"Cannot read group {name}: its {OFFSETS_TOPIC} partition has no leader. Check `{STATUS}`."
         raise RequestError(code, error_code_name(code), text)
 
 

@@ -25,6 +25,7 @@ from ktui.adapters.client.requests._raft_voters import add_raft_voter
 from ktui.adapters.cluster.model import QuorumReplica
 from ktui.adapters.cluster.problems._quorum_replicas import replacement_of, replicas_of
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.common.formats import plural
@@ -145,7 +146,9 @@ class AddVoterOperation(VoterOperation[AddVoter]):
             raise self._error(change, ErrorCode.INVALID_REQUEST, reason)
         if voter := next((each for each in state.quorum.voters if each.id == node), None):
             # The observer can also be the node's previous disk. The voter is then healthy, and must stay.
-            remove = f"ktui quorum remove {node} --directory-id {voter.directory_id} --execute"
+            remove = suggest(
+                "quorum", "remove", str(node), "--directory-id", str(voter.directory_id), "--execute"
+            )
             reason = (
                 f"its previous disk is still listed as a voter. First run `{remove}`"
                 if replacement_of(state.quorum, voter) == chosen

@@ -29,6 +29,7 @@ from ktui.adapters.client.requests._raft_voters import remove_raft_voter
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.cluster.model import QuorumReplica
 from ktui.adapters.cluster.problems._quorum_replicas import replaced_voters, replacement_of
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.formats import plural
 from ktui.adapters.parsing.fields import Field
@@ -144,7 +145,8 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
         behind = after.voters - after.live
         replaced = behind & {voter.id for voter in replaced_voters(state.quorum)}
         advice = (
-            f"replace {plural(len(replaced), 'voter')} {format_ids(replaced)}, as `ktui quorum describe` shows"
+            f"replace {plural(len(replaced), 'voter')} {format_ids(replaced)}, "
+            f"as `{suggest('quorum', 'describe')}` shows"
             if replaced
             else f"start or remove {plural(len(behind), 'controller')} {format_ids(behind)}"
         )

@@ -44,6 +44,7 @@ from ktui.adapters.client.retries import NO_RETRY
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common._request_errors import kafka_error
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -52,7 +53,7 @@ from ktui.adapters.common.errors import (
     WrongClusterError,
 )
 from ktui.adapters.common.formats import counted
-from ktui.adapters.common.shell_words import Positional, join_ktui_args
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, parse_whole_number
 from ktui.adapters.transactions.diagnosis import PartitionProducer, describe_leader_producers, diagnose
 from ktui.adapters.transactions.examination import coordinator_links
@@ -276,7 +277,7 @@ def _refusal_reason(verdict: TransactionVerdict | None, transaction: Transaction
             f"it is completing ({transaction.state}), so its coordinator will write the marker. Check that the "
             "partition has a leader and enough in-sync replicas"
         )
-    command = join_ktui_args(("transaction", "fence", Positional(transaction.transactional_id)))
+    command = suggest("transaction", "fence", Positional(transaction.transactional_id))
     return f"it is live, so its producer can still commit it. Wait, or end it on all its partitions with `{command}`"
 
 
@@ -293,7 +294,8 @@ async def _remaining_notes(admin: AdminClient, change: AbortTransaction) -> tupl
     if (held := offsets.held.get(key)) is None:
         return ()
     return (
-        f"{name} is still held back at offset {held.stable}. See `ktui transaction list --topic {change.topic}`.",
+        f"{name} is still held back at offset {held.stable}. "
+        f"See `{suggest('transaction', 'list', '--topic', change.topic)}`.",
     )
 
 
@@ -322,7 +324,7 @@ def _plan_warnings(
         yield (
             "read_committed consumers will never see its records on this partition, even if it was committed on "
             "other partitions. read_uncommitted consumers may already have read them. To save them first: "
-            + join_ktui_args(tail)
+            + suggest(*tail)
         )
     if transaction is not None and transaction.state == ONGOING:
         yield (
@@ -346,5 +348,6 @@ def _request_error(change: AbortTransaction, result: ChangeResult) -> RequestErr
     prefix = _not_aborted(change)
     message = None
     if result.code in _MOVED_ON:
-        message = f"{prefix}: its producer or coordinator has a newer epoch now. Check `ktui transaction list` again."
+        listing = suggest("transaction", "list")
+        message = f"{prefix}: its producer or coordinator has a newer epoch now. Check `{listing}` again."
     return refusal_error(result, prefix, message, needs=_marker_permission(change).text)

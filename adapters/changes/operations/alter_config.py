@@ -65,6 +65,7 @@ from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.adapters.common._request_errors import kafka_error
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.formats import plural
 from ktui.frozen import frozen
@@ -507,7 +508,7 @@ def _broker_override_warnings(change: AlterConfig, brokers: _BrokerConfigs) -> I
     """Warn about the brokers whose own dynamic value takes precedence over a changed cluster-wide default."""
     yield from (
         f"Broker {broker} overrides {key} and will keep its own value. "
-        f"To remove the override, run: ktui config delete --broker {broker} {key}"
+        f"To remove the override, run: {suggest('config', 'delete', '--broker', str(broker), key)}"
         for broker, configs in brokers.items()
         for key in (*change.sets, *change.deletes)
         if key in configs and configs[key].source is ConfigSource.BROKER

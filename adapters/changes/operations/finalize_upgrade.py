@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from shlex import join
 from typing import Final
 
 from ktui.adapters.changes._preconditions import Precondition, Preconditions
@@ -32,6 +31,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.api_versions import api_versions
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.update_features import update_features
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.errors import ConfigError, NothingToDoError
 from ktui.adapters.parsing.fields import Field
 from ktui.adapters.upgrades.facts import UpgradeFacts
@@ -151,7 +151,7 @@ class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
     def _preconditions(self, change: FinalizeUpgrade) -> Preconditions:
         async def read(admin: AdminClient) -> Sequence[str]:
             facts = await NodeReader(admin.client, admin.controller_client).read()
-            blockers, _ = _objections(facts, change, lambda arguments: join(("ktui", *arguments)))
+            blockers, _ = _objections(facts, change, lambda arguments: suggest(*arguments))
             # Before Kafka 4.0, a broker that goes down simply disappears from the list.
             down = sorted(set(change.brokers) - {broker.name for broker in facts.brokers})
             blockers += [f"{name} has gone down since planning." for name in down]
@@ -217,7 +217,8 @@ def _earlier_step_sentences(facts: UpgradeFacts, step: Step, change: FinalizeUpg
         yield f"{', '.join(outdated)}."
         yield f"{instruction(step, release)} first."
     else:
-        yield "the migration from ZooKeeper is not finalized. Run `ktui upgrade check` for the next step."
+        check = suggest("upgrade", "check")
+        yield f"the migration from ZooKeeper is not finalized. Run `{check}` for the next step."
 
 
 def _undo_text(change: FinalizeUpgrade, format_command: Callable[[tuple[str, ...]], str]) -> str:

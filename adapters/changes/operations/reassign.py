@@ -63,7 +63,6 @@ from ktui.adapters.changes.reassignments.rollback import (
     save_rollback_file,
 )
 from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
-from ktui.adapters.changes.shell import with_connection_args
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -73,6 +72,7 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common._request_errors import PreconditionError, kafka_error
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -94,7 +94,6 @@ _GIGABYTE: Final = 1_000_000_000
 _LOW_THROTTLE: Final = 100_000
 """The rate in bytes per second below which the user may have forgotten a unit."""
 _NOTHING_TO_REASSIGN: Final = "Nothing to reassign: all replicas are already in place."
-_THROTTLE_REMAINS: Final = f"The throttle stays in place until you run: {CLEAR_THROTTLE_COMMAND}"
 
 
 @frozen
@@ -379,8 +378,7 @@ async def _with_files(
         return replace(change, original=original, rollback_path=new_rollback_path(context.state_folder))
     cluster_id = context.identity.cluster_id
     if (unfinished := await asyncio.to_thread(find_journal, context.state_folder, cluster_id)) is not None:
-        error = unfinished_run_error(unfinished)
-        raise with_message(error, with_connection_args(str(error), context.target))
+        raise unfinished_run_error(unfinished)
     disks = await read_disks(context.admin, moves, context.identity.brokers)
     log_dirs = {
         move.partition: move.log_dirs for move in (change.placement.moves if change.placement else ())
@@ -421,7 +419,8 @@ async def _check_drain(context: PlanContext, change: Reassign) -> tuple[str, ...
             reasons = () if change.placement is None else change.placement.notes
             text = " ".join(("Nothing was reassigned.", describe_remaining(broker, held), *reasons))
             if held.keys() <= {(topic.name, index) for topic in topics for index in topic.moving}:
-                text += " These replicas are already being moved. To follow them, run: ktui partition reassignments"
+                text += " These replicas are already being moved. To follow them, run: "
+                text += suggest("partition", "reassignments")
                 if not change.waits:
                     raise NothingToDoError(text) if hidden is None else _nothing_to_reassign_error(hidden)
             raise PreconditionError("BROKER_NOT_EMPTY", text)
@@ -537,7 +536,7 @@ def _remaining_throttle_notes(change: Reassign) -> Iterator[str]:
             f"The previous throttle on {name_brokers(brokers)} was {rate}. If you still need that rate, check it "
             "after clearing the throttle, and set it again."
         )
-    yield _THROTTLE_REMAINS
+    yield f"The throttle stays in place until you run: {CLEAR_THROTTLE_COMMAND}"
 
 
 def _plan_lines(change: Reassign, current: Mapping[TopicPartition, Replicas]) -> Iterator[str]:

@@ -53,6 +53,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
 from ktui.adapters.common._request_errors import kafka_error
+from ktui.adapters.common._suggestions import STATUS
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.formats import counted, first_few
@@ -148,7 +149,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         keys, warnings = _select_partitions(change, known, topics)
         if not keys:
             reason = f"{state.unseen or 'it has no committed offsets'}. Specify a topic to set offsets for."
-            reason = "none of the partitions has a leader. See `ktui status`." if topics else reason
+            reason = f"none of the partitions has a leader. See `{STATUS}`." if topics else reason
             raise kafka_error(ErrorCode.INVALID_REQUEST, f"{prefix}: {reason}")
         warnings += () if change.only else _unselected_warnings(known, topics)
         targets = await _compute_target_offsets(context.admin, change, keys, topics, state)

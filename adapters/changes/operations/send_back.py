@@ -42,6 +42,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.produce import may_write_to
 from ktui.adapters.common._request_errors import kafka_error
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
@@ -53,7 +54,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.masking import Masks
-from ktui.adapters.common.shell_words import Positional, join_ktui_args
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.dead_letters.journal import (
     BatchOutcome,
     Journal,
@@ -138,7 +139,7 @@ class SendBackOperation(Operation[SendBack]):
             if not _CAUSE_ID_PATTERN.fullmatch(cause):
                 raise ConfigError(
                     f"{cause!r} is not a cause ID. Run "
-                    f"`{join_ktui_args(('dlq', 'causes', Positional(change.topic)))}` to list the IDs."
+                    f"`{suggest('dlq', 'causes', Positional(change.topic))}` to list the IDs."
                 )
         if change.first is not None and change.first < 1:
             raise ConfigError("The number of dead letters must be at least 1.")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import shlex
 from collections.abc import Collection, Iterator
 from dataclasses import field, replace
 from typing import Final
@@ -26,6 +25,7 @@ from ktui.adapters.changes.users.credentials import (
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.shell_words import Positional
@@ -158,8 +158,8 @@ def _plan_warnings(change: SetUser, before: Iterations, principal: str | None) -
                 "prefix."
             )
         yield (
-            f"If the cluster uses ACLs, {change.user} has no access until an ACL grants it (ktui acl create "
-            f"--allow-principal {shlex.quote(name)} …)."
+            f"If the cluster uses ACLs, {change.user} has no access until an ACL grants it "
+            f"({suggest('acl', 'create', '--allow-principal', name)} …)."
         )
         return
     if unchanged := [name for name in before if name not in change.mechanisms]:

@@ -23,6 +23,7 @@ from ktui.adapters.changes.reassignments.batched.meter import format_estimate
 from ktui.adapters.changes.reassignments.batched.outcome import interruption_text
 from ktui.adapters.changes.reassignments.broker_rates import ExistingRates, format_rate, lowest_rate
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.placement.model import Move
@@ -69,7 +70,7 @@ async def require_journal(context: PlanContext) -> MoveJournal:
         raise NothingToDoError(
             f"No unfinished balance of this cluster is saved in {context.state_folder}. A balance can only be "
             "resumed or cancelled by the user who started it, on the same machine. To stop someone else's, run: "
-            "ktui partition cancel --all"
+            + suggest("partition", "cancel", "--all")
         )
     return journal
 

@@ -18,6 +18,7 @@ from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common._suggestions import STATUS
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, WrongClusterError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.placement.model import BrokerLayout, ClusterLayout, PartitionLayout, PartitionState
@@ -41,7 +42,7 @@ async def read_layout(admin: AdminClient, snapshot: ClusterSnapshot, timeout_s: 
             "The plan assumes that no reassignment is running: listing them requires Describe on Cluster."
         )
     except NoResponseError as error:
-        text = f"Cannot plan the moves. {str(error).rstrip('.')}. Check the cluster with ktui status, and try again."
+        text = f"Cannot plan the moves. {str(error).rstrip('.')}. Check the cluster with {STATUS}, and try again."
         raise with_message(error, text) from error
     responses = await asyncio.gather(*(_read_log_dirs(admin, broker, timeout_s) for broker in up))
     reports: dict[int, LogDirs] = {}

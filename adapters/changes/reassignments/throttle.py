@@ -23,6 +23,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource
+from ktui.adapters.common._suggestions import SuggestedCommand
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -38,7 +39,9 @@ RATE_CONFIGS: Final = (LEADER_RATE, FOLLOWER_RATE)
 LEADER_REPLICAS: Final = "leader.replication.throttled.replicas"
 FOLLOWER_REPLICAS: Final = "follower.replication.throttled.replicas"
 REPLICA_CONFIGS: Final = (LEADER_REPLICAS, FOLLOWER_REPLICAS)
-CLEAR_THROTTLE_COMMAND: Final = "ktui partition reassignments --clear-throttle"
+CLEAR_THROTTLE_COMMAND: Final = SuggestedCommand(
+    ("partition", "reassignments", "--clear-throttle"), "clear-throttle", "reassignments"
+)
 ThrottleConfigs = Mapping[str, str | None]
 """Dynamically set configs by name. A value is None if it is set but the broker does not report it (Kafka 2.4)."""
 

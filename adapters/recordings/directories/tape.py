@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.common._suggestions import unbroken
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.recordings.directories.files import list_recordings
@@ -156,13 +157,13 @@ def open_directory_tape(folder: Path) -> DirectoryTape:
     except OSError as error:
         raise ConfigError(f"{folder}: {error.strerror or error}") from error
     if is_empty:
-        command = f"ktui replay --metadata-log {shlex.quote(str(folder))}"
+        command = unbroken(f"ktui replay --metadata-log {shlex.quote(str(folder))}")
         raise ConfigError(
             f"{folder} is a directory with no recording; to replay a metadata log, run {command}"
         )
     if len(subdirectories) > 1:
         names = ", ".join(path.name for path in subdirectories)
-        command = f"ktui replay {shlex.quote(str(subdirectories[0]))}"
+        command = unbroken(f"ktui replay {shlex.quote(str(subdirectories[0]))}")
         raise ConfigError(
             f"{folder} contains recordings of several clusters ({names}); choose one, for example with {command}"
         )

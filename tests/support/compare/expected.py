@@ -55,6 +55,7 @@ EXPECTED: Final = (
         "topic keys", "keys.(key|key_base64|partitions?)", "Equally frequent keys appear as they were fetched"
     ),
     Expected("status", "displayed_state", "A new field", _added, until="0.4.0"),
+    Expected("status", "next_command", "A new field", _added, until="0.5.0"),
     Expected("tail", "notes|gaps.message", "The advice on keys was reworded", until="0.5.0"),
     Expected(
         "tail", "notes", "A search shows the stored keys that explain its result", _added, until="0.5.0"

@@ -10,6 +10,7 @@ import click
 import pytest
 
 from ktui.adapters.cluster.model import THROTTLE, ReadFailure
+from ktui.adapters.common._suggestions import suggest, unbroken
 from ktui.adapters.polling.throttles import LEFTOVER_THROTTLE_MESSAGE
 from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.records.record import Record, TimestampType
@@ -83,7 +84,7 @@ def test_one_long_name_moves_only_its_own_row():
 )
 def test_no_documented_command_is_broken_across_lines(form):
     for command in (line for lines in EXAMPLES.values() for line in lines if line.startswith("ktui ")):
-        lines = [*wrap(form.format(command), 40)]
+        lines = [*wrap(form.format(unbroken(command)), 40)]
         assert any(command in line for line in lines)
         assert " ".join(map(str.strip, lines)) == form.format(command)
 
@@ -98,6 +99,8 @@ def test_no_documented_command_is_broken_across_lines(form):
     ],
 )
 def test_command_or_path_stays_on_one_line(text):
+    if "ktui " in text:
+        suggest(*click.unstyle(text).split()[1:])
     assert [line.strip() for line in wrap(f"Use {text}. Then retry.", 40)] == [
         "Use",
         f"{text}.",
@@ -208,12 +211,12 @@ def test_footnote_spells_out_eligible():
 
 
 @pytest.mark.parametrize("width", [80, None])
-def test_only_piped_status_repeats_the_throttle_command_without_its_cluster(width, monkeypatch):
+def test_status_never_repeats_the_throttle_command_without_its_cluster(width, monkeypatch):
     monkeypatch.setattr("ktui.tui.cli.cluster.status_text.output_width", lambda: width)
     fault = ReadFailure(what=THROTTLE, where="broker 1", reason=LEFTOVER_THROTTLE_MESSAGE, since=0.0)
     problems = [Mock(next=SuggestedAction.CLEAR_THROTTLE)]
     *_, line = status_lines(replace(small(), faults=(fault,)), limit=None, problems=problems)
-    assert ("broker 1" in line, "--clear-throttle" in line) == (True, width is None)
+    assert ("broker 1" in line, "--clear-throttle" in line) == (True, False)
 
 
 def test_group_summary_has_no_label_without_a_value(monkeypatch):

@@ -1,75 +1,115 @@
-"""On a terminal, a suggested change names the cluster that it is meant for."""
+"""Every suggested command can be pasted, and names the cluster that it is meant for."""
 
 from __future__ import annotations
 
+import ast
+import re
 import shlex
-from unittest.mock import Mock
+from contextlib import suppress
+from pathlib import Path
 
 import click
 import pytest
 
-from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND
+from ktui.adapters.changes.reassignments.batched._advice import how_to_continue
 from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
+from ktui.adapters.client.connections._cluster_options import cluster_options
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common._suggestions import naming_cluster, split_commands, suggest
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.problems.model import SuggestedAction
-from ktui.tui.cli._suggested_commands import name_cluster
-from ktui.tui.cli.cluster import status_problems
-from ktui.tui.cli.context_keys import TARGET
-from ktui.tui.cli.exits import print_error
-from ktui.tui.text._voter_steps import replace_voter_steps
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
+from ktui.tui.cli._fitting.prose import wrap
+from ktui.tui.cli.options import connection_options
+from ktui.tui.cli.watch.output import alert_annotations
+from ktui.tui.problems.document import problem_document
+from ktui.tui.text._console_commands import for_console
+from ktui.widgets.text.cells import line, plain
+from tests.adapters.changes.examples import EXAMPLES
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.tui.cli.changes.change_runner import executor_for
+from tests.tui.cli.example_parser import parse
 
-STAGING = ConnectionConfig(name="eu staging")
-OPTIONS = " --profile 'eu staging'"
-
-
-@pytest.fixture
-def terminal(monkeypatch):
-    monkeypatch.setattr("os.get_terminal_size", lambda _: Mock(columns=500))
-    monkeypatch.delenv("COLUMNS", raising=False)
-
-
-def printed(message: str, capfd) -> str:
-    with click.Context(click.Command("ktui")) as context:
-        context.meta[TARGET] = STAGING
-        print_error(message)
-    return capfd.readouterr().err.removeprefix("ktui: ").rstrip("\n")
-
-
-@pytest.mark.parametrize(
-    "command",
-    [
-        CLEAR_THROTTLE_COMMAND,
-        RESUME_COMMAND,
-        "ktui partition cancel --all",
-        "ktui partition elect orders.v1 payments",
-        "ktui partition reassign --from-broker 12",
-        "ktui partition reassign --assignment t:0=1:2 --assignment t:1=2:1",
-        "ktui config delete --broker 12 log.retention.ms",
-        *replace_voter_steps(103, "b8tRS7h4TJ2Vt43Dp85v2A"),
-    ],
-)
-def test_suggested_change_names_the_cluster_once(command, terminal, capfd):
-    named = printed(command, capfd)
-    assert shlex.split(named) == [*command.split(), "--profile", "eu staging"]
-    assert printed(named, capfd) == named
+ROOT = Path(__file__).parents[3]
+ADDRESS = Address("127.0.0.1", 1)
+TARGETS = {
+    ("profile", "eu. staging"): ConnectionConfig(name="eu. staging"),
+    ("bootstrap_server", str(ADDRESS)): ConnectionConfig(bootstrap_servers=(ADDRESS,)),
+    ("bootstrap_controller", str(ADDRESS)): ConnectionConfig(bootstrap_controllers=(ADDRESS,)),
+    ("zookeeper", f"{ADDRESS}/kafka"): ConnectionConfig(zookeeper=f"{ADDRESS}/kafka"),
+}
+SUBJECT = ProblemSubject(
+    broker=1, controller=3, topic="-a", group="-b c", connector="d", place="0", start_offset=4, directory_id="e"
+)  # fmt: skip
 
 
-def test_options_precede_the_punctuation(terminal, capfd):
-    text = "Run `ktui partition cancel --all{0}`, then ktui partition balance --resume{0}."
-    assert printed(text.format(""), capfd) == text.format(OPTIONS)
+def option_of(command: str, name: str) -> object:
+    return parse(shlex.split(command)[1:]).params[name]
 
 
-def test_cluster_can_be_named_by_its_controllers(terminal):
-    target = ConnectionConfig(bootstrap_controllers=(Address("127.0.0.1", 9093),))
-    step = name_cluster("ktui quorum add 3 --execute", target=target)
-    assert step.split()[-2:] == ["--bootstrap-controller", "127.0.0.1:9093"]
+def complete_commands(prose: str) -> list[str]:
+    """Return the commands that would run if they were pasted, as opposed to the names of commands."""
+    found = []
+    for words in re.findall(r"\bktui ([a-z]+(?: [\w=:-]+)*)", prose):
+        with suppress(click.ClickException):
+            found += [] if isinstance(parse(words.split()).command, click.Group) else [words]
+    return found
 
 
-def test_piped_note_is_unchanged(capfd):
-    assert printed(CLEAR_THROTTLE_COMMAND, capfd) == CLEAR_THROTTLE_COMMAND
+@pytest.mark.parametrize(("option", "value"), TARGETS)
+def test_commands_of_problems_name_their_cluster_beside_the_released_field(option, value):
+    options, commands = cluster_options(TARGETS[option, value]), []
+    for action in SuggestedAction:
+        problem = Problem(ProblemKind.HANGING_TRANSACTION, SUBJECT, Severity.RED, next=action)
+        with naming_cluster(options):
+            document = problem_document(problem)
+        command = document["next_command"]
+        assert value not in document["next"]
+        assert (command is not None) == document["next"].startswith("ktui ")
+        assert alert_annotations(None, problem, _options=options).get("next_command") == command
+        commands += command.split(" && ") if command else []
+    assert len(commands) > 10
+    assert {option_of(command, option) for command in commands} == {value}
 
 
-def test_status_names_the_cluster_in_both_steps_that_replace_a_voter(terminal):
-    problem = Mock(next=SuggestedAction.REPLACE_VOTER, about=Mock(controller=103, directory_id="abc"))
-    assert status_problems._next_step(problem, STAGING).count(f"--execute{OPTIONS}") == 2
+@pytest.mark.parametrize(("option", "value"), [*TARGETS][:2])
+@pytest.mark.parametrize("name", EXAMPLES)
+async def test_commands_of_plans_and_outcomes_name_their_cluster(name, option, value, tmp_path):
+    EXAMPLES[name].prepare(admin := FakeAdmin())
+    executor = executor_for(admin, TARGETS[option, value], tmp_path)
+    plan = await executor.plan(EXAMPLES[name].change)
+    outcome = await executor.apply(plan, typed=plan.confirmation.expected)
+    texts = (plan.command, plan.undo, *plan.facts, *plan.warnings, *outcome.notes, outcome.rollback_command)
+    parts = [part for text in texts for part in split_commands(text or "")]
+    assert {option_of(text, option) for _, text, _ in parts if text} == {value}
+    assert [words for prose, _, _ in parts for words in complete_commands(prose)] == []
+
+
+def test_no_message_of_a_change_tells_users_to_run_a_command_without_its_cluster():
+    for path in (ROOT / "adapters/changes").rglob("*.py"):
+        source = path.read_text()
+        assert not re.search(r"run:? ktui |ktui partition \w+ --", source), path
+        for node in ast.parse(source).body:  # A constant would keep the cluster of its first import.
+            if isinstance(node, ast.Assign | ast.AnnAssign):
+                assert not re.search(r"suggest\(|\{(\w+_COMMAND|STATUS)\}", ast.unparse(node)), path
+
+
+def test_running_command_names_its_cluster_until_it_ends():
+    command = click.command()(connection_options(lambda target: suggest("status")))
+    suggested = command.main(["-b", str(ADDRESS)], standalone_mode=False)
+    assert (option_of(suggested, "bootstrap_server"), suggest("status")) == (str(ADDRESS), "ktui status")
+
+
+def test_commands_are_wrapped_whole():
+    with naming_cluster(("--profile", "eu. staging")):
+        both = f"$ {CLEAR_THROTTLE_COMMAND} && {suggest('status')}"
+    assert [text.strip() for text in wrap(f"Run {both} and wait.", 40)] == ["Run", both, "and wait."]
+
+
+@pytest.mark.parametrize(("key", "action"), [("F9", "press F9"), ("", "run :clear-throttle")])
+def test_console_shows_the_bound_key_and_keeps_other_commands(key, action):
+    with naming_cluster(("--profile", "eu. staging")):
+        texts = (f"Then run: {CLEAR_THROTTLE_COMMAND}", how_to_continue(), f"Then run {suggest('status')}")
+    throttle, balance, status = map(plain, for_console(map(line, texts), lambda _: key))
+    assert throttle == f"Then {action} in :reassignments."
+    assert re.findall(r"run (\S+)\.", balance) == [":balance", ":cancel-balance"]
+    assert status == texts[-1]

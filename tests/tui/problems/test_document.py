@@ -28,6 +28,7 @@ def test_problem_json_omits_empty_fields_from_its_about_and_effect_objects() -> 
         "since": "2026-11-23T14:00:00.000Z",
         "effect": {"offline": 2},
         "next": "inspect",
+        "next_command": None,
         "explained_by": None,
     }
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.changes.reassignments.batched.journal import HOW_TO_CONTINUE
+from ktui.adapters.changes.reassignments.batched._advice import how_to_continue
 from ktui.adapters.changes.shell import with_connection_args
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.text.console_advice import with_console_keys
@@ -15,6 +15,6 @@ from ktui.widgets.text.cells import line
 def test_advice_shown_in_the_console_names_colon_commands_instead_of_shell_commands(
     target: ConnectionConfig,
 ) -> None:
-    ((run,),) = with_console_keys((line(with_connection_args(HOW_TO_CONTINUE, target)),), str)
+    ((run,),) = with_console_keys((line(with_connection_args(how_to_continue(), target)),), str)
     assert "run :balance. " in run.text
     assert run.text.endswith("run :cancel-balance.")

@@ -11,22 +11,11 @@ from typing import Final
 
 import click
 
-_SUBCOMMANDS: Final = (
-    "acl|broker|completion|config|connector|demo|dlq|doctor|events|group|mirror|partition|produce|quorum|quota|record"
-    "|replay|sandbox|schema|serve|status|tail|topic|transaction|upgrade|user|watch"
-)
+from ktui.adapters.common._suggestions import split_commands
+
 _QUOTED: Final = r"""`[^`]*+`|"[^"]*+"|(?<!\w)'[^']*+'"""
-_PROGRAM: Final = (
-    rf"ktui (?:-|(?:{_SUBCOMMANDS})\b)"
-    r"|(?:kafka-[\w.-]{1,40}+|ssh|keytool|ulimit) -|(?:openssl|chmod|pipx|uv) "
-)
-_CLAUSE_END: Final = r"(?<![ /])(?<! \.)[.,;)] (?!-)"
-"""Punctuation that is neither a directory nor followed by another option."""
-_COMMAND: Final = rf"(?:\$ )?(?:\x1b\[[\d;]*+m|\b)(?:{_PROGRAM})(?:{_QUOTED}|(?!{_CLAUSE_END}).)*+"
 _SPACED_PATH: Final = r"(?<![^ ])~?/[^ ]++(?<![.,:;])(?: [^ /]++/[^ ]*+)++"
-_WORD: Final = re.compile(
-    rf"( *+)((?:{_COMMAND}|{_QUOTED}|{_SPACED_PATH}|(?<![\w-])--[a-z-]++ (?! )|[^ ])++)"
-)
+_WORD: Final = re.compile(rf"( *+)((?:{_QUOTED}|{_SPACED_PATH}|(?<![\w-])--[a-z-]++ (?! )|[^ ])++)")
 _LABEL: Final = re.compile(r"ktui: |[> ] \d+\. |.{1,12}? {2,}(?<!.{17})(?=\S)(?!(?:.*?\S  ){3})")
 """The start of a line below which its continuation lines stay blank. The first of many fields is no label."""
 _FIELD_GAP: Final = "  "
@@ -70,10 +59,19 @@ def _fill(text: str, width: int, indent: int) -> Iterator[str]:
 def _pieces(text: str, room: int) -> Iterator[tuple[str, str]]:
     """Yield the unbreakable pieces, each after its gap. A field, which wider gaps delimit, stays whole if it fits."""
     fields: list[list[tuple[str, str]]] = []
-    for gap, word in _WORD.findall(text.rstrip(" ")):
+    for gap, word in _words(text.rstrip(" ")):
         if not fields or gap.startswith(_FIELD_GAP):
             fields.append([])
         fields[-1].append((gap, word))
     for words in fields:
         whole = " ".join(word for _, word in words)
         yield from [(words[0][0], whole)] if printed_width(whole) <= room else words
+
+
+def _words(text: str) -> Iterator[tuple[str, str]]:
+    """Yield each word after its gap. A command is one word, together with its prompt or the `&&` before it."""
+    outline = "".join(prose + "\0" * len(command) for prose, command, _ in split_commands(text))
+    for joint in ("$ \0", "\0 && \0"):
+        outline = outline.replace(joint, "\0" * len(joint))
+    for word in _WORD.finditer(outline):
+        yield word[1], text[word.start(2) : word.end(2)]

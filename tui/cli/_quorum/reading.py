@@ -12,10 +12,10 @@ from ktui.adapters.cluster.problems.controllers import check_controllers
 from ktui.adapters.cluster.problems.node_states import NodeHealth, observer_health, voter_health
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import Scope
-from ktui.tui.cli._suggested_commands import name_cluster
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.cli.text_table import table_lines
+from ktui.tui.problems._commands import next_command
 from ktui.tui.problems.descriptions import problem_title, shell_step
 from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.node_states import node_label
@@ -81,11 +81,14 @@ def _lines(snapshot: ClusterSnapshot, quorum: Quorum) -> Iterator[str]:
     ]
     yield from table_lines(_TITLES, rows, right=("ID", "LOG END", "LAG"))
     if problems := _problem_lines(snapshot):
-        yield from ("", *map(name_cluster, problems))
+        yield from ("", *problems)
 
 
 def _problem_lines(snapshot: ClusterSnapshot) -> Sequence[str]:
-    return [f"{problem_title(each)}. Next: {safe(shell_step(each))}" for each in check_controllers(snapshot)]
+    return [
+        f"{problem_title(each)}. Next: {safe(next_command(each) or shell_step(each))}"
+        for each in check_controllers(snapshot)
+    ]
 
 
 def _document(snapshot: ClusterSnapshot, quorum: Quorum) -> dict[str, object]:

@@ -27,7 +27,6 @@ from ktui.adapters.restarts.model import MissingEvidence, StopAnswer, StopAssess
 from ktui.adapters.restarts.preconditions import unverified_blocks
 from ktui.adapters.restarts.probes import StopProbes
 from ktui.adapters.restarts.stop_check import StopCheck
-from ktui.tui.cli._suggested_commands import name_cluster
 from ktui.tui.cli.brokers.safe_to_stop_text import verdict_lines, verdicts_document, waiting_reason
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.printing import print_json, print_read_failures, print_text
@@ -90,7 +89,7 @@ async def check_safe_to_stop(
     if as_json:
         print_json(verdicts_document(judgement))
     else:
-        print_text(map(name_cluster, verdict_lines(judgement)))
+        print_text(verdict_lines(judgement))
     return _EXIT_CODES[judgement.answer]
 
 

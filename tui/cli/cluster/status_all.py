@@ -19,6 +19,7 @@ from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.common import daemon_thread
+from ktui.adapters.common._suggestions import naming_cluster
 from ktui.adapters.common.errors import AdapterError, ConfigError, FailureKind, PromptRequiredError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.open_files import OPEN_FILES_ADVICE, TOO_MANY_OPEN_FILES, raise_open_file_limit
@@ -274,11 +275,13 @@ def _broker_counts(report: StatusReport) -> dict[str, int | None]:
 
 def _profile_document(status: ProfileStatus) -> dict[str, Any]:
     """Return the JSON representation of one profile's status."""
-    report, worst = status.look, status.worst
+    report = status.look
+    with naming_cluster(("--profile", status.profile.name)):
+        worst = status.worst and problem_document(status.worst)
     return {
         "profile": status.profile.name,
         "environment": status.profile.environment,
-        "worst": worst and problem_document(worst),
+        "worst": worst,
         "brokers": report and _broker_counts(report),
         "controller": report and controller_document(report.snapshot),
         "counts": report and partition_counts(report.snapshot),

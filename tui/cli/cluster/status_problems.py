@@ -5,16 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
+from ktui.adapters.client.connections._cluster_options import cluster_options
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common._suggestions import naming_cluster
 from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.adapters.problems.tracker import ProblemsSnapshot
-from ktui.tui.cli._fitting.width import output_width
-from ktui.tui.cli._suggested_commands import name_cluster
 from ktui.tui.cli.cluster.status_check import unreachable_listeners
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.text_table import table_lines
+from ktui.tui.problems._commands import next_command
 from ktui.tui.problems._severity_words import SEVERITY_WORDS
 from ktui.tui.problems.descriptions import SEVERITY_TONE, describe_effect, problem_title, shell_step
 from ktui.tui.problems.document import problem_document
@@ -100,14 +101,9 @@ def _problem_row(problem: Problem, now: float, target: ConnectionConfig | None) 
 
 
 def _next_step(problem: Problem, target: ConnectionConfig | None) -> str:
-    """Return the next step. On a terminal, a command names the cluster, or pasting it would act on the default one."""
-    if target is None or output_width() is None:
-        return shell_step(problem)
-    # A healthy cluster does not need this import.
-    from ktui.adapters.changes.shell import format_ktui_command
-
-    step = shell_step(problem, lambda words: format_ktui_command(words, target))
-    return name_cluster(safe(step), target=target)  # The steps that change voters are plain text.
+    """Return the next step, as a command for the target if there is one."""
+    with naming_cluster(cluster_options(target) if target else ()):
+        return next_command(problem) or shell_step(problem)
 
 
 def problem_duration(problem: Problem, now: float) -> str:

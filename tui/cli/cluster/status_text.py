@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 from itertools import islice
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
@@ -28,7 +27,7 @@ from ktui.adapters.cluster.problems.node_states import (
 )
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.common.formats import counted
-from ktui.adapters.problems.model import Problem, SuggestedAction
+from ktui.adapters.problems.model import Problem
 from ktui.tui.cli._fitting.width import output_width
 from ktui.tui.cli.cluster._partition_table import partition_table
 from ktui.tui.cli.cluster.status_json import (
@@ -74,9 +73,6 @@ def status_lines(
         lines += ["", "INCOMPLETE: min ISR is unknown for partitions that lack replicas."]
     warnings = [fault for fault in snapshot.faults if fault.what == CERTIFICATE]
     throttles = [fault for fault in snapshot.faults if fault.what == THROTTLE]
-    if output_width() is not None and any(each.next is SuggestedAction.CLEAR_THROTTLE for each in problems):
-        # Only the problem list's command names the cluster. Pasted, this one would act on the default cluster.
-        throttles = [replace(fault, reason=fault.reason.partition(". ")[0]) for fault in throttles]
     not_read = [
         fault
         for fault in snapshot.faults

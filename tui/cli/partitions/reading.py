@@ -12,7 +12,6 @@ from ktui.adapters.changes.reassignments.throttle import (
     ThrottleStatus,
     fetch_throttle_status,
 )
-from ktui.adapters.changes.shell import with_connection_args
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.changes.run_change import print_message
@@ -51,7 +50,7 @@ async def show_reassignments(target: ConnectionConfig, *, as_json: bool, as_csv:
         print_message("No reassignments are running.")
     unfinished = await unfinished_run_notes(cluster.operator.state_folder, snapshot.cluster_id)
     for note in (*throttle_notes(throttled, is_moving=bool(moves or unfinished)), *unfinished):
-        print_error(f"note: {safe(with_connection_args(note, target))}")
+        print_error(f"note: {safe(note)}")
     return ExitCode.DONE
 
 

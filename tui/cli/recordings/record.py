@@ -12,6 +12,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common._suggestions import unbroken
 from ktui.adapters.common.formats import counted, format_limit, format_size
 from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.adapters.parsing.sizes import parse_size_bytes
@@ -193,7 +194,7 @@ def _end_message(store: RecordingStore, seconds: float) -> str:
     hours, minutes = divmod(minutes, 60)
     return (
         f"recorded for {hours}:{minutes:02}:{rest:02} to {store.path} ({format_size(store.size)}). Play it "
-        f"with: ktui replay {shlex.quote(str(store.path))}"
+        "with: " + unbroken(f"ktui replay {shlex.quote(str(store.path))}")
     )
 
 

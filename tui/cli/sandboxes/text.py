@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+from ktui.adapters.common._suggestions import unbroken
 from ktui.adapters.sandbox.spec import ConnectionMethod, SandboxStatus
 
 
@@ -23,12 +24,14 @@ def status_lines(status: SandboxStatus) -> list[str]:
         for node in status.nodes
     ]
     if status.is_running:
-        lines.append(f"ktui {' '.join(_address_args(status))}")
+        lines.append(unbroken(f"ktui {' '.join(_address_args(status))}"))
         if status.broker_metrics:
             lines.append(
-                f"ktui broker why -b {status.bootstrap_servers} --broker-metrics {status.broker_metrics}"
+                unbroken(
+                    f"ktui broker why -b {status.bootstrap_servers} --broker-metrics {status.broker_metrics}"
+                )
             )
-        lines += [f"ktui {' '.join(args)}" for args in map(_listener_args, status.ways)]
+        lines += [unbroken(f"ktui {' '.join(args)}") for args in map(_listener_args, status.ways)]
     return lines
 
 
@@ -76,7 +79,7 @@ def _listener_args(listener: ConnectionMethod) -> list[str]:
 
 def down_command(folder: Path) -> str:
     """Return the shell command that stops the sandbox in this directory."""
-    return f"ktui sandbox down --data-dir {shlex.quote(str(folder))}"
+    return unbroken(f"ktui sandbox down --data-dir {shlex.quote(str(folder))}")
 
 
 def _address_args(status: SandboxStatus) -> list[str]:

@@ -17,9 +17,10 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import _CUT_OFF, VERSIONS, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common._suggestions import STATUS, suggest
 from ktui.adapters.common.concurrency import _in_background, gather_pair
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.shell_words import Positional, join_ktui_args
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.dead_letters.names import may_be_dead_letter_topic
 from ktui.adapters.live.oneshot import OpenCluster, open_cluster, require_topics
 from ktui.adapters.polling.scope import WHOLE_CLUSTER, Scope
@@ -149,7 +150,7 @@ def _print_caveats(snapshot: ClusterSnapshot, faults: Iterable[ReadFailure]) -> 
         )
         print_error(
             f"the metadata is frozen because {cause}. The states shown also reflect which brokers respond. "
-            "Run `ktui status` for details."
+            f"Run `{STATUS}` for details."
         )
 
 
@@ -301,7 +302,7 @@ def _print_descriptions(
         print_text(describe_lines(snapshot, topic, details, is_coloured=supports_colour()))
         print_text(user_lines(users[topic.name]))
         if description := dead_letters.get(topic.name):
-            command = join_ktui_args(("dlq", "causes", Positional(topic.name)))
+            command = suggest("dlq", "causes", Positional(topic.name))
             print_text((f"  contains {description} (see {safe(command)})",))
         faults += details.faults
     for note in gap_notes(users.values()):

@@ -7,6 +7,7 @@ from itertools import groupby
 from typing import Final
 
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION
+from ktui.adapters.common._suggestions import naming_cluster
 from ktui.adapters.upgrades.facts import Evidence, Node, UpgradeFacts
 from ktui.adapters.upgrades.findings import Finding, UpgradeReport
 from ktui.adapters.upgrades.levels import level_text
@@ -62,11 +63,13 @@ def _rule_lines(report: UpgradeReport, findings: Sequence[Finding]) -> Iterator[
 
 def report_document(report: UpgradeReport) -> dict[str, object]:
     """Return the report as JSON."""
+    with naming_cluster(()):  # Scripts append their own options.
+        steps = step_instructions(report)
     return {
         "to": str(report.target),
         "ready": report.is_ready,
         "step": next(iter(report.steps), None),
-        "steps": step_instructions(report),
+        "steps": steps,
         "findings": [
             {
                 "id": finding.id,

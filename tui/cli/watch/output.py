@@ -5,14 +5,16 @@ from __future__ import annotations
 import json
 import shlex
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.alerts.payloads import alert_document
+from ktui.adapters.common._suggestions import naming_cluster
 from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem
 from ktui.tui.cli.watch.printer import BackgroundPrinter
+from ktui.tui.problems._commands import next_command
 from ktui.tui.problems.descriptions import describe_effect, problem_title, shell_step
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
@@ -21,11 +23,16 @@ _OUTPUT: Final = BackgroundPrinter(1)
 _ERRORS: Final = BackgroundPrinter(2)
 
 
-def alert_annotations(profile: str | None, problem: Problem) -> Mapping[str, str]:
+def alert_annotations(
+    profile: str | None, problem: Problem, *, _options: Sequence[str] = ()
+) -> Mapping[str, str]:
     """Return the summary, description and next step for a problem's alert.
 
-    A suggested ktui command includes the profile, since the person on call may have several.
+    A suggested ktui command includes the profile, since the person on call may have several. `next_command`
+    has all the `_options` that select the cluster.
     """
+    with naming_cluster(_options):
+        command = next_command(problem) if _options else None
     step = shell_step(problem)
     if profile is not None and step.startswith("ktui "):
         step = f"ktui -p {shlex.quote(profile)} {step.removeprefix('ktui ')}"
@@ -34,6 +41,7 @@ def alert_annotations(profile: str | None, problem: Problem) -> Mapping[str, str
         "summary": problem_title(problem),
         "description": safe(description) or problem_title(problem),
         "next": safe(step),
+        **({"next_command": safe(command)} if command else {}),
     }
 
 
@@ -47,9 +55,8 @@ def alert_line(alert: Alert) -> str:
     if alert.ends_at is not None:
         return f"{alert.cluster}: resolved after {age(alert.ends_at - alert.starts_at)}: {summary}"
     text = ": ".join(dict.fromkeys((summary, annotations.get("description", summary))))
-    return f"{alert.cluster}: {alert.severity}: {text}" + (
-        f". Next: {annotations['next']}" if "next" in annotations else ""
-    )
+    step = annotations.get("next_command") or annotations.get("next")
+    return f"{alert.cluster}: {alert.severity}: {text}" + (f". Next: {step}" if step else "")
 
 
 def print_alert(alert: Alert, *, as_json: bool) -> None:

@@ -140,7 +140,7 @@ def _watch_config(target: WatchTarget, options: WatchOptions, *, is_alone: bool)
         target.name,
         target.open_target,
         options.receivers,
-        partial(alert_annotations, None if target.profile is None else target.name),
+        partial(alert_annotations, None if target.profile is None else target.name, _options=target._options),
         partial(log_status, target.name),
         partial(print_alert, as_json=options.as_json),
         options.each_partition,

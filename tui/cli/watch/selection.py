@@ -10,6 +10,7 @@ from functools import partial
 from typing import Any, Final
 
 from ktui.adapters.alerts.receivers import Receiver, WebReceiver
+from ktui.adapters.client.connections._cluster_options import cluster_options
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.open_files import raise_open_file_limit
@@ -43,6 +44,8 @@ class WatchTarget:
     name: str
     open_target: Callable[[], ConnectionConfig]
     profile: Profile | None = None
+    _options: Sequence[str] = ()
+    """The options that select the cluster in a suggested command."""
 
     def receivers(self) -> list[Receiver]:
         """Create the alert receivers configured in the profile. Raises ConfigError if one is invalid."""
@@ -103,7 +106,12 @@ def select_watch_targets(
     for profile in profiles:
         print_connection_notes(ConnectionConfig(command_config=profile.command_config))
     return [
-        WatchTarget(profile.name, partial(_reload_connection_config, profile, given["timeout_s"]), profile)
+        WatchTarget(
+            profile.name,
+            partial(_reload_connection_config, profile, given["timeout_s"]),
+            profile,
+            ("--profile", profile.name),
+        )
         for profile in profiles
     ]
 
@@ -122,4 +130,6 @@ def _target_from_options(given: dict[str, Any], connect: str | None) -> WatchTar
     if target.via is not None:
         target.via.disable_prompts()
     profile = None if target.name is None else read_config().profile(target.name)
-    return WatchTarget(target.name or primary_address(target), lambda: target, profile)
+    return WatchTarget(
+        target.name or primary_address(target), lambda: target, profile, tuple(cluster_options(target))
+    )

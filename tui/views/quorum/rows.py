@@ -24,10 +24,10 @@ from ktui.adapters.cluster.problems.node_states import (
     voter_health,
 )
 from ktui.adapters.problems.model import Problem
+from ktui.tui.problems._commands import voter_steps
 from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
-    _manual_steps,
     describe_effect,
     next_step,
     problem_title,
@@ -296,7 +296,7 @@ def _controller_problem_lines(snapshot: ClusterSnapshot, now: float) -> Iterator
             f": {describe_effect(problem.effect)}.",
             TextRun(advice),
         )
-        for position, command in enumerate(_manual_steps(problem), 1):
+        for position, command in enumerate(map(safe, voter_steps(problem)), 1):
             yield line(f"  {position}. {command}")
 
 

@@ -18,6 +18,7 @@ from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common._suggestions import STATUS
 from ktui.adapters.parsing.fields import Field
 
 ALLOW_UNCLEAN: Final = Field(
@@ -52,7 +53,7 @@ async def check_cancellation(admin: AdminClient, originals: _Originals, *, is_ov
     if not (exposed := [key for key in unclean if key[0] not in guarded]):
         return (
             f"Kafka will refuse to cancel {name_partitions(unclean)}: no original replica is in sync. "
-            "First start the brokers that `ktui status` names, and let them catch up.",
+            f"First start the brokers that `{STATUS}` names, and let them catch up.",
         ), ()
     harm = (
         f"No original replica of {name_partitions(exposed)} is in sync, so cancelling can leave only stale replicas "
@@ -61,7 +62,7 @@ async def check_cancellation(admin: AdminClient, originals: _Originals, *, is_ov
     if is_overridden:
         return (harm,), ()
     reason = (
-        f"Nothing was cancelled. {harm} First start the brokers that `ktui status` names, and let them catch up. To "
+        f"Nothing was cancelled. {harm} First start the brokers that `{STATUS}` names, and let them catch up. To "
         f"accept the risk, run partition cancel with {ALLOW_UNCLEAN.option}."
     )
     return (), (GuardRefusal(GuardName.CLEAN_ELECTION, reason),)

@@ -22,6 +22,7 @@ from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.placement.model import Replicas
@@ -41,7 +42,7 @@ async def require_empty(
     )
     hidden = await check_hidden_replicas(context.admin, broker, {topic for topic, _ in moved}.__contains__)
     notes = [] if hidden is None else [hidden.sentence]
-    again = f"ktui partition reassign --from-broker {broker}"
+    again = suggest("partition", "reassign", "--from-broker", str(broker))
     if held is UNKNOWN:
         notes.append(
             f"It is unknown whether broker {broker} is empty, because the topics cannot be read. To check, run: {again}"

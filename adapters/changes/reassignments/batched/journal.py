@@ -14,16 +14,14 @@ from typing import Final
 from ktui.adapters.changes.reassignments.rollback import new_rollback_path
 from ktui.adapters.changes.reassignments.throttle import ThrottleConfigs
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common._suggestions import SuggestedCommand
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.placement.model import DEFAULT_LIMIT, Move
 from ktui.frozen import frozen
 
 DEFAULT_MOVES_PER_BROKER: Final = 5
-RESUME_COMMAND: Final = "ktui partition balance --resume"
-CANCEL_COMMAND: Final = "ktui partition balance --cancel"
-HOW_TO_CONTINUE: Final = (
-    f"To continue, run {RESUME_COMMAND}. To give up and remove the throttle, run {CANCEL_COMMAND}."
-)
+RESUME_COMMAND: Final = SuggestedCommand(("partition", "balance", "--resume"), "balance")
+CANCEL_COMMAND: Final = SuggestedCommand(("partition", "balance", "--cancel"), "cancel-balance")
 _DIRECTORY: Final = "reassignments"
 
 

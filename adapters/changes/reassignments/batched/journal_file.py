@@ -8,9 +8,9 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.changes.reassignments.batched._advice import how_to_continue
 from ktui.adapters.changes.reassignments.batched.journal import (
     CANCEL_COMMAND,
-    HOW_TO_CONTINUE,
     RESUME_COMMAND,
     MoveJournal,
     journal_path,
@@ -55,7 +55,7 @@ def unfinished_run_error(journal: MoveJournal) -> RequestError:
     text = (
         f"Nothing was changed: an earlier reassignment on this cluster is unfinished ({_remainder(journal)})."
     )
-    return PreconditionError("UNFINISHED_RUN", f"{text} {HOW_TO_CONTINUE}")
+    return PreconditionError("UNFINISHED_RUN", f"{text} {how_to_continue()}")
 
 
 async def unfinished_run_notes(state_folder: Path, cluster_id: str | None) -> tuple[str, ...]:

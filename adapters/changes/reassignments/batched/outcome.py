@@ -2,25 +2,22 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.plan import ChangeStage
+from ktui.adapters.changes.reassignments.batched._advice import how_to_continue
 from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
-from ktui.adapters.changes.reassignments.batched.journal import (
-    CANCEL_COMMAND,
-    HOW_TO_CONTINUE,
-    RESUME_COMMAND,
-    MoveJournal,
-)
+from ktui.adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, RESUME_COMMAND, MoveJournal
 from ktui.adapters.changes.reassignments.batched.replica_order import unordered_notes
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.shell_words import Positional
 
 _MAX_REASONS: Final = 10
 WHAT_CONTINUES: Final = (
@@ -32,7 +29,7 @@ def interruption_text(stage: ChangeStage) -> str:
     """Return what an operation that calls `run_moves` or `abandon_moves` reports when it is interrupted."""
     if stage is ChangeStage.CHECKING:
         return "Interrupted: nothing was changed."
-    return f"Interrupted. {WHAT_CONTINUES} {HOW_TO_CONTINUE}"
+    return f"Interrupted. {WHAT_CONTINUES} {how_to_continue()}"
 
 
 def finished_evidence(
@@ -43,10 +40,10 @@ def finished_evidence(
     text = f"Reassigned {len(journal.done):,} of {count}." if journal.skipped else f"Reassigned {count}."
     notes = [*_skip_notes(journal), *order_notes(journal), *throttle_notes]
     if unelected:
-        topics = shlex.join(sorted({topic for topic, _ in unelected}))
+        topics = map(Positional, sorted({topic for topic, _ in unelected}))
         notes.append(
             f"The new preferred leader of {name_partitions(unelected)} could not be elected. To try again, run: "
-            f"ktui partition elect {topics}"
+            + suggest("partition", "elect", *topics)
         )
     return ChangeEvidence(
         None,
@@ -61,7 +58,7 @@ def finished_evidence(
 def stopped_evidence(journal: MoveJournal, why: str, *, is_resumable: bool = True) -> ChangeEvidence:
     """Return the evidence for a run that this process had to leave unfinished. `why` is a clause."""
     count = f"{len(journal.done):,} of {counted(len(journal.moves), 'partition')}"
-    notes = (WHAT_CONTINUES, HOW_TO_CONTINUE) if is_resumable else ()
+    notes = (WHAT_CONTINUES, how_to_continue()) if is_resumable else ()
     return ChangeEvidence(None, False, unconfirmed=f"Stopped after {count}: {why.rstrip('.')}.", notes=notes)
 
 

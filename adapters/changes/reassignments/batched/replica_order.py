@@ -6,7 +6,6 @@ from 1,2 to 3,2 therefore ends as 2,1, with another preferred leader.
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Collection, Iterable, Iterator
 
 from ktui.adapters.changes.operation import ApplyContext
@@ -19,6 +18,7 @@ from ktui.adapters.changes.reassignments.batched.verdicts import (
 )
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.placement.model import Move
 
 
@@ -73,11 +73,9 @@ def _may_be_reordered(move: Move) -> bool:
 def unordered_notes(moves: Collection[Move]) -> Iterator[str]:
     """Yield a note with the command that restores the order of these cancelled moves, if there are any."""
     if moves:
-        options = " ".join(
-            "--assignment " + shlex.quote("{}:{}={}".format(*move.partition, ":".join(map(str, move.before))))
-            for move in moves
-        )
+        orders = ("{}:{}={}".format(*move.partition, ":".join(map(str, move.before))) for move in moves)
+        options = (word for order in orders for word in ("--assignment", order))
         yield (
             f"The replica order of {name_partitions(move.partition for move in moves)} could not be restored. Once "
-            f"all replicas are in sync, run: ktui partition reassign {options}"
+            f"all replicas are in sync, run: {suggest('partition', 'reassign', *options)}"
         )

@@ -132,7 +132,7 @@ def misreports(one: Run) -> Iterator[str]:
     if one.reported not in ("refused", "not sent", "interrupted") and not one.is_judged:
         yield f"told as {one.reported} by the operation itself"
     is_disclosed = (
-        CLEAR_THROTTLE_COMMAND in one.message
+        str(CLEAR_THROTTLE_COMMAND) in one.message
     )  # The message says how to remove a leftover throttle.
     if one.reported in ("refused", "not sent") and one.is_touched and not is_disclosed:
         yield f"told as {one.reported}, but changed"

@@ -13,19 +13,13 @@ from unittest.mock import AsyncMock
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import (
-    ClusterSnapshot,
-    DiskSizes,
-    LogDirUsage,
-    Mode,
-    ReadFailure,
-)
+from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, LogDirUsage, Mode, ReadFailure
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.live import oneshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.problems.tracker import ProblemsSnapshot
-from ktui.tui.cli.cluster import status_groups, status_problems
+from ktui.tui.cli.cluster import status_groups
 from ktui.tui.cli.cluster.status import _run_status, _unchecked_areas, status
 from ktui.tui.cli.cluster.status_groups import DEFAULT_OBSERVATION_S
 from ktui.tui.cli.cluster.status_problems import problem_list_lines
@@ -175,10 +169,8 @@ def test_groups_option_of_status_uses_a_default_duration_if_given_without_a_valu
     assert status.make_context("status", ["-b", "one:9092", *typed]).params["groups_s"] == seconds
 
 
-@pytest.mark.parametrize(("width", "options"), [(80, " --profile staging"), (None, "")])
-def test_suggested_command_names_the_cluster_on_a_terminal(width, options, monkeypatch) -> None:
-    monkeypatch.setattr(status_problems, "output_width", lambda: width)
+def test_suggested_command_names_the_cluster() -> None:
     view = ProblemDetector().check(without_broker_2(small()), now=NOW)
     view = ProblemsSnapshot((replace(view.problems[0], next=SuggestedAction.ELECT),))
     _, _, row, _ = problem_list_lines(view, NOW, limit=None, target=ConnectionConfig(name="staging"))
-    assert row.endswith(f"ktui partition elect --all-topic-partitions{options}")
+    assert row.endswith("ktui partition elect --all-topic-partitions --profile staging")

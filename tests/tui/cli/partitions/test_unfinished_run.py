@@ -49,7 +49,7 @@ async def test_ktui_suggests_resuming_an_interrupted_balance_rather_than_clearin
     assert await reading.show_reassignments(ConnectionConfig(), as_json=False) == 0
 
     notes = capsys.readouterr().err
-    assert (CLEAR_THROTTLE_COMMAND in notes) == (state != "saved")
+    assert (str(CLEAR_THROTTLE_COMMAND) in notes) == (state != "saved")
     for text in (notes, " ".join((await operator.plan(ClearThrottle())).warnings)):
-        assert (RESUME_COMMAND in text) == (state == "saved")
+        assert (str(RESUME_COMMAND) in text) == (state == "saved")
         assert (str(journal.path) in text) == (state == "damaged")
