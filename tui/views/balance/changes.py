@@ -24,7 +24,7 @@ from ktui.tui.actions.selection import Selection
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.dialogs.host import DialogFactory, DialogHost, show_change
 from ktui.tui.dialogs.opening import show_change_form
-from ktui.tui.problems.descriptions import DISK_RELIEF_PERCENT
+from ktui.tui.problems._commands import DISK_RELIEF_PERCENT
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import ids, number
 from ktui.tui.views.balance.dialog import BalanceDialog, CancelBalanceDialog
