@@ -1,6 +1,6 @@
 """The facts that a change relies on. The executor checks each one when planning, and again before sending.
 
-If a fact cannot be read again, the change is refused, unless the fact is advisory. It then counts as unchanged.
+If a fact cannot be read again, the change is refused, unless the fact is advisory and no records are at stake.
 """
 
 from __future__ import annotations
@@ -11,9 +11,10 @@ from dataclasses import replace
 from typing import Any, Generic, TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.guard import GuardRefusal
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
 from ktui.adapters.common._request_errors import PreconditionError
+from ktui.adapters.common.errors import AdapterError, GuardError, RequestError, WrongClusterError
 from ktui.frozen import frozen
 
 T = TypeVar("T")
@@ -33,6 +34,10 @@ class Precondition(Generic[T]):
     check: Callable[[T], Findings | None] = lambda value: None
     is_advisory: bool = False
     """Whether the fact only informs the user's decision, and so is read again only after a prompt."""
+    guards_records: bool = False
+    """Whether the change destroys records, so that even an advisory fact must be readable."""
+    is_in_recheck: bool = False
+    """Whether `Operation.recheck` verifies the fact. The executor verifies all others."""
 
     async def observed(self, admin: AdminClient) -> Precondition[T]:
         """Return the precondition with its value, reading it only if the plan has not."""
@@ -40,12 +45,24 @@ class Precondition(Generic[T]):
 
     async def verify(self, admin: AdminClient) -> None:
         """Read the fact again. Raises AdapterError if it now forbids the change."""
-        value = await (best_effort(self.read(admin)) if self.is_advisory else self.read(admin))
+        is_optional = self.is_advisory and not self.guards_records
+        try:
+            value = await (best_effort(self.read(admin)) if is_optional else self.read(admin))
+        except AdapterError as error:
+            if not self.guards_records or isinstance(error, GuardError | RequestError | WrongClusterError):
+                raise
+            raise unreadable_error(f"the {self.name}", str(error)) from error
         if value is not UNKNOWN and (findings := self.check(value)) and findings[1]:
             raise findings[1][0].as_error()
 
 
 Preconditions = Iterable[Precondition[Any]]
+
+
+def unreadable_error(what: str, reason: str) -> GuardError:
+    """Return the refusal to destroy records while a fact of the plan cannot be checked."""
+    text = f"This change was refused, because {what} could not be checked again: {reason.rstrip('.')}."
+    return GuardError(GuardName.OUTDATED, f"{text} Start again to review a new plan.")
 
 
 def safeguard(name: str, read: Read[Findings], *, is_advisory: bool = False) -> Precondition[Findings]:

@@ -22,19 +22,21 @@ from ktui.adapters.backups.backup import (
 )
 from ktui.adapters.backups.group_offsets import read_topic_groups
 from ktui.adapters.backups.verification import Progress, verify_backup
+from ktui.adapters.changes._disputes import describe_on_all_brokers
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
-from ktui.adapters.changes.topic_checks import require_topic, topic_recreated_error
+from ktui.adapters.changes.topic_checks import TopicMissingError, require_topic, topic_recreated_error
 from ktui.adapters.changes.topic_spec import DeleteTopic
-from ktui.adapters.client._confirmation.topics import describe_all, undisputed
+from ktui.adapters.client._confirmation.topics import topic_or_none, undisputed
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import OffsetSpec, TopicDescription
+from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common._last_attempt import LastAttempt
 from ktui.adapters.common._running_work import RunningWork, track
 from ktui.adapters.common._suggestions import STATUS
@@ -49,20 +51,15 @@ async def back_up_by_name(
     admin: AdminClient, name: str, options: BackupOptions, progress: Progress, topic_id: bytes | None = None
 ) -> BackupResult:
     """Look up a topic and its size, and back it up. Raises AdapterError."""
-    await require_topic(admin, name, topic_id)
-    # That lookup trusts the brokers that respond first, and they can be stale together.
-    topic = undisputed(await _describe_on_all_brokers(admin, name))
+    try:  # This lookup trusts the brokers that respond first, and they can be stale together.
+        await require_topic(admin, name, topic_id)
+    except TopicMissingError:
+        if topic_name_error(name) or topic_or_none(await admin.client._describe_on_all_brokers(name)) is None:
+            raise
+    topic = undisputed(await describe_on_all_brokers(admin, name))
     if topic_id is not None and topic.id != topic_id:
         raise topic_recreated_error(name, topic_id, topic)
     return await _back_up(admin, topic, options, progress)
-
-
-async def _describe_on_all_brokers(admin: AdminClient, name: str) -> TopicDescription:
-    """Describe a topic, waiting for each live replica until its request times out. Raises AdapterError."""
-    topic = describe_all([name], *await admin.client._confirmed_metadata([name], is_thorough=True))[name]
-    if isinstance(topic, AdapterError):
-        raise topic
-    return topic
 
 
 async def _back_up(
@@ -145,7 +142,7 @@ async def _take_backup(context: ApplyContext, change: DeleteTopic, options: Back
 
 async def _confirmed_topic(admin: AdminClient, change: DeleteTopic) -> TopicDescription:
     """Describe the topic on all brokers. Raises AdapterError unless its live replicas and a second broker agree."""
-    topic = await _describe_on_all_brokers(admin, change.name)
+    topic = await describe_on_all_brokers(admin, change.name)
     if topic._doubt is not None:
         raise AdapterError(
             f"{topic._doubt.sentence} Another broker may have newer records. Check `{STATUS}`, and try again. "

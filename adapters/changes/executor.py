@@ -10,6 +10,7 @@ from dataclasses import field, replace
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.changes._observer import OBSERVER
 from ktui.adapters.changes._preconditions import verify_all
 from ktui.adapters.changes._user_sources import shared_user_sources
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
@@ -30,7 +31,14 @@ from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.changes.operation import ApplyContext, PlanContext, ReportProgress
 from ktui.adapters.changes.optional_reads import optional_reads_timeout
 from ktui.adapters.changes.permissions import missing_permissions
-from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, PlanDraft
+from ktui.adapters.changes.plan import (
+    ChangeOutcome,
+    ChangePlan,
+    ChangeProgress,
+    ChangeStage,
+    PlanDraft,
+    TopicImpact,
+)
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
 from ktui.adapters.changes.shell import (
     format_create_command,
@@ -41,6 +49,7 @@ from ktui.adapters.changes.shell import (
 from ktui.adapters.changes.topics.definition import save_definition
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections._cluster_options import cluster_options
+from ktui.adapters.client.connections._guarded_profiles import recognize, with_safeguards
 from ktui.adapters.client.connections.blocking._policy import Purpose, sending_as
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -128,12 +137,13 @@ class ChangeExecutor:
         self.is_dry_run = target.is_dry_run
         self.timeout_s = target.timeout_s
         self._principal = principal
-        self._guard = ChangeGuard.from_config(target, lock)
+        self._lock = lock or WriteLock.from_config(target)
         self._paths = paths or ChangePaths()
         self.state_folder = self._paths.audit.parent
         self._audit = AuditLog(self._paths.audit)
         self._wait_policy = patience or WaitPolicy()
-        self._is_interruptible = True
+        self._is_interruptible = self._obeys_lock = True
+        self._can_read_zookeeper: Callable[[], Awaitable[bool]] = _has_no_zookeeper_access
 
     async def defaults(self) -> TopicDefaults:
         """Read the brokers' defaults for new topics."""
@@ -147,7 +157,23 @@ class ChangeExecutor:
         RequestError if the cluster would refuse the change.
         """
         with self._working():
-            return await self._plan(change)
+            plan = await self._plan(change)
+        if observer := OBSERVER.get():
+            observer.planned(plan)
+        return plan
+
+    def _guard_for(self, cluster_id: str | None) -> ChangeGuard:
+        """Return the connection's safeguards, with those that profiles enforce on the responding cluster."""
+        target = with_safeguards(self._target, cluster_id)
+        if target.is_locked and not self._target.is_locked:
+            self._lock._engage()
+        guard = ChangeGuard.from_config(target, self._lock)
+        return guard if self._obeys_lock else replace(guard, lock=WriteLock(is_locked=False))
+
+    def _objections(
+        self, change: Change, cluster_id: str | None, impact: TopicImpact | None = None
+    ) -> tuple[GuardRefusal, ...]:
+        return self._guard_for(cluster_id).refusals(_guarded_change(change, cluster_id, impact))
 
     @contextlib.contextmanager
     def _working(self) -> Iterator[None]:
@@ -165,8 +191,9 @@ class ChangeExecutor:
                 intent = self._unplanned_intent(change)
                 await asyncio.to_thread(self._audit.write_refusal, intent, str(refused))
             raise
+        target = with_safeguards(self._target, identity.cluster_id)
         context = PlanContext(
-            self.admin, self._target, identity, self.snapshot(), self._principal, self.state_folder
+            self.admin, target, identity, self.snapshot(), self._principal, self.state_folder
         )
         if operation._overlaps_checks:
             draft, missing = await gather_pair(
@@ -209,10 +236,7 @@ class ChangeExecutor:
         missing = await missing_permissions(
             self.admin, operation.required_permissions(change), operation.not_done_text(change)
         )
-        return (
-            *self._guard.refusals(_guarded_change(change, identity.cluster_id, is_internal=False)),
-            *missing,
-        )
+        return (*self._objections(change, identity.cluster_id), *missing)
 
     async def _verified_identity(self, change: Change) -> ClusterInfo:
         """Read the cluster's identity. Raises `GuardError` if one of its addresses leads to another cluster."""
@@ -234,11 +258,8 @@ class ChangeExecutor:
     ) -> ChangePlan:
         """Build the full plan from an operation's draft, adding the shell commands, confirmation and refusals."""
         change, operation = draft.change, operation_for(draft.change)
-        is_internal = draft.impact is not None and draft.impact.is_internal
         kafka_args = operation.kafka_command_args(change)
-        objections = self._guard.refusals(
-            _guarded_change(change, identity.cluster_id, is_internal=is_internal)
-        )
+        objections = self._objections(change, identity.cluster_id, draft.impact)
         return ChangePlan(
             change=change,
             operation=operation.name,
@@ -249,7 +270,10 @@ class ChangeExecutor:
             receiver=draft.receiver or identity.receiver,
             facts=draft.facts,
             impact=draft.impact,
-            warnings=(*self._guard.near_misses(operation.topics(change)), *draft.warnings),
+            warnings=(
+                *self._guard_for(identity.cluster_id).near_misses(operation.topics(change)),
+                *draft.warnings,
+            ),
             undo=draft.undo,
             command=" && ".join(
                 format_ktui_command(operation.command_args(part), self._target)
@@ -263,6 +287,8 @@ class ChangeExecutor:
             disk_limit=draft.disk_limit,
             concentration=draft.concentration,
             _preconditions=draft._preconditions,
+            _profile_notices=tuple(one.notice for one in recognize(self._target, identity.cluster_id)),
+            _changes_nothing=draft._changes_nothing or operation._changes_nothing(change),
         )
 
     async def validate(self, change: Change) -> ChangeResult:
@@ -291,6 +317,20 @@ class ChangeExecutor:
         """
         if self.is_dry_run:
             raise GuardError(GuardName.DRY_RUN, "Nothing was changed, because this is a dry run.")
+        observer = OBSERVER.get()
+        try:
+            outcome = await self._apply_tracked(plan, typed, report)
+        except BaseException as error:
+            if observer:
+                observer.finished(plan, error)
+            raise
+        if observer:
+            observer.finished(plan, outcome)
+        return outcome
+
+    async def _apply_tracked(
+        self, plan: ChangePlan, typed: str | None, report: ReportProgress | None
+    ) -> ChangeOutcome:
         try:
             with self._working(), self._tracked(plan, report or _ignore_progress) as stages:
                 return await self._apply(plan, typed, stages)
@@ -307,7 +347,7 @@ class ChangeExecutor:
         guards do, and the cluster must still be the one that `applied` was planned for.
         """
         unlocked = copy.copy(self)
-        unlocked._guard = replace(self._guard, lock=WriteLock(is_locked=False))
+        unlocked._obeys_lock = False
         unlocked._is_interruptible = False  # Leaving is one of the reasons to end a temporary change.
         plan = await unlocked.plan(change)
         return await unlocked.apply(
@@ -338,6 +378,9 @@ class ChangeExecutor:
     async def _apply(self, plan: ChangePlan, typed: str | None, stages: _StageTracker) -> ChangeOutcome:
         """Check the guards, save topic definitions, log the intent and send the change."""
         stages.hear(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the safeguards."))
+        if plan._is_reviewed and not plan.refusals and plan.confirmation.rejection_reason(typed) is None:
+            with optional_reads_timeout(self._target.timeout_s):
+                plan = await OPERATIONS_BY_NAME[plan.operation]._refreshed(self.admin, plan)
         intent = self._planned_intent(plan)
         saved_to: tuple[Path, ...] = ()
         try:
@@ -391,10 +434,7 @@ class ChangeExecutor:
     async def _check_guards(self, plan: ChangePlan, typed: str | None) -> None:
         operation = OPERATIONS_BY_NAME[plan.operation]
         identity = await self._verified_identity(plan.change)
-        is_internal = plan.impact is not None and plan.impact.is_internal
-        objections = self._guard.refusals(
-            _guarded_change(plan.change, identity.cluster_id, is_internal=is_internal)
-        )
+        objections = self._objections(plan.change, identity.cluster_id, plan.impact)
         planned = [refusal for refusal in plan.refusals if refusal.guard in _DECIDED_BY_PLAN]
         for refusal in (*objections, *planned):
             raise refusal.as_error()
@@ -408,8 +448,10 @@ class ChangeExecutor:
         try:
             with optional_reads_timeout(self._target.timeout_s):
                 await operation.recheck(self.admin, plan.change)
-                if plan._is_reviewed:
-                    await verify_all(self.admin, (fact for fact in plan._preconditions if fact.is_advisory))
+                others = (fact for fact in plan._preconditions if not fact.is_in_recheck)
+                await verify_all(
+                    self.admin, (one for one in others if plan._is_reviewed or not one.is_advisory)
+                )
         except WrongClusterError as error:
             raise wrong_cluster_refusal(error, operation.not_done_text(plan.change)) from error
 
@@ -443,6 +485,11 @@ class ChangeExecutor:
         audit_note: str | None = None
         try:
             outcome = evaluate_evidence(await operation.apply(context, plan, plan.change))
+            # An operation that sends nothing says so itself.
+            if plan._changes_nothing and outcome.is_done and stages.stage is not ChangeStage.CHECKING:
+                outcome = replace(
+                    outcome, sentence=f"Nothing was changed: {operation._already_text(plan.change)}."
+                )
             result, detail = outcome.state.value, outcome.sentence
         except RequestError as error:
             result, detail = "refused", f"{error.name}: {error}"
@@ -493,7 +540,7 @@ class _StageTracker:
         self._report(progress)
 
 
-def _guarded_change(change: Change, cluster_id: str | None, *, is_internal: bool) -> GuardedChange:
+def _guarded_change(change: Change, cluster_id: str | None, impact: TopicImpact | None) -> GuardedChange:
     """Collect the facts about a change that the guards check."""
     operation = operation_for(change)
     return GuardedChange(
@@ -501,8 +548,9 @@ def _guarded_change(change: Change, cluster_id: str | None, *, is_internal: bool
         operation.done,
         cluster_id,
         operation.spares_internal,
-        is_internal,
+        impact is not None and impact.is_internal,
         tuple(operation.topics(change)),
+        impact._internal_topic if impact else None,
     )
 
 
@@ -523,6 +571,10 @@ def _delete_definitions(definitions: Sequence[Path]) -> None:
     for path in definitions:
         with contextlib.suppress(OSError):
             path.unlink()
+
+
+async def _has_no_zookeeper_access() -> bool:
+    return False
 
 
 def _ignore_progress(progress: ChangeProgress) -> None:

@@ -81,6 +81,7 @@ class GuardedChange:
     """Whether a broker reports the topic as internal."""
     topics: tuple[str, ...] = ()
     """The topics that the change affects."""
+    _internal_topic: str | None = None
 
 
 @method_aliases(of="from_config", protecting="protecting_pattern", standing="refusals")
@@ -210,7 +211,8 @@ def _internal_topic_refusal(change: GuardedChange) -> GuardRefusal | None:
         return None
     names = change.subject.names
     internal_topic = next(
-        (name for name in names if is_internal_name(name)), names[0] if change.is_internal else None
+        (name for name in names if is_internal_name(name)),
+        (change._internal_topic or names[0]) if change.is_internal else None,
     )
     if internal_topic is None:
         return None

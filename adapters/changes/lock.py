@@ -44,3 +44,8 @@ class WriteLock:
     def lock(self) -> None:
         """Refuse changes from now on."""
         self._open_until = -math.inf
+
+    def _engage(self) -> None:
+        """Lock a cluster that has turned out to be production, unless the user has unlocked it."""
+        if self._open_until == math.inf:
+            self.lock()

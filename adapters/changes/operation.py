@@ -306,12 +306,25 @@ class Operation(ABC, Generic[C]):
         """Add the findings of all preconditions once. A `plan` that can have any calls this for direct callers."""
         if draft._is_checked:
             return draft
-        declared = (*self._preconditions(cast("C", draft.change)), *draft._preconditions)
+        own = (replace(fact, is_in_recheck=True) for fact in self._preconditions(cast("C", draft.change)))
+        declared = (*own, *draft._preconditions)
         facts = tuple(await gather_all(fact.observed(context.admin) for fact in declared))
         found = [findings for fact in facts if (findings := fact.check(fact.seen))]
         warnings = (*(text for texts, _ in found for text in texts), *draft.warnings)
         refusals = (*(one for _, some in found for one in some), *draft.refusals)
         return replace(draft, warnings=warnings, refusals=refusals, _preconditions=facts, _is_checked=True)
+
+    def _changes_nothing(self, change: C) -> bool:
+        """Return whether the plan found the requested state. The change is still sent, as that read may be stale."""
+        return False
+
+    def _already_text(self, change: C) -> str:
+        """Return the clause that says why the change has no effect."""
+        return f"the requested values are already in effect for {self.subject(change).text}"
+
+    async def _refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
+        """Update the details of a reviewed plan that may change without affecting the user's decision."""
+        return plan
 
     async def recheck(self, admin: AdminClient, change: C) -> None:
         """Verify the preconditions just before sending. Raises AdapterError if the change is no longer possible."""

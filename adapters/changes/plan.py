@@ -38,6 +38,8 @@ class TopicImpact:
     """The effective min ISR of a topic to create: its own override or the brokers' default."""
     _is_written: bool = False
     """Whether records are known to have just arrived, whatever `last_write_ms` says."""
+    _internal_topic: str | None = None
+    """Which of several topics is internal."""
 
 
 @frozen
@@ -66,7 +68,8 @@ class PlanDraft:
     concentration: Concentration | None = None
     """The most concentrated topic before and after such a change."""
     _preconditions: Preconditions = field(default=(), compare=False, repr=False)
-    """The advisory preconditions. Checking the draft adds those of `Operation._preconditions`."""
+    """The preconditions that the plan has read. Checking the draft adds those of `Operation._preconditions`."""
+    _changes_nothing: bool = False
     _is_checked: bool = field(default=False, compare=False, repr=False)
 
 
@@ -104,6 +107,10 @@ class ChangePlan:
     """The fraction of a disk to mark in that forecast."""
     concentration: Concentration | None = None
     """The most concentrated topic before and after such a change."""
+    _profile_notices: tuple[str, ...] = ()
+    """The sentences that name this cluster's profiles, if the connection does not use them."""
+    _changes_nothing: bool = False
+    """Whether the cluster already reports the requested state."""
     _is_reviewed: bool = field(default=False, compare=False)
     """Whether the user confirmed the plan at a prompt or in a dialog."""
     _preconditions: Preconditions = field(default=(), compare=False, repr=False)

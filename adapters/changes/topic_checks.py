@@ -24,7 +24,9 @@ class TopicMissingError(RequestError):
     """Raised when a topic does not exist, as opposed to one that was recreated or that only some brokers report."""
 
 
-async def require_topic(admin: AdminClient, name: str, topic_id: bytes | None = None) -> TopicDescription:
+async def require_topic(
+    admin: AdminClient, name: str, topic_id: bytes | None = None, *, _allows_dispute: bool = False
+) -> TopicDescription:
     """Describe a topic that must exist and, if `topic_id` is given, must have that ID.
 
     Raises RequestError if the topic is missing, recreated or disputed, and AuthorizationError without Describe.
@@ -34,7 +36,7 @@ async def require_topic(admin: AdminClient, name: str, topic_id: bytes | None = 
         raise _topic_missing_error(name, await admin.client._doubt_about(name))
     if topic_id is not None and topic.id != topic_id:
         raise topic_recreated_error(name, topic_id, topic)
-    return undisputed(topic)
+    return topic if _allows_dispute else undisputed(topic)
 
 
 async def check_topic_unchanged(
@@ -70,6 +72,8 @@ def same_topic(name: str, topic_id: bytes | None) -> Precondition[object]:
 
 def _topic_missing_error(name: str, doubt: Doubt | None = None) -> RequestError:
     text = f"Topic {name} does not exist, or you are not authorized to describe it."
+    if any(symbol in name for symbol in "*?,|[]()^$+ "):
+        text += " Patterns and lists are not expanded, so no topic was selected. Name each topic separately."
     text += f" {doubt.sentence}" if doubt else ""
     return TopicMissingError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
 

@@ -52,6 +52,8 @@ class DeleteTopic(Change):
     """That backup's file and limits. Set during planning."""
     assumes_compaction: bool = False
     """Whether the backup counts as complete even if the cleanup policy does not explain offsets without records."""
+    _ignores_dispute: bool = False
+    """Whether the topic may be deleted although the brokers disagree about it."""
 
 
 def validate_create_topic(spec: CreateTopic) -> None:

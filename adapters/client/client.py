@@ -65,6 +65,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import (
     AdapterError,
+    ConnectError,
     ConnectionLostError,
     NoResponseError,
     ProtocolError,
@@ -82,6 +83,8 @@ SendToLeader: TypeAlias = Callable[
 
 _REFRESH_TIMEOUT_S: Final = 2.0
 """The timeout for Metadata after a failure. The broker that serves it may be the one that just failed."""
+_FAILOVER_S: Final = 30.0
+"""How long to wait for a dead ZooKeeper-mode controller's successor. By default, its session lasts 18 s."""
 _OFFSETS_PER_REQUEST: Final = 1_000
 """A ListOffsets response is decoded without yielding to the event loop, so it must stay small."""
 
@@ -189,6 +192,10 @@ class KafkaClient:
     ) -> TopicDescription | None:
         """Return one topic, or None if it does not exist. Raises AuthorizationError without Describe on it."""
         return topic_or_none((await self.describe_topics([name], broker=broker, timeout_s=timeout_s))[name])
+
+    async def _describe_on_all_brokers(self, name: str) -> TopicDescription | RequestError:
+        """Return a topic or its error, waiting for each live replica until its request times out."""
+        return describe_all([name], *await self._confirmed_metadata([name], is_thorough=True))[name]
 
     async def _doubt_about(self, name: str) -> Doubt | None:
         """Return why the brokers do not confirm that a topic is missing, or None if they do or cannot be asked."""
@@ -416,12 +423,25 @@ class KafkaClient:
             raise NoResponseError("The cluster has no active controller. Nothing was sent.")
 
         try:
-            return await _retry(attempt, CONTROLLER_MOVED, timeout_s)
+            try:
+                return await _retry(attempt, CONTROLLER_MOVED, timeout_s)
+            except ConnectError as error:
+                if mode is not Mode.ZOOKEEPER or timeout_s >= _FAILOVER_S or not self._may_be_dead(error):
+                    raise
+            return await _retry(attempt, CONTROLLER_MOVED, _FAILOVER_S - timeout_s)
         except ConnectionLostError as error:
             # While the quorum has no leader, a broker holds the request, and would get the blame for the timeout.
             if self._has_no_controller():
                 raise ConnectionLostError(f"{error}, and the cluster has no active controller") from error
             raise
+
+    def _may_be_dead(self, error: ConnectError) -> bool:
+        """Return whether the broker is the likelier fault, because another one's advertised address works."""
+        pool = self._pool
+        if not isinstance(pool, BrokerPool) or not (error.is_refused or error.is_silent):
+            return False
+        others = (address for address in pool.known().values() if str(address) != error.address)
+        return any(pool.endpoint(address).was_reached for address in others)
 
     async def on_any_broker(self, api: ApiKey, send: Send[T], *, is_large: bool = False) -> T:
         """Send a request to whichever broker responds. Set `is_large` if the response covers every topic."""

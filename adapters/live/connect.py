@@ -99,7 +99,7 @@ class LiveCluster(Generic[Maker]):
             controllers=self.controllers,
             has_no_controller=lambda: self.pictures.snapshot().has_no_controller,
         )
-        return ChangeExecutor(
+        executor = ChangeExecutor(
             admin,
             self.target,
             principal=self.pool.security.principal,
@@ -109,6 +109,12 @@ class LiveCluster(Generic[Maker]):
             verify_cluster=self._verify_addresses,
             around_send=self._track_change,
         )
+        executor._can_read_zookeeper = self._can_read_zookeeper
+        return executor
+
+    async def _can_read_zookeeper(self) -> bool:
+        source = self.poll._config_source
+        return source is not None and await source.is_zookeeper_working() is True
 
     @cached_property
     def log_level_timers(self) -> LogLevelTimers:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.client._confirmation.confirm import read_confirmed
 from ktui.adapters.client._confirmation.model import Confirmation
+from ktui.adapters.client.connections._cluster_options import cluster_options
 from ktui.adapters.client.connections.blocking._persistence import has_persistent_state
 from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -34,6 +35,7 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.cluster.problems.brokers import check_cluster_mismatch
 from ktui.adapters.cluster.problems.node_states import without_down_controller
 from ktui.adapters.cluster.served_topics import ServedTopics
+from ktui.adapters.common._suggestions import naming_cluster
 from ktui.adapters.common.concurrency import _in_background
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -42,6 +44,7 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     WrongClusterError,
 )
+from ktui.adapters.live._metadata_notes import METADATA_NOTES
 from ktui.adapters.live.connect import LiveCluster, make_cluster, require_one_cluster
 from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
 from ktui.adapters.polling.eligible_leaders import EligibleLeadersPoller
@@ -84,7 +87,10 @@ class OpenCluster:
         self._changed = changed
         self._confirmation: Confirmation | None = None
         """What other brokers made of the metadata in the first snapshot."""
-        self._needs_confirmation = not cluster.poll.state.scope.follows_changes
+        is_report = METADATA_NOTES.get() is not None and not for_change
+        self._needs_confirmation = not cluster.poll.state.scope.follows_changes or (
+            is_report and cluster.pool.guard._policy.role is Role.COMMAND
+        )
         self._is_cross_checked = False
         self._running = asyncio.create_task(cluster.run(with_connectors=with_connectors))
 
@@ -139,6 +145,16 @@ class OpenCluster:
         if self._cluster.poll._stale_views.uninformed:
             return await self._poll_again()
         return self._with_newest_faults(snapshot, {_CUT_OFF, HUNG})
+
+    def _note_doubts(self) -> None:
+        """Hand the running command the doubts about its report. A plan has them among its warnings."""
+        if (notes := METADATA_NOTES.get()) is None or self._confirmation is None or self._for_change:
+            return
+        snapshot, view = self._publisher.snapshot(), self._confirmation.view
+        topics = sorted(view.topics.keys() & (self.poll_state.scope.topics or ()))
+        has_fault = any(fault.what == _CUT_OFF for fault in snapshot.faults)
+        with naming_cluster(cluster_options(self.target)):
+            notes.take(self.target, self._confirmation, topics, names_stale=not has_fault)
 
     async def _confirmed_snapshot(self) -> ClusterSnapshot:
         """Return `snapshot`, compared among brokers now. When following changes, a poller would do that only later."""
@@ -414,6 +430,7 @@ class OpenCluster:
 
     async def close(self) -> None:
         """Stop the sources and close every connection."""
+        self._note_doubts()
         self._running.cancel()
         await asyncio.wait([self._running], timeout=0.5)
         await self._cluster.close()

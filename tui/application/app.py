@@ -140,6 +140,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self._is_waiting = False
         self._preload_timer: Timer | None = None
         self._may_change = False
+        self._mask_rules = settings.mask_rules
         self._redraw_schedule = RedrawSchedule(self.state.monotonic)
         self._visible_topics = VisibleTopics(self.state)
         self._pins = HistoryPins(self.state)
@@ -224,7 +225,13 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         """Take the pending cluster state, if any, and redraw the parts of the screen that it affects."""
         self._is_waiting = False
         arrived, shown = self._mailbox.take(), self.state.picture
-        if arrived is None or not self.state.take(picture := arrived.picture):
+        if arrived is None:
+            return
+        is_displayed = self.state.take(picture := arrived.picture)
+        if self.state.settings.mask_rules != self._mask_rules:
+            self._mask_rules = self.state.settings.mask_rules
+            self.call_next(self._apply_masks)
+        if not is_displayed:
             return
         if self._preload_timer is not None and picture.snapshot.is_loaded:
             self.call_after_refresh(self._load_other_screens)
@@ -238,6 +245,13 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
                 self._redraw_live_values()
         elif self.state.player is not None:
             self.show_header()
+
+    async def _apply_masks(self) -> None:
+        """Replace the views, whose decoders have the masks from before the cluster was identified."""
+        outdated, self.state._tail = self.pages._forget_record_views(), None
+        if self.pages.view in outdated:
+            await self.show_place(self.page_stack.here)
+        await self.pages.remove_children(outdated)
 
     def _has_only_hidden_changes(self, before: ClusterState, now: ClusterState) -> bool:
         """Return whether a state with the same metadata only brings response times that the view does not show.

@@ -110,11 +110,11 @@ def run_console(
     terminal.prepare()
     terminal.tune_for_responsiveness()
     while True:
+        target = _with_profiles(target, config)
         display_name = name or target.name or primary_address(target)
         if target.via is not None and not terminal.is_served():  # a browser visitor cannot be prompted
             target.via.log_in()
-        is_topic_list = screen == "topics" and topic is None
-        charset = detect_charset(config.wants_ascii)
+        is_topic_list, charset = screen == "topics" and topic is None, detect_charset(config.wants_ascii)
         with first_frame(display_name, "connecting…", charset), freeze_allocations(MIN_OBJECTS_TO_FREEZE):
             feed = (others and others.existing_feed(target)) or _start_feed(
                 target, display_name, config, has_topics=is_topic_list
@@ -131,7 +131,7 @@ def run_console(
                 uses_utc=is_utc or config.uses_utc,
                 can_switch=ask is not None,
             )
-            app = KtuiApp(feed, settings)
+            app = KtuiApp(feed, settings._for_cluster(feed.picture.snapshot.cluster_id))
         app.state.take(feed.picture)  # Include the state received so far in the first frame.
         _show_connection_notes(app, target)
         with naming_cluster(() if terminal.is_served() else cluster_options(target)):
@@ -142,6 +142,15 @@ def run_console(
             feed.stop()
         target = others.choose_next(feed, primary_address(target)) if others else ask(target)
         screen = topic = None
+
+
+def _with_profiles(target: ConnectionConfig, config: Config) -> ConnectionConfig:
+    """Add the profiles whose cluster the target may turn out to be."""
+    if not config.profiles:
+        return target
+    from ktui.tui.profiles._safeguards import with_guarded_profiles
+
+    return with_guarded_profiles(target, config.profiles)
 
 
 def _show_connection_notes(app: BaseApp[None], target: ConnectionConfig) -> None:
@@ -192,6 +201,7 @@ def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: W
         remembers=not terminal.is_served(),  # A browser's visitors must not share a history.
         via=target.via,
         look=resolve_appearance(config),
+        _target=target,
     )
 
 

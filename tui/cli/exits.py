@@ -72,8 +72,14 @@ def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn
     """Run a command's coroutine, report any error and exit the process, without waiting for blocked threads."""
     import asyncio
 
+    from ktui.adapters.live._metadata_notes import MetadataNotes, collecting
+    from ktui.tui.cli._ending import ON_END
+
+    notes = MetadataNotes()
+    failure: Exception | None = None
     try:
-        code = asyncio.run(_run_until_signal(work)) or ExitCode.DONE
+        with collecting(notes):
+            code = asyncio.run(_run_until_signal(work)) or ExitCode.DONE
     except BrokenPipeError:
         code = ExitCode.DONE
     except (AdapterError, SignalError) as error:
@@ -82,11 +88,15 @@ def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn
 
             logging.getLogger("ktui").warning("command failed: %s", error)
             print_error(_with_suggestion(error))
-        code = exit_code_for(error)
+        code, failure = exit_code_for(error), error
     except Exception as error:  # noqa: BLE001 - it is reported
-        code = report_internal_error(error)
+        code, failure = report_internal_error(error), error
+    for note in () if isinstance(failure, SignalError) else notes:  # A stream has outlived its first read.
+        print_note(note)
     remove_partial_files()
     _print_interruptions()
+    if on_end := ON_END.get():
+        on_end(failure)
     exit_process(code)
 
 

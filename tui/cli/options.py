@@ -12,7 +12,7 @@ from click.core import ParameterSource
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.connect_option import connect_option
-from ktui.tui.cli.context_keys import DRY_RUN, TARGET
+from ktui.tui.cli.context_keys import CHANGE_JSON, DRY_RUN, TARGET
 from ktui.tui.cli.log_options import LOG_OPTIONS
 from ktui.tui.cli.param_types import Seconds
 from ktui.tui.tty.charset import ASCII_VARIABLE
@@ -113,7 +113,9 @@ _OPTIONS = (
         "--read-only", is_flag=True, help="Disable all changes. Cannot be turned off from the console."
     ),
     click.option(
-        "--allow-writes", is_flag=True, help="Allow changes with a production profile or --server-config."
+        "--allow-writes",
+        is_flag=True,
+        help="Allow changes with a production or read-only profile, or with --server-config.",
     ),
     click.option(
         "--live-log/--no-live-log",
@@ -203,6 +205,7 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
         for name in _CONNECTION_PARAMS & root_options.keys():
             if context.get_parameter_source(name) is not ParameterSource.COMMANDLINE:
                 given[name] = root_options[name]
+        makes_changes = DRY_RUN in given
         is_dry_run = _pop_dry_run(context, given)
         target = pop_target(given)
         if is_dry_run:
@@ -213,9 +216,22 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
         if target.via is not None:
             target.via.log_in()
         with naming_cluster(cluster_options(target)):
-            return command(target=target, **given)
+            return _run_change(command, target, given) if makes_changes else command(target=target, **given)
 
     return add_connection_options(with_target)
+
+
+def _run_change(command: Callable[..., R], target: ConnectionConfig, given: dict[str, Any]) -> R:
+    """Call a command that can make changes, with the profiles that may guard its cluster."""
+    from ktui.tui.cli._change_report import current_report, reporting_changes
+    from ktui.tui.cli._guarded_clusters import with_known_profiles
+
+    with reporting_changes():
+        if given.pop(CHANGE_JSON, False):
+            if given.get("exports"):
+                raise click.UsageError("--json and --export cannot be used together.")
+            current_report().use_json()
+        return command(target=with_known_profiles(target), **given)
 
 
 def _pop_dry_run(context: click.Context, given: dict[str, Any]) -> bool:

@@ -6,6 +6,7 @@ import threading
 from collections.abc import Callable
 from dataclasses import replace
 
+from ktui.adapters.client.connections._guarded_profiles import with_masks
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.open_files import raise_open_file_limit
 from ktui.adapters.live.feed import Feed
@@ -69,7 +70,10 @@ class KnownClusters:
     def find_feed(self, target: ConnectionConfig) -> Feed | None:
         """Return the feed whose connection config equals `target`, or None."""
         feeds = filter(None, (cluster.feed for cluster in self.by_name.values()))
-        return next((feed for feed in feeds if feed.cluster.target == target), None)
+        return next(
+            (feed for feed in feeds if with_masks(feed.cluster.target, None) == with_masks(target, None)),
+            None,
+        )
 
     def lend(self, feed: Feed, address: str, *, has_options: bool = False) -> WatchedCluster:
         """Hand a feed over to a console and return its cluster, adding the cluster to the list if necessary.

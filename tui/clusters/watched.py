@@ -11,6 +11,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
+from ktui.adapters.client.connections._guarded_profiles import with_safeguards
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.problems.brokers import check_cluster_unreachable
 from ktui.adapters.common.errors import (
@@ -161,7 +162,7 @@ class WatchedCluster:
         """Take the feed back from a closed console: clear its visible topics and groups, and lock changes again."""
         feed = self.feed
         assert feed is not None
-        target = feed.cluster.target
+        target = with_safeguards(feed.cluster.target, feed.picture.snapshot.cluster_id)
         if target.is_locked:
             feed.lock.lock()
         if target.via is not None:
@@ -306,7 +307,7 @@ class WatchedCluster:
         """Return a label such as "read-only" or "changes locked", or an empty string if there is no protection."""
         if (feed := self.feed) is None:
             return ""
-        target = feed.cluster.target
+        target = with_safeguards(feed.cluster.target, feed.picture.snapshot.cluster_id)
         if target.is_read_only:
             return "read-only"
         if target.is_locked:

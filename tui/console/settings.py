@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import field, replace
 
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.changes.lock import WriteLock
-from ktui.adapters.common.data_formats import (
-    DecoderCommand,
-)
+from ktui.adapters.client.connections._guarded_profiles import recognize, with_safeguards
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common._guarded_profile import GuardedProfile
+from ktui.adapters.common.data_formats import DecoderCommand
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.tunnels.tunnel import Tunnel
@@ -79,6 +80,40 @@ class ConsoleSettings:
     """Whether the console fills in the last minutes of its charts and sparklines when it opens."""
     remembers: bool = False
     """Whether events, sort orders and navigation commands are saved for the next start."""
+    _target: ConnectionConfig | None = field(default=None, repr=False)
+    _recognized: GuardedProfile | None = None
+    """The profile that this cluster belongs to, if the console was opened without it."""
+
+    def _for_cluster(self, cluster_id: str | None) -> ConsoleSettings:
+        """Return the settings with the safeguards that profiles enforce on this cluster, and engage their lock."""
+        if self._target is None or not self._target._guarded_profiles:
+            return self
+        target = with_safeguards(self._target, cluster_id)
+        if target.is_locked:
+            self.lock._engage()
+        profile = next(iter(recognize(target, cluster_id)), None)
+        return replace(
+            self,
+            environment=(profile or target).environment,
+            color=(profile or target).color,
+            is_read_only=target.is_read_only,
+            mask_rules=target.mask_rules,
+            _recognized=profile,
+        )
+
+    @property
+    def _shown_name(self) -> str:
+        return self._recognized.name if self._recognized else self.name
+
+    @property
+    def _skips_safeguards(self) -> bool:
+        return self._recognized is not None and not self._recognized.is_enforced
+
+    @property
+    def _cluster_label(self) -> tuple[str, str | None]:
+        """The name of the cluster in a dialog, and the remark after it."""
+        remarks = (self.environment, "safeguards not active" if self._skips_safeguards else None)
+        return self._shown_name, ", ".join(filter(None, remarks)) or None
 
     @property
     def may_change(self) -> bool:

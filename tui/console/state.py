@@ -100,6 +100,8 @@ class ConsoleState:
 
     def take(self, picture: ClusterState) -> bool:
         """Store a new cluster state, and return whether it is displayed, which it is unless the screen is paused."""
+        if self.player is None and picture.snapshot.cluster_id not in (None, self.newest.cluster_id):
+            self.settings = self.settings._for_cluster(picture.snapshot.cluster_id)
         self._newest = picture
         self._memory.follow(picture)
         self.past_traffic.backfill_if_due(picture, self.clock_ms())
@@ -253,7 +255,7 @@ class ConsoleState:
         period_s = self.feed.period_s()
         settings = self.settings
         return HeaderContext(
-            settings.name,
+            settings._shown_name,
             settings.environment,
             settings.color,
             settings.is_read_only and self.player is None,
@@ -271,6 +273,7 @@ class ConsoleState:
             ),
             self.rates,
             problems=self.problems.problems,
+            _skips_safeguards=settings._skips_safeguards,
         )
 
     def _age_line(self, response_age_s: float | None, period_s: float) -> Line:

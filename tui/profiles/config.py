@@ -15,12 +15,11 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-import platformdirs
-
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text, typographic_quote_message
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.profiles._location import default_config_path
 from ktui.tui.profiles.profile import Profile, parse_profile
 from ktui.tui.profiles.secret_sources import is_open_to_others
 from ktui.tui.profiles.table import ConfigTable
@@ -88,7 +87,7 @@ class Config:
 
 def config_path() -> Path:
     """Return the default path of `config.toml`, which need not exist."""
-    return platformdirs.user_config_path("ktui", appauthor=False) / "config.toml"
+    return default_config_path()
 
 
 def read_config(path: Path | None = None) -> Config:

@@ -11,9 +11,7 @@ from typing import Final
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.client.connections.config import COLORS
 from ktui.adapters.common.addresses import Address, parse_addresses, parse_host_port
-from ktui.adapters.common.data_formats import (
-    DecoderCommand,
-)
+from ktui.adapters.common.data_formats import DecoderCommand
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.metrics_urls import check_template
@@ -37,7 +35,7 @@ SETTINGS: Final = (
     "allow_writes", "live_log", "expect_cluster_id", "protected_topics", "traffic_bytes_per_s", "metrics",
     "schema_registry", "schemas", "key_schemas", "kafka_connect", "masks", "key_masks", "via", "addresses",
     "problems", "alerts", "all_clusters", "decoders", "key_decoders", "backfill", "discover_zookeeper",
-    "configs_from_brokers",
+    "configs_from_brokers", "enforce_safeguards",
 )  # fmt: skip
 _MIN_TRAFFIC_BYTES_PER_S: Final = 10_000
 
@@ -91,6 +89,8 @@ class Profile:
     metrics_template: str | None = field(default=None, repr=False)
     discovers_zookeeper: bool = True
     configs_from_brokers: bool = False
+    _enforces_safeguards: bool = False
+    """Whether the safeguards also apply to connections to `expect_cluster_id` that name no profile."""
 
     def security(self) -> Security | None:
         """Return the TLS and SASL settings from the `client` table, or None if there is no such table.
@@ -174,6 +174,7 @@ def parse_profile(name: str, table: ConfigTable, *, takes_inline_secrets: bool) 
         backfills=table.get_bool("backfill") is not False,
         discovers_zookeeper=table.get_bool("discover_zookeeper") is not False,
         configs_from_brokers=bool(table.get_bool("configs_from_brokers")),
+        _enforces_safeguards=bool(table.get_bool("enforce_safeguards")),
         client=table.get_table("client"),
         controller_client=table.get_table("controller_client"),
         takes_inline_secrets=takes_inline_secrets,
@@ -186,6 +187,8 @@ def _validate_combinations(table: ConfigTable) -> None:
     """Raise ConfigError if a profile has no cluster address, or has settings that exclude each other."""
     if not any(table.values.get(name) for name in _ADDRESS_SETTINGS):
         raise table.error("", f"no cluster address. Set one of {', '.join(_ADDRESS_SETTINGS)}")
+    if table.values.get("enforce_safeguards") and not table.values.get("expect_cluster_id"):
+        raise table.error("enforce_safeguards", "requires expect_cluster_id, which `ktui status` shows")
     for first, second in (
         ("command_config", "client"),
         ("controller_command_config", "controller_client"),

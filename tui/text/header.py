@@ -53,6 +53,7 @@ class HeaderContext:
     verdict: HealthIndicator = CONNECTING
     rates: RatesSnapshot = EMPTY_RATES
     problems: Sequence[Problem] = ()
+    _skips_safeguards: bool = False
 
 
 def header_segments(
@@ -64,6 +65,8 @@ def header_segments(
     name is shortened last. The lock and the data's age always stay.
     """
     parts = [*_identity_segments(around, keeps_name=keeps_name), _verdict_segment(around.verdict)]
+    if around._skips_safeguards:
+        parts.append(StatusSegment((TextRun("safeguards off", Tone.WARN),), grow_right=True))
     lock = _lock_indicator(around)
     if lock is not None:
         parts.append(StatusSegment((lock,), grow_right=True))

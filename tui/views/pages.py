@@ -46,6 +46,10 @@ class Pages(Vertical):
         self._views[location.screen, is_choice] = view
         return view
 
+    def _forget_record_views(self) -> list[View]:
+        """Drop the views that may show records from the cache, and return them."""
+        return [self._views.pop(key) for key in list(self._views) if key[0] != "overview"]
+
     def pinned_topics(self) -> Iterator[str]:
         """Yield the topics that are marked in any view."""
         for view in self._views.values():

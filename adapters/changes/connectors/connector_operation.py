@@ -79,7 +79,11 @@ class ConnectorOperation(Operation[C]):
             receiver=f"{change.worker.url}, which forwards the request to the leader worker",
             undo=self.undo(change, context.target),
             facts=(f"{found.kind} {found.name}   {found.state.lower()}, {_task_summary(found)}",),
+            _changes_nothing=self.verb in ("pause", "resume", "stop") and self.has_taken_effect(found),
         )
+
+    def _already_text(self, change: C) -> str:
+        return f"{change.connector} is already {self.done}"
 
     def check_state(self, found: Connector) -> None:
         """Raise RequestError if the operation does not apply to the connector in its current state."""

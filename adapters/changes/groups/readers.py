@@ -172,7 +172,9 @@ def _no_new(
             raise outdated_plan_error(f"{topic.name} has gained {what} ({named})")
 
     read = partial(find_consuming_groups, topic=topic)
-    fact: Precondition[Sequence[ReadingGroup]] = Precondition("consumers", (), read, check, is_advisory=True)
+    fact: Precondition[Sequence[ReadingGroup]] = Precondition(
+        "consumers", (), read, check, is_advisory=True, guards_records=True
+    )
     return () if search.groups.errors or search.groups.uncovered else (fact,)
 
 

@@ -9,9 +9,10 @@ from dataclasses import field, replace
 from decimal import Decimal
 from functools import partial
 
+from ktui.adapters.changes._disputes import still_undisputed
 from ktui.adapters.changes._inheritors import inheritor_warnings
 from ktui.adapters.changes._outdated_plans import outdated_plan_error
-from ktui.adapters.changes._preconditions import Precondition, Preconditions, safeguard
+from ktui.adapters.changes._preconditions import Precondition, Preconditions, safeguard, unreadable_error
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     PROMPTED_YES,
@@ -103,6 +104,10 @@ class AlterConfig(Change):
     erases_elr: bool = False
     """Whether a KRaft controller will write min.insync.replicas. Set during planning."""
     _has_risky_undo: bool = False
+    _old_values: Mapping[str, object] | None = field(default=None, compare=False)
+    """The values before the change for the audit log, or None if they are unknown. Set during planning."""
+    _settled_keys: frozenset[str] = frozenset()
+    """The keys that are known to be as requested already. Set during planning."""
 
 
 class AlterConfigOperation(Operation[AlterConfig]):
@@ -173,7 +178,15 @@ class AlterConfigOperation(Operation[AlterConfig]):
     def parameters(self, plan: ChangePlan, change: AlterConfig) -> Mapping[str, object]:
         """Return the set and deleted configs for the audit log, with secrets hidden."""
         override = {"ignore_elr": True} if change.ignores_elr else {}
-        return {"set": _redacted_values(change), "delete": list(change.deletes), **override}
+        return {
+            "set": _redacted_values(change),
+            "delete": list(change.deletes),
+            "old": change._old_values,
+            **override,
+        }
+
+    def _changes_nothing(self, change: AlterConfig) -> bool:
+        return change._settled_keys.issuperset((*change.sets, *change.deletes))
 
     def _preconditions(self, change: AlterConfig) -> Preconditions:
         if change.owner.kind is ConfigResourceType.TOPIC:
@@ -202,7 +215,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
         return ChangeEvidence(
             lost,
             await context.wait_for_proof(config_proof(context.admin, change, is_taken=lost is None)),
-            done=f"Changed {owner}: {describe_applied_config_change(change)}.",
+            done=f"Changed {owner}: {describe_applied_config_change(_without_settled(change))}.",
             unknown=f"It is unknown whether {change.owner.subject_text} changed: the new values could not be read "
             "back.",
             unconfirmed=f"The change to {owner} was accepted, but the brokers do not report it yet.",
@@ -228,7 +241,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
     new = frozenset(key for key in secret if known[key].source is not owner.own_source)
     erases_elr = context.identity.mode is not Mode.ZOOKEEPER and _writes_min_isr(change, known)
     change = replace(change, secret_keys=secret, new_secrets=new, erases_elr=erases_elr)
-    change = replace(change, _has_risky_undo=_undo_removes_records(change, known))
+    change = _with_current(change, current)
     _check_keys_are_writable(change, current)
     inherited = await read_inherited(context, owner, (known[key] for key in reverted if key in known))
     brokers = await _read_each_broker(context) if owner == ConfigOwner.all_brokers() else {}
@@ -238,22 +251,61 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
     is_group = owner.kind is ConfigResourceType.GROUP
     fallbacks = inherited or await _read_fallbacks(context, change)
     values = {key: fallbacks[key].value if key in fallbacks else None for key in _removed_keys(change, known)}
+    of_topics = await _topic_warnings(context, change, {**values, **change.sets}, factor)
     draft = PlanDraft(
         replace(change, endangers_remote_records=endangers),
         request=f"IncrementalAlterConfigs: {owner.text}, {describe_config_change(change)}",
         undo=(UNDO_CAUTION if change._has_risky_undo else "") + _undo_text(change, current),
         facts=tuple(_diff_lines(change, known, inherited)),
         warnings=(
-            *await _topic_warnings(context, change, {**values, **change.sets}, factor),
+            *of_topics,
             *_broker_override_warnings(change, brokers),
-            *_plan_warnings(change, current, risks, context.target.protected_topics),
+            *_plan_warnings(change, current, risks, context.target.protected_topics, of_topics),
             *(await group_config_warnings(context.admin, owner.name, change.sets) if is_group else ()),
         ),
         receiver=owner.text if owner.subject.kind is SubjectKind.BROKER else None,
         impact=impact,
-        _preconditions=_configs_as_planned(change, known),
+        _preconditions=_configs_as_planned(change, known, risks),
     )
     return await AlterConfigOperation()._checked(context, draft), _inverse_change(change, current)
+
+
+def _with_current(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> AlterConfig:
+    """Add what follows from the current values: the audit log's record of them, and which of them stay."""
+    if current is None:
+        return change
+    keys = (*change.sets, *change.deletes)
+    return replace(
+        change,
+        _has_risky_undo=_undo_removes_records(change, current),
+        _old_values={key: _audited_value(change, key, current.get(key)) for key in keys},
+        _settled_keys=frozenset(key for key in keys if _is_settled(change, key, current.get(key))),
+    )
+
+
+def _audited_value(change: AlterConfig, key: str, old: ConfigValue | None) -> Mapping[str, object]:
+    is_override = _override(change, old) is not None
+    value = None if old is None else "" if old.is_sensitive and is_override else old.value
+    shown = None if value is None else mask_secret_config(key, value, change.secret_keys)
+    return {"value": shown, "override": is_override}
+
+
+def _is_settled(change: AlterConfig, key: str, old: ConfigValue | None) -> bool:
+    """Return whether writing a key has no effect. An override that equals the inherited value is a change."""
+    if key == _MIN_ISR and change.erases_elr:
+        return False
+    if key in change.deletes:  # A single broker does not list all of its overrides.
+        return _override(change, old) is None and (old is not None or change.owner.name == ALL_BROKERS)
+    if key in change.secret_keys or key.endswith("store.location"):  # The same path reloads a keystore.
+        return False
+    return _override(change, old) == normalize_config_value(change.sets[key])
+
+
+def _without_settled(change: AlterConfig) -> AlterConfig:
+    sets = {key: value for key, value in change.sets.items() if key not in change._settled_keys}
+    return replace(
+        change, sets=sets, deletes=tuple(key for key in change.deletes if key not in change._settled_keys)
+    )
 
 
 def _override(change: AlterConfig, value: ConfigValue | None) -> _NormalizedValue:
@@ -278,10 +330,15 @@ def _writes_min_isr(change: AlterConfig, current: Mapping[str, ConfigValue]) -> 
     return change.sets.get(_MIN_ISR) != (old.value if old.source is ConfigSource.TOPIC else None)
 
 
-def _configs_as_planned(change: AlterConfig, before: Mapping[str, ConfigValue]) -> Preconditions:
+def _configs_as_planned(
+    change: AlterConfig, before: Mapping[str, ConfigValue], planned: Sequence[ConfigWarning]
+) -> Preconditions:
     """Require that the plan's undo stays right, and that a new plan would warn of no other risk."""
+    deletes = any(risk.removes_records for risk in planned)
 
     def check(now: Mapping[str, ConfigValue]) -> None:
+        if deletes and not now:
+            raise unreadable_error("the configs", "the broker returned none")
         now, owner = now or before, change.owner.text
         for key in (*change.sets, *change.deletes):
             target = normalize_config_value(change.sets[key]) if key in change.sets else None
@@ -293,7 +350,14 @@ def _configs_as_planned(change: AlterConfig, before: Mapping[str, ConfigValue]) 
             raise outdated_plan_error(f"the configs of {owner} have changed. {risks[0].text.rstrip('.')}")
 
     read = partial(read_configs, owner=change.owner)
-    return (Precondition("configs", before, read, check, is_advisory=True),) if before else ()
+    facts = (
+        (Precondition("configs", before, read, check, is_advisory=True, guards_records=deletes),)
+        if before
+        else ()
+    )
+    if deletes and change.owner.kind is ConfigResourceType.TOPIC:
+        return (still_undisputed(change.owner.name, change.topic_id), *facts)
+    return facts
 
 
 async def _read_fallbacks(context: PlanContext, change: AlterConfig) -> Mapping[str, ConfigValue]:
@@ -525,12 +589,13 @@ def _plan_warnings(
     current: Mapping[str, ConfigValue] | None,
     risks: Sequence[ConfigWarning],
     protected: Sequence[str],
+    of_topics: Sequence[str],
 ) -> Iterator[str]:
     """Yield warnings about unreadable configs, risky new values and deletions that have no effect."""
     if current is None:
         yield "The current configs are unknown: DescribeConfigs was denied, returned no configs or got no response."
     yield from _unknown_key_warnings(change, current)
-    yield from format_risks(risks)
+    yield from format_risks([one for one in risks if not any(text.endswith(one.text) for text in of_topics)])
     for key in change.deletes:
         if key not in _removed_keys(change, current or {}):
             yield f"{key} has no override to remove, so it will not change."

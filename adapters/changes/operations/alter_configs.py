@@ -121,6 +121,9 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         topics = tuple(draft.change for draft in drafts if isinstance(draft.change, AlterConfig))
         names = _topic_names(topics)
         caution = UNDO_CAUTION if any(topic._has_risky_undo for topic in topics) else ""
+        internal = (
+            name for name, one in zip(names, drafts, strict=True) if one.impact and one.impact.is_internal
+        )
         return PlanDraft(
             AlterConfigs(topics),
             request=f"IncrementalAlterConfigs: {len(topics)} topics, {describe_config_change(topics[0])}",
@@ -137,12 +140,17 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
                 sum(draft.impact.partitions or 0 for draft in drafts if draft.impact is not None),
                 None,
                 is_internal=any(draft.impact is not None and draft.impact.is_internal for draft in drafts),
+                _internal_topic=next(internal, None),
             ),
         )
 
     def parameters(self, plan: ChangePlan, change: AlterConfigs) -> Mapping[str, object]:
         """Return the set and deleted configs for the audit log, with secrets hidden."""
-        return _SINGLE_OPERATION.parameters(plan, change.topics[0])
+        old = {topic.owner.name: topic._old_values for topic in change.topics}
+        return {**_SINGLE_OPERATION.parameters(plan, change.topics[0]), "old": old}
+
+    def _changes_nothing(self, change: AlterConfigs) -> bool:
+        return all(map(_SINGLE_OPERATION._changes_nothing, change.topics))
 
     def _preconditions(self, change: AlterConfigs) -> Preconditions:
         return (fact for topic in change.topics for fact in _SINGLE_OPERATION._preconditions(topic))
@@ -172,11 +180,14 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         unverified = ", ".join(
             topic.owner.name for topic, is_verified in zip(accepted, verified, strict=True) if not is_verified
         )
-        done, count = sum(verified), len(change.topics)
+        confirmed = [topic for topic, is_verified in zip(accepted, verified, strict=True) if is_verified]
+        settled = sum(map(_SINGLE_OPERATION._changes_nothing, confirmed))
+        done, count = len(confirmed) - settled, len(change.topics)
         text = (
             f"Changed {count if done == count else f'{done} of {count}'} topics: "
             f"{describe_applied_config_change(change.topics[0])}."
         )
+        text += f" {settled} already had these values." if settled else ""
         others = (text,) if done and unverified else ()  # "Changed 0" would say that none was.
         return ChangeEvidence(
             lost,

@@ -7,6 +7,7 @@ from dataclasses import field, replace
 from datetime import UTC, tzinfo
 from typing import Final
 
+from ktui.adapters.changes._disputes import still_undisputed
 from ktui.adapters.changes._offsets_at_time import require_offsets_at_time
 from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes.admin import AdminClient
@@ -190,7 +191,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
             ),
             impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
-            _preconditions=no_new_losses,
+            _preconditions=(still_undisputed(topic.name, topic.id), *no_new_losses),
         )
 
     def parameters(self, plan: ChangePlan, change: DeleteRecords) -> Mapping[str, object]:

@@ -13,8 +13,9 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.changes._disputes import IGNORE_DISPUTE, topic_to_delete
 from ktui.adapters.changes._outdated_plans import outdated_plan_error
-from ktui.adapters.changes._preconditions import Precondition
+from ktui.adapters.changes._preconditions import Precondition, unreadable_error
 from ktui.adapters.changes.admin import AdminClient, TopicDefaults
 from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence
@@ -48,7 +49,7 @@ from ktui.adapters.client.types import OffsetAndTimestamp, OffsetRange, TopicDes
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common._last_attempt import LastAttempt
-from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.concurrency import gather_all, gather_pair
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field
@@ -58,6 +59,7 @@ LATE_WRITE_WARNING = (
 )
 _RECENT_WRITE_MS: Final = 60_000
 _REMEMBERED_S: Final = 600
+_Ranges = dict[int, OffsetRange]
 
 
 class DeleteTopicOperation(Operation[DeleteTopic]):
@@ -82,7 +84,8 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
 
     def command_args(self, change: DeleteTopic) -> tuple[str, ...]:
         override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()
-        options = (*override, *backup_args(change), "--confirm", change.name)
+        dispute = (IGNORE_DISPUTE,) if change._ignores_dispute else ()
+        options = (*override, *dispute, *backup_args(change), "--confirm", change.name)
         return ("topic", "delete", Positional(change.name), *options)
 
     def kafka_command_args(self, change: DeleteTopic) -> tuple[str, ...]:
@@ -92,19 +95,19 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         return ("kafka-topics.sh", "--delete", "--topic", change.name)
 
     async def plan(self, context: PlanContext, change: DeleteTopic) -> PlanDraft:
-        topic = await require_topic(context.admin, change.name, change.topic_id)
+        topic = await _topic_to_plan(context, change)
         reading_overrides = best_effort(context.admin.overrides(topic.name))
         (overrides, settings), defaults, size, last_write_ms, ranges, use = await asyncio.gather(
             gather_pair(reading_overrides, read_settings(context.admin, topic.name)),
             best_effort(context.admin.defaults()),
             best_effort(context.admin.bytes_on_disk(topic)),
             best_effort(fetch_last_write(context.admin, topic)),
-            best_effort(fetch_offset_ranges(context.admin, topic)),
+            _known_ranges(context.admin, topic, context.target.timeout_s),
             read_topic_use(context, topic),
         )
         overrides, (consumers, no_new_consumers) = unknown_to_none(overrides), use
         definition = topic_definition(topic, overrides)
-        offsets = None if ranges is UNKNOWN else total_offset_span(topic, ranges)
+        offsets = total_offset_span(topic, ranges)
         draft = PlanDraft(
             replace(change, topic_id=topic.id, backup=None),
             request=_request_text(topic),
@@ -140,7 +143,11 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         )
         if change.backup_directory is not None:  # The backup has its own check for new records.
             return _with_backup(context, draft, topic, change.backup_directory)
-        return await _expecting_no_writes(context, draft, topic, unknown_to_none(ranges) or {})
+        return await _expecting_no_writes(context, draft, topic, ranges)
+
+    async def _refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
+        current = await gather_all(_current_definition(admin, one) for one in plan.definitions)
+        return replace(plan, definitions=tuple(current))
 
     def parameters(self, plan: ChangePlan, change: DeleteTopic) -> Mapping[str, object]:
         assert plan.impact is not None
@@ -150,6 +157,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             "replication_factor": plan.impact.replication_factor,
             "size_bytes": plan.impact.size_bytes,
             **backup_parameters([change]),
+            **({"ignore_disputed_metadata": True} if change._ignores_dispute else {}),
         }
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopic) -> ChangeEvidence:
@@ -165,33 +173,73 @@ def _request_text(topic: TopicDescription) -> str:
     return f"DeleteTopics: {topic.name}, {method}"
 
 
+def _last_refusal(context: PlanContext, reason: str, topic: str) -> LastAttempt:
+    """Return the memory of a refusal whose cause a plan can miss. Without it, each new plan would be refused too."""
+    return LastAttempt(context.state_folder, reason, context.identity.cluster_id, "topic", topic)
+
+
+async def _topic_to_plan(context: PlanContext, change: DeleteTopic) -> TopicDescription:
+    was_unconfirmed = _last_refusal(context, "unconfirmed", change.name).was_within(_REMEMBERED_S)
+    return await topic_to_delete(context.admin, change, is_thorough=was_unconfirmed)
+
+
+async def _known_ranges(admin: AdminClient, topic: TopicDescription, timeout_s: float) -> _Ranges:
+    """Return the offsets that can be read. This outlasts one request, so that a hung leader hides only its own."""
+    return unknown_to_none(await best_effort(fetch_offset_ranges(admin, topic), within_s=2 * timeout_s)) or {}
+
+
 async def _expecting_no_writes(
-    context: PlanContext, draft: PlanDraft, topic: TopicDescription, seen: Mapping[int, OffsetRange]
+    context: PlanContext, draft: PlanDraft, topic: TopicDescription, seen: _Ranges
 ) -> PlanDraft:
-    """Require that the end offsets stay as they are, unless the plan shows that the topic is being written."""
-    assert draft.impact is not None
-    now_ms, last_ms = int(time.time() * 1000), draft.impact.last_write_ms
-    # Timestamps can hide writes, so a refusal is remembered. Otherwise, every new plan would be refused too.
-    refusal = LastAttempt(context.state_folder, "written", context.identity.cluster_id, "topic", topic.name)
-    if not draft.impact.is_empty:
-        if last_ms is not None and abs(now_ms - last_ms) < _RECENT_WRITE_MS:
-            return draft
-        if refusal.was_within(_REMEMBERED_S) or (
+    """Require that the topic holds only what the plan shows. It may grow if the plan shows that it is being written."""
+    change, impact = draft.change, draft.impact
+    assert isinstance(change, DeleteTopic)
+    assert impact is not None
+    now_ms, last_ms = int(time.time() * 1000), impact.last_write_ms
+    written = _last_refusal(context, "written", topic.name)  # Timestamps can hide writes.
+    may_grow = not impact.is_empty and last_ms is not None and abs(now_ms - last_ms) < _RECENT_WRITE_MS
+    if not (impact.is_empty or may_grow):
+        may_grow = written.was_within(_REMEMBERED_S) or (
             last_ms is None and await _is_written(context, topic, now_ms)
-        ):
-            return replace(draft, impact=replace(draft.impact, _is_written=True))
+        )
+        impact = replace(impact, _is_written=may_grow)
+    looks_idle = not (may_grow or topic._doubt or impact.offsets is None)
 
-    async def read(admin: AdminClient) -> Mapping[int, OffsetRange]:
-        return await fetch_offset_ranges(admin, await require_topic(admin, topic.name, topic.id))
+    async def read(admin: AdminClient) -> _Ranges:
+        # A leader that is cut off still reports its old end offsets, and may be the first to respond.
+        now = await topic_to_delete(admin, change, is_thorough=bool(seen) and not may_grow)
+        if now._doubt and looks_idle and not change._ignores_dispute:
+            _last_refusal(context, "unconfirmed", topic.name).save("")
+            raise unreadable_error(f"the records of {topic.name}", now._doubt.reason)
+        return await _known_ranges(admin, now, context.target.timeout_s)
 
-    def check(now: Mapping[int, OffsetRange]) -> None:
-        added = dict.fromkeys(range(len(topic.partitions), len(now)), OffsetRange(0, 0))
-        if any(now.get(index, old).end > old.end for index, old in {**seen, **added}.items()):
-            refusal.save("")
+    def check(now: _Ranges) -> None:
+        if not may_grow and any(now.get(index, old).end > old.end for index, old in seen.items()):
+            written.save("")
             raise outdated_plan_error(f"{topic.name} has received records")
+        for index in sorted(seen.keys() - now.keys()):
+            raise unreadable_error(
+                f"the records of {topic.name}", f"the offsets of partition {index} are unknown"
+            )
+        for index in sorted(now.keys() - seen.keys()):
+            if now[index].end > now[index].first:
+                raise outdated_plan_error(f"partition {index} of {topic.name} has turned out to hold records")
 
-    records = Precondition("records", seen, read, check, is_advisory=True)
-    return replace(draft, _preconditions=(records, *draft._preconditions))
+    records = Precondition("records", seen, read, check, is_advisory=True, guards_records=True)
+    return replace(draft, impact=impact, _preconditions=(records, *draft._preconditions))
+
+
+async def _current_definition(admin: AdminClient, planned: TopicDefinition) -> TopicDefinition:
+    """Read a definition again, and keep the planned parts that cannot be read."""
+    topic = await best_effort(require_topic(admin, planned.name, planned.topic_id))
+    if topic is UNKNOWN:
+        return planned
+    overrides = (
+        None if planned.overrides is None else unknown_to_none(await best_effort(admin.overrides(topic.name)))
+    )
+    return replace(
+        topic_definition(topic, planned.overrides if overrides is None else overrides), backup=planned.backup
+    )
 
 
 async def _is_written(context: PlanContext, topic: TopicDescription, now_ms: int) -> bool:

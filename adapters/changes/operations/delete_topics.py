@@ -13,13 +13,9 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes._preconditions import Precondition, Preconditions
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.bulk_deletion import combine_deletions, gather_deletions
-from ktui.adapters.changes.change import (
-    Change,
-    ChangeSubject,
-    Confirmation,
-    DocumentedChange,
-)
+from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, DocumentedChange
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.delete_topic import (
@@ -102,6 +98,9 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             (*draft.warnings, *write_warnings(impact, now))
             for draft, impact in zip(drafts, impacts, strict=True)
         ]
+        internal = (
+            name for name, one in zip(names, drafts, strict=True) if one.impact and one.impact.is_internal
+        )
         return PlanDraft(
             DeleteTopics(topics),
             request=f"DeleteTopics: {len(topics)} topics, one request each",
@@ -116,11 +115,15 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
                 None,
                 size_bytes=sum(known) if len(known) == len(sizes) else None,
                 is_internal=any(impact.is_internal for impact in impacts),
+                _internal_topic=next(internal, None),
             ),
             definitions=tuple(definition for draft in drafts for definition in draft.definitions),
             refusals=tuple(refusal for draft in drafts for refusal in draft.refusals),
             _preconditions=tuple(fact for draft in drafts for fact in draft._preconditions),
         )
+
+    async def _refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
+        return await _SINGLE_OPERATION._refreshed(admin, plan)
 
     def parameters(self, plan: ChangePlan, change: DeleteTopics) -> Mapping[str, object]:
         return {

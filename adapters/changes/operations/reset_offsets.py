@@ -41,6 +41,7 @@ from ktui.adapters.changes.groups.reset_change import (
 )
 from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.topic_checks import require_topic, topic_recreated_error
 from ktui.adapters.client._confirmation.topics import doubt_warnings, undisputed
@@ -179,6 +180,24 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             receiver=state.coordinator_text,
             _preconditions=(self._offsets_as_planned(change, state), _targets_in_range(change)),
         )
+
+    def _changes_nothing(self, change: ResetOffsets) -> bool:
+        return not change.moves
+
+    async def _refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
+        """Follow the log start offsets in a reset to earliest, because retention keeps moving them."""
+        change = plan.change
+        assert isinstance(change, ResetOffsets)
+        if change.aim is not ResetTarget.EARLIEST:
+            return plan
+        in_range = _targets_in_range(change)
+        starts = unknown_to_none(await best_effort(in_range.read(admin))) or {}
+        moves = (
+            replace(one, after=max(one.after, starts.get((one.topic, one.index), 0))) for one in change.moves
+        )
+        change = replace(change, moves=tuple(moves))
+        facts = tuple(fact for fact in plan._preconditions if fact.name != in_range.name)
+        return replace(plan, change=change, _preconditions=facts)
 
     def _api_for(self, change: ResetOffsets) -> ApiKey:
         return ApiKey.ALTER_SHARE_GROUP_OFFSETS if change.is_share_group else self.api

@@ -180,6 +180,8 @@ class MetadataCheck:
 
     def _required(self, view: BrokerView) -> set[Address]:
         """Return the brokers that must respond. Whichever broker has taken over a partition is one of its replicas."""
+        if self._is_thorough and any(map(view.lacks, self._requested)):  # Any broker may know a new topic.
+            return set(view.brokers.values())
         replicas = view.replicas(self._requested) if self._is_thorough else ()
         return {view.brokers[broker] for broker in replicas if broker in view.brokers}
 

@@ -12,6 +12,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.metadata.decoder import NamedMetadata
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.common._suggestions import STATUS
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.formats import name_brokers
 from ktui.frozen import frozen
@@ -79,7 +80,7 @@ class Confirmation:
         serving = [view for view in self.stale if view.address not in self.failed]
         if not serving:
             return None
-        return f"Ignored stale metadata from {name_senders(serving)}. Run `ktui status` for details."
+        return f"Ignored stale metadata from {name_senders(serving)}. Run `{STATUS}` for details."
 
 
 def name_senders(views: Iterable[BrokerView]) -> str:

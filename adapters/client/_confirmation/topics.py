@@ -12,6 +12,7 @@ from ktui.adapters.client.requests.metadata.decoder import NamedMetadata
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common._request_errors import PreconditionError
+from ktui.adapters.common._suggestions import STATUS
 from ktui.adapters.common.errors import RequestError
 
 
@@ -36,9 +37,7 @@ def describe_all(
 
 def disputed_topic_error(name: str, doubt: Doubt) -> RequestError:
     """Return the error for a topic whose existence, ID or leaders are disputed."""
-    text = (
-        f"The state of topic {name} is unknown, because {doubt.reason}. Check `ktui status`, and try again."
-    )
+    text = f"The state of topic {name} is unknown, because {doubt.reason}. Check `{STATUS}`, and try again."
     return PreconditionError("METADATA_DISPUTED", text)
 
 

@@ -15,6 +15,7 @@ from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
+    from ktui.adapters.common._guarded_profile import GuardedProfile
     from ktui.adapters.common.data_formats import DecoderCommand
     from ktui.adapters.common.masking import MaskRule
     from ktui.adapters.common.schema_file import SchemaFile
@@ -128,6 +129,8 @@ class ConnectionConfig:
     """Whether to read topic configs from the ensemble in the brokers' `zookeeper.connect`, if none is given."""
     configs_from_brokers: bool = False
     """Whether to always read topic configs from ZooKeeper-mode brokers, which can block them during an outage."""
+    _guarded_profiles: tuple[GuardedProfile, ...] = field(default=(), compare=False, repr=False)
+    """The other profiles with safeguards whose cluster this may turn out to be."""
 
     @property
     def has_metrics(self) -> bool:

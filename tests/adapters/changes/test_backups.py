@@ -9,6 +9,7 @@ import re
 import pytest
 
 from ktui.adapters.backups.backup import BackupOptions
+from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes.backups import back_up_by_name
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.guard import GuardName
@@ -151,3 +152,44 @@ def test_backup_has_a_note_if_no_other_broker_responds(tmp_path, monkeypatch, fa
     trailer = run_virtual(back_up(WiredCluster(), tmp_path, silence), monkeypatch).trailer
     assert sum(trailer.records) == 1
     assert any("may be stale" in note for note in trailer.notes)
+
+
+def test_new_topic_is_backed_up_although_two_stale_brokers_deny_it(tmp_path, monkeypatch) -> None:
+    async def run():
+        async with SlowWitnesses().connected() as cluster:
+            cluster.cut_off(1, 2)
+            [log] = cluster.create("orders", 1)
+            log.leader = 3
+            log.append([(b"key", b"1")])
+            options = BackupOptions(tmp_path / "orders.jsonl.gz", timeout_s=10)
+            return await back_up_by_name(BrokerAdmin(cluster.pool), "orders", options, lambda *_: None)
+
+    assert sum(run_virtual(run(), monkeypatch).trailer.records) == 1
+
+
+@pytest.mark.parametrize("stale", [(1,), (1, 2)], ids=str)
+def test_deletion_without_a_backup_notices_a_write_behind_a_stale_leader(monkeypatch, stale) -> None:
+    async def delete() -> None:
+        async with WiredCluster().connected() as cluster:
+            [log] = cluster.create("orders", 1)
+            executor = ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target)
+            plan = await executor.plan(DeleteTopic("orders"))
+            cluster.__class__ = SlowWitnesses
+            cluster.cut_off(*stale)
+            log.append([(b"key", b"1")])
+            await executor.apply(as_reviewed(plan), typed="orders")
+
+    with pytest.raises(GuardError, match="received records"):
+        run_virtual(delete(), monkeypatch)
+
+
+@pytest.mark.parametrize("fault", ["hung", "unreachable"])
+def test_topic_whose_leader_was_already_lost_in_the_plan_is_deleted(monkeypatch, fault) -> None:
+    async def delete() -> None:
+        async with Scenario({}).cluster.connected() as cluster:
+            getattr(cluster, fault).add(2)
+            executor = ChangeExecutor(BrokerAdmin(cluster.pool), cluster.target)
+            await executor.apply(as_reviewed(await executor.plan(DeleteTopic("orders"))), typed="orders")
+            assert "orders" not in cluster.topics
+
+    run_virtual(delete(), monkeypatch)

@@ -52,7 +52,7 @@ def cluster(admin) -> Cluster:
         ("4.4", AlterConfig(ALL, {MIN_ISR: "2"}), "Not checked", ["denied"]),
         ("3.6", AlterConfig(ALL, deletes=(MIN_ISR,)), "always fail", ["one"]),
         ("3.6", AlterConfig(ConfigOwner.broker(2), {MIN_ISR: "3"}), "always fail", ["two"]),
-        ("4.4", AlterConfig(ALL, {"log.retention.ms": "5"}), "deleted", ["one, three", "log.retention.ms"]),
+        ("4.4", AlterConfig(ALL, {"log.retention.ms": "5"}), "deleted", ["one, three"]),
         ("4.4", AlterConfig(ALL, deletes=("log.retention.ms",)), "deleted", []),
         ("4.4", AlterConfig(ALL, {"num.io.threads": "9"}), "", []),
     ],

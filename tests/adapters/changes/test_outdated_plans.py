@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import time
 from contextlib import nullcontext
+from dataclasses import replace
 from pathlib import Path
 from unittest.mock import AsyncMock
 
 import pytest
 
+from ktui.adapters.changes import _disputes
 from ktui.adapters.changes._outdated_plans import as_reviewed, outdated_plan_error
+from ktui.adapters.changes._preconditions import unchanged
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.groups import offsets_operation, readers
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
@@ -19,12 +22,14 @@ from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import build_config_change
 from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
-from ktui.adapters.changes.operations.delete_topics import write_warnings
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.changes.topics.definition import load_definition
+from ktui.adapters.client._doubt import Doubt, Verdict
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import GuardError, NoResponseError
+from ktui.adapters.common.errors import GuardError, NoResponseError, RequestError
 from ktui.tui.cli.changes import run_change
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.adapters.changes.operations.group_stage import MEMBER, Stage
@@ -186,16 +191,28 @@ async def test_target_of_a_reset_must_still_exist(tmp_path: Path, start: int, gu
 
 
 @pytest.mark.parametrize(
-    ("change", "module", "read"),
+    ("change", "module", "read", "guard"),
     [
-        (AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5000"}), alter_config, "read_configs"),
-        (ResetOffsets("billing", ResetTarget.OFFSET, 1), offsets_operation, "fetch_group_or_new"),
-        (DeleteTopic("orders"), readers, "find_consuming_groups"),
-        (DeleteTopic("orders"), delete_topic, "fetch_offset_ranges"),
+        (
+            AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5000"}),
+            alter_config,
+            "read_configs",
+            None,
+        ),
+        (
+            AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5"}),
+            alter_config,
+            "read_configs",
+            GuardName.OUTDATED,
+        ),
+        (ResetOffsets("billing", ResetTarget.OFFSET, 1), offsets_operation, "fetch_group_or_new", None),
+        (DeleteTopic("orders"), readers, "find_consuming_groups", GuardName.OUTDATED),
+        (DeleteRecords("orders", 5), readers, "find_consuming_groups", GuardName.OUTDATED),
+        (DeleteTopic("orders"), delete_topic, "fetch_offset_ranges", GuardName.OUTDATED),
     ],
 )
-async def test_fact_that_cannot_be_read_again_counts_as_unchanged(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, change: Change, module: object, read: str
+async def test_fact_that_cannot_be_read_again_refuses_only_to_destroy_records(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, change: Change, module: object, read: str, guard: object
 ) -> None:
     stage = Stage(tmp_path)
     InMemoryCluster(stage.admin)
@@ -203,7 +220,7 @@ async def test_fact_that_cannot_be_read_again_counts_as_unchanged(
     plan = await stage.plan(change)
     failing.reset_mock()
     failing.side_effect = NoResponseError("timed out")
-    assert (await refusal(stage, plan), failing.called) == (None, True)
+    assert (await refusal(stage, plan), failing.called) == (guard, True)
 
 
 @pytest.mark.parametrize("confirmed", ["billing", None])
@@ -218,3 +235,96 @@ async def test_command_checks_the_facts_again_only_after_a_prompt(
     with nullcontext() if confirmed else pytest.raises(GuardError):
         await run_change.execute_change(stage.operator, plan, confirmed=confirmed)
     assert stage.offsets.get(("orders", 0)) == (None if confirmed else 9)
+
+
+def in_doubt(stage: Stage, verdict: Verdict):
+    return replace(stage.admin.topics["orders"], _doubt=Doubt(verdict, "of broker 2"))
+
+
+@pytest.mark.parametrize("age_s", [0, 10**6])
+@pytest.mark.parametrize(
+    "change",
+    [
+        DeleteTopic("orders"),
+        DeleteRecords("orders", 5),
+        AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5"}),
+    ],
+)
+async def test_dispute_during_the_prompt_saves_the_records(
+    tmp_path: Path, change: Change, age_s: int
+) -> None:
+    stage = Stage(tmp_path)
+    InMemoryCluster(stage.admin, written_ms=int(time.time() - age_s) * 1000)
+    plan = await stage.plan(change)
+    stage.admin.topics["orders"] = in_doubt(stage, Verdict.DISPUTED)
+    with pytest.raises(RequestError) as refused:
+        await refusal(stage, plan)
+    assert (refused.value.name, stage.admin.sent, stage.admin.link.changes) == ("METADATA_DISPUTED", [], [])
+
+
+async def test_lasting_dispute_has_an_audited_override(tmp_path: Path) -> None:
+    stage = Stage(tmp_path)
+    stage.admin.topics["orders"] = in_doubt(stage, Verdict.DISPUTED)
+    assert _disputes.IGNORE_DISPUTE in await stage.refused(DeleteTopic("orders"))
+    plan = await stage.plan(DeleteTopic("orders", _ignores_dispute=True))
+    assert (await refusal(stage, plan), "orders" in stage.admin.topics) == (None, False)
+    assert stage.audited["ignore_disputed_metadata"]
+
+
+async def test_silent_replica_refuses_a_deletion_until_a_plan_shows_it(tmp_path: Path, monkeypatch) -> None:
+    stage = Stage(tmp_path)
+    InMemoryCluster(stage.admin)
+    unconfirmed = AsyncMock(return_value=in_doubt(stage, Verdict.UNCONFIRMED))
+    monkeypatch.setattr(_disputes, "describe_on_all_brokers", unconfirmed)
+    for guard in (GuardName.OUTDATED, None):
+        plan = await stage.plan(DeleteTopic("orders"))
+        assert ("of broker 2" in str(plan.warnings), await refusal(stage, plan)) == (guard is None, guard)
+
+
+@pytest.mark.parametrize(("end", "guard"), [(None, None), (0, None), (1, GuardName.OUTDATED)])
+async def test_offline_topic_is_deleted_unless_it_returns_with_records(tmp_path: Path, end, guard) -> None:
+    stage = Stage(tmp_path)
+    InMemoryCluster(stage.admin, first=0, end=end or 0)
+    online = stage.admin.topics["orders"].partitions
+    stage.set_partitions(*(replace(row, leader=-1) for row in online))
+    plan = await stage.plan(DeleteTopic("orders"))
+    if end is not None:
+        stage.set_partitions(*online)
+    assert await refusal(stage, plan) == guard
+    if guard:
+        assert await refusal(stage, await stage.plan(DeleteTopic("orders"))) is None
+    assert "orders" not in stage.admin.topics
+
+
+async def test_mandatory_fact_of_a_draft_is_verified_without_a_prompt(tmp_path: Path) -> None:
+    stage = Stage(tmp_path)
+    fact = unchanged("size", 1, AsyncMock(return_value=2), "Not deleted")
+    plan = replace(await stage.plan(DeleteTopic("orders")), _preconditions=(fact,))
+    with pytest.raises(RequestError):
+        await stage.operator.apply(plan, typed="orders")
+
+
+async def test_saved_definition_has_the_changes_made_during_the_prompt(tmp_path: Path) -> None:
+    stage = Stage(tmp_path)
+    plan = await stage.plan(DeleteTopic("orders"))
+    stage.admin.overrides = AsyncMock(return_value={"segment.ms": "7"})
+    outcome = await stage.operator.apply(as_reviewed(plan), typed="orders")
+    assert load_definition(outcome.saved_to[0]).configs == {"segment.ms": "7"}
+
+
+async def test_reset_to_earliest_follows_the_log_start(tmp_path: Path) -> None:
+    stage = Stage(tmp_path)
+    cluster = InMemoryCluster(stage.admin)
+    plan = await stage.plan(ResetOffsets("billing", ResetTarget.EARLIEST))
+    cluster.first = 6
+    assert (await refusal(stage, plan), set(stage.offsets.values())) == (None, {6})
+    assert {move["after"] for move in stage.audited["moves"]} == {6}
+
+
+async def test_bulk_refusal_names_the_topic_that_is_internal(tmp_path: Path) -> None:
+    stage, names = Stage(tmp_path), ("orders", "others")
+    InMemoryCluster(stage.admin)
+    stage.admin.topics["others"] = replace(stage.admin.topics["others"], is_internal=True)
+    configs = build_config_change([*map(ConfigOwner.topic, names)], {"retention.ms": "5"})
+    for change in (DeleteTopics(tuple(map(DeleteTopic, names))), configs):
+        assert [one.sentence.split()[0] for one in (await stage.plan(change)).refusals] == ["others"]

@@ -52,7 +52,7 @@ log_level = _LogLevelCommand(
     """,
     runs="brokers.log_levels.handle_log_level",
     besides=(
-        click.Option(["--json", "as_json"], is_flag=True, help="Print the list as JSON."),
+        click.Option(["--json", "as_json"], is_flag=True, help="Print the list or the change as JSON."),
         click.Option(["--csv", "as_csv"], is_flag=True, help="Print the list as CSV."),
     ),
 )

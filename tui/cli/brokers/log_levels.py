@@ -14,6 +14,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
+from ktui.tui.cli._change_report import current_report
 from ktui.tui.cli.changes.change_command import parse_field_values
 from ktui.tui.cli.changes.run_change import execute_change
 from ktui.tui.cli.csv_output import print_csv
@@ -35,8 +36,10 @@ def handle_log_level(target: ConnectionConfig, given: dict[str, Any]) -> None:
                 target, values["broker"], values["logger"] or "", as_json=as_json, as_csv=as_csv
             )
         )
-    if as_json or as_csv:
-        raise click.UsageError("--json and --csv apply only to listing log levels, not to setting one.")
+    if as_csv:
+        raise click.UsageError("--csv applies only to listing log levels, not to setting one.")
+    if as_json:
+        current_report().use_json()
     change = operation.build_change(values)
     run_command(lambda: set_level(target, change))
 

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 import click
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.tui.cli.context_keys import VALIDATE_ONLY
+from ktui.tui.cli.context_keys import CHANGE_JSON, VALIDATE_ONLY
 from ktui.tui.cli.exits import print_note, run_command
 from ktui.tui.cli.options import connection_options, dry_run_option, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
@@ -77,6 +77,9 @@ class ChangeCommand(StrictCommand):
                 for field in _cli_fields(operation)
                 for parameter in self._generate_parameters(field)
             ]
+            if self.makes_changes and not any("--json" in one.opts for one in (*own, *self.params)):
+                text = "Print the plan and the outcome as JSON."
+                self.params.append(click.Option(["--json", CHANGE_JSON], is_flag=True, help=text))
             common = reversed(getattr(self.callback, "__click_params__", []))
             self.params = [
                 *own,
@@ -99,9 +102,13 @@ class ChangeCommand(StrictCommand):
         confirmed, validate_only = given.pop(CONFIRMED, None), given.pop(VALIDATE_ONLY, False)
         change = operation.build_change(parse_field_values(operation, given))
         operation_for(change).check(change)
+        compares = bool(given.get("if_not_exists"))
         run_command(
             lambda: self.finish(
-                change_cluster(target, change, confirmed=confirmed, is_tried=validate_only), given
+                change_cluster(
+                    target, change, confirmed=confirmed, is_tried=validate_only, _compares=compares
+                ),
+                given,
             )
         )
 

@@ -7,15 +7,18 @@ import sys
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
+from ktui.adapters.changes._dry_run import NO_VALIDATION, validate_if_possible
 from ktui.adapters.changes._outdated_plans import as_reviewed
-from ktui.adapters.changes.change import Change, ConfirmKind
+from ktui.adapters.changes.change import Change, ConfirmKind, SubjectKind
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, OutcomeState
 from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import GuardError
-from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.common.errors import GuardError, RequestError
+from ktui.adapters.live.oneshot import OpenCluster, open_cluster
+from ktui.tui.cli._change_report import current_report
 from ktui.tui.cli._fitting.facts import fit_facts
 from ktui.tui.cli._fitting.width import fit_text
 from ktui.tui.cli.changes.drawing import print_disk_chart
@@ -37,17 +40,41 @@ async def change_cluster(
     confirmed: str | None = None,
     is_tried: bool = False,
     tells: Callable[[str], None] = print_change_result,
+    _compares: bool = False,
 ) -> int:
     """Connect to the cluster, apply the change and return the exit code.
 
     With `is_tried`, the cluster only validates the change. `tells` receives the success message.
+    With `_compares`, a topic to create is compared with an existing one.
     """
     scope = operation_for(change).read_scope(change)
     async with open_cluster(target, for_change=True, scope=scope) as cluster:
         await (cluster.snapshot() if scope.topics is None else cluster.wait_until_reachable())
-        if is_tried:
-            return await validate_change(cluster.operator, change)
-        return await execute_change(cluster.operator, change, confirmed=confirmed, tells=tells)
+        try:
+            if is_tried:
+                return await validate_change(cluster.operator, change)
+            return await execute_change(cluster.operator, change, confirmed=confirmed, tells=tells)
+        except RequestError as error:
+            if _compares and isinstance(change, CreateTopic):
+                await _note_differences(cluster, change, error)
+            raise
+
+
+async def _note_differences(cluster: OpenCluster, change: CreateTopic, error: RequestError) -> None:
+    """Print how the topic differs from the request, if the error says that it exists."""
+    from ktui.adapters.changes.operations.create_topic import is_existing_topic_error
+    from ktui.adapters.changes.topics._differences import find_differences
+
+    if not is_existing_topic_error(error):
+        return
+    reads_configs = bool(change.configs) and await cluster._reads_configs_safely()
+    differences = await find_differences(cluster.operator.admin, change, reads_configs=reads_configs)
+    current_report().differences = [one._asdict() for one in differences]
+    for setting, requested, actual in differences:
+        if actual is None:
+            print_error(f"note: could not check whether {change.name} has {setting}={requested}.")
+        else:
+            print_error(f"note: {change.name} has {setting}={safe(actual)}, not {requested}.")
 
 
 async def execute_change(
@@ -65,7 +92,13 @@ async def execute_change(
     """
     plan = change if isinstance(change, ChangePlan) else await operator.plan(change)
     if operator.is_dry_run:
-        return report_dry_run([plan], tells)
+        try:
+            obstacle = await validate_if_possible(operator, plan)
+        except RequestError:
+            _print_objections(plan)  # They often explain the rejection.
+            raise
+        current_report().is_validated = obstacle is None
+        return report_dry_run([plan], tells, _obstacle=obstacle)
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
     confirmation = await obtain_confirmation(plan, confirmed)
@@ -88,21 +121,38 @@ async def show_plan(operator: ChangeExecutor, change: Change, *, then: str) -> i
 def print_plan_notes(operator: ChangeExecutor, plan: ChangePlan, *, then: str) -> None:
     """Print the objections to a plan that is not applied. `then` explains how to apply it."""
     _print_objections(plan)
+    if operator.is_dry_run:
+        _print_unvalidated([plan], NO_VALIDATION)
     print_error(_DRY_RUN_NOTE if operator.is_dry_run else f"note: nothing was changed; {then}")
 
 
-def report_dry_run(plans: Sequence[ChangePlan], tells: Callable[[str], None] = print_change_result) -> int:
+def report_dry_run(
+    plans: Sequence[ChangePlan],
+    tells: Callable[[str], None] = print_change_result,
+    *,
+    _obstacle: str | None = NO_VALIDATION,
+) -> int:
     """Report the plans of `--dry-run` through `tells`, and return the exit code."""
     for plan in plans:
         for line in (f"Would send {plan.request}", *fit_facts(plan.facts)):
             tells(safe(line))
         _print_objections(plan)
+    _print_unvalidated(plans, _obstacle)
     print_error(_DRY_RUN_NOTE)
     return ExitCode.DONE
 
 
+def _print_unvalidated(plans: Sequence[ChangePlan], obstacle: str | None) -> None:
+    if obstacle and any(
+        plan.subject.kind not in (SubjectKind.CONNECTOR, SubjectKind.SCHEMA) for plan in plans
+    ):
+        print_error(f"note: the cluster has not validated this change: {safe(obstacle)}.")
+
+
 def _print_objections(plan: ChangePlan) -> None:
     """Print the warnings of a plan that is not applied, and the safeguards that would block it."""
+    if plan._changes_nothing:
+        print_error(f"note: {safe(operation_for(plan.change)._already_text(plan.change))}.")
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
     for refusal in plan.refusals:
@@ -113,6 +163,7 @@ async def validate_change(operator: ChangeExecutor, change: Change) -> int:
     """Have the cluster validate the change without applying it, and print the plan and the result."""
     plan = await operator.plan(change)
     result = await operator.validate(change)
+    current_report().is_validated = True
     for fact in fit_facts(plan.facts):
         print_message(fact)
     for warning in plan.warnings:

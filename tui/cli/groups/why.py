@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from ktui.adapters._mirror.inspection import StandbyAwareInspection
+from ktui.adapters.client.connections._guarded_profiles import with_masks
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.groups.causes.facts import GroupFacts
@@ -18,6 +19,7 @@ from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.tui.cli._fitting.prose import wrap
 from ktui.tui.cli._fitting.width import output_width
+from ktui.tui.cli._guarded_clusters import with_known_profiles
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_text
 from ktui.tui.exports.record_json import bytes_to_json
@@ -52,6 +54,7 @@ async def diagnose_group(target: ConnectionConfig, name: str, *, most_s: float |
         facts = await inspection.until_settled(
             longest_s, waits=lambda: print_error(f"note: watching the group for up to {age(longest_s)}")
         )
+    target = with_masks(with_known_profiles(target), snapshot.cluster_id)
     findings = without_masked_keys(diagnose_lag(facts), Masks(target.mask_rules))
     if as_json:
         print_json(diagnosis_document(facts, findings))

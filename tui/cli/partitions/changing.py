@@ -26,6 +26,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.tui.cli._change_report import current_report
 from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
 from ktui.tui.cli.changes.run_change import execute_change, print_message, show_plan
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
@@ -37,8 +38,10 @@ def handle_elect(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui partition elect` with the parsed options, and exit the process."""
     if given["unclean"]:
         handle_unclean(target, given)
-    if given["is_real"] or given["as_json"] or given[CONFIRMED] is not None:
-        raise click.UsageError("--execute, --confirm and --json require --unclean.")
+    if given["is_real"] or given[CONFIRMED] is not None:
+        raise click.UsageError("--execute and --confirm require --unclean.")
+    if given["as_json"]:
+        current_report().use_json()
     named = _partition_args(given, "--all-topic-partitions")
     run_command(lambda: elect(target, named))
 
@@ -152,7 +155,7 @@ async def cancel(target: ConnectionConfig, named: Sequence[str], *, allows_uncle
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.wait_until_reachable()
         for name in requested:
-            await require_topic(cluster.operator.admin, name)
+            await require_topic(cluster.operator.admin, name, _allows_dispute=True)
         running = await fetch_reassignments(cluster.operator.admin, target.timeout_s)
         chosen = _expand_topics(
             requested, (key for key in sorted(running) if not requested or key[0] in requested)

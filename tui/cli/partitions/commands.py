@@ -42,7 +42,9 @@ elect = ChangeCommand(
             help="Confirm an unclean election without a prompt by repeating the topic name.",
         ),
         click.Option(
-            ["--json", "as_json"], is_flag=True, help="Print the plan of an unclean election as JSON."
+            ["--json", "as_json"],
+            is_flag=True,
+            help="Print the plan as JSON and, without --unclean, the outcome.",
         ),
     ),
 )
@@ -120,9 +122,12 @@ def show_reassignments(
     target: ConnectionConfig, *, clear_throttle: bool, as_json: bool, as_csv: bool
 ) -> None:
     """Show the progress of running reassignments."""
+    from ktui.tui.cli._change_report import current_report
     from ktui.tui.cli.partitions.changing import clear_throttle as clear
     from ktui.tui.cli.partitions.reading import show_reassignments
 
+    if clear_throttle and as_json:
+        current_report().use_json()
     require_address(target)
     run_command(
         lambda: (

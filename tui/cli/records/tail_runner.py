@@ -22,11 +22,7 @@ from typing import TYPE_CHECKING, Final, Protocol
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster._mirror_topics import is_mirror_topic
 from ktui.adapters.cluster.topic_names import is_internal_name
-from ktui.adapters.common.data_formats import (
-    TEXT_FORMATS,
-    DataFormat,
-    RecordFormats,
-)
+from ktui.adapters.common.data_formats import TEXT_FORMATS, DataFormat, RecordFormats
 from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
 from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc
@@ -43,6 +39,7 @@ from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Since
 from ktui.aliases import method_aliases
+from ktui.tui.cli._guarded_clusters import settle_masks
 from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error, print_note, write_error
 from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.progress_line import ProgressLine
@@ -168,8 +165,9 @@ async def tail_topic(
     brokers, is_search = _begin(target, spec, as_json=as_json), is_multi_topic(spec.topic)
     engine: ActiveTail | None = None
     output, columns = AsyncStdout(), tail_text.MultiTopicColumns() if is_search else None
-    decoder = _create_decoder(target, spec.topic, _output_formats(spec, fields, as_json=as_json))
     progress = SearchProgress(is_wanted=not as_json, as_json=as_json)
+    target = await settle_masks(brokers, spec.topic, progress._report)
+    decoder = _create_decoder(target, spec.topic, _output_formats(spec, fields, as_json=as_json))
     line = _record_formatter(decoder, columns, as_json=as_json, key_form=key_form)
     printer = _RecordPrinter(output, line, decoder).with_fields(fields, as_json=as_json, as_csv=as_csv)
     try:
@@ -218,6 +216,7 @@ async def query_topic(
     from ktui.tui.cli.records.decoding import create_decoder
 
     brokers, progress = _begin(target, spec, as_json=as_json), SearchProgress(is_wanted=not as_json)
+    target = await settle_masks(brokers, spec.topic)
     decoder = create_decoder(target, _output_formats(spec, fields, as_json=as_json))
     columns = tail_text.MultiTopicColumns() if is_multi_topic(spec.topic) else None
     line = _record_formatter(decoder, columns, as_json=as_json, key_form=key_form)

@@ -11,6 +11,7 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, parse_field_values
+from ktui.tui.cli.context_keys import CHANGE_JSON
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
@@ -164,6 +165,11 @@ class _CompatibilityCommand(_SchemaChangeCommand):
     def is_strict(self, ctx: click.Context) -> bool:
         """Return whether to reject repeated options, which is only when `--set` changes the level."""
         return ctx.params["rule"] is not None
+
+    def invoke(self, ctx: click.Context) -> Any:
+        if ctx.params[CHANGE_JSON] and ctx.params["rule"] is None:
+            raise click.UsageError("--json requires --set.", ctx)
+        return super().invoke(ctx)
 
     async def execute(
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import time
+from dataclasses import replace
 from datetime import UTC
 from pathlib import Path
 from typing import Any
@@ -23,6 +24,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.parsing.timestamps import InvalidTimeError, parse_timestamp_ms
 from ktui.adapters.polling.scope import CHANGE
+from ktui.tui.cli._guarded_clusters import for_reading, with_known_profiles
 from ktui.tui.cli.changes.change_command import parse_field_values
 from ktui.tui.cli.changes.change_progress import apply_with_progress, terminal_progress
 from ktui.tui.cli.changes.run_change import print_plan_notes, report_outcome
@@ -57,7 +59,10 @@ async def _back_up(target: ConnectionConfig, name: str, options: BackupOptions, 
     check_destination(options.path)
     async with open_cluster(target, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
-        last_attempt = _last_backup((await cluster.operator.admin.identity()).cluster_id, name)
+        cluster_id = (await cluster.operator.admin.identity()).cluster_id
+        target = for_reading(with_known_profiles(target), cluster_id, name)
+        options = replace(options, mask_rules=target.mask_rules)
+        last_attempt = _last_backup(cluster_id, name)
         if reminder := last_attempt.reminder():
             print_note(safe(reminder))
         with _track_backup(name, options.path, last_attempt), terminal_progress() as show:

@@ -45,6 +45,10 @@ def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
         raise click.UsageError("--backup: must not be empty.")
     if directory is None and given.get("assume_compacted"):
         raise click.UsageError("--assume-compacted requires --backup.")
+    if directory is not None and given.get("ignore_disputed_metadata"):
+        raise click.UsageError(
+            "--ignore-disputed-metadata cannot be used with --backup, which could be incomplete."
+        )
     run_command(
         lambda: delete_topics(
             target,
@@ -54,6 +58,7 @@ def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
             ignores_tiered_storage=given.get("ignore_tiered_storage", False),
             backup_directory=None if directory is None else Path(directory),
             assumes_compaction=given.get("assume_compacted", False),
+            _ignores_dispute=given.get("ignore_disputed_metadata", False),
         )
     )
 
@@ -67,6 +72,7 @@ async def delete_topics(
     ignores_tiered_storage: bool = False,
     backup_directory: Path | None = None,
     assumes_compaction: bool = False,
+    _ignores_dispute: bool = False,
 ) -> int:
     """Plan and confirm the deletion of every topic, then delete them in turn and return the exit code.
 
@@ -78,10 +84,8 @@ async def delete_topics(
     async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         operator = cluster.operator
-        changes = [
-            DeleteTopic(name, None, ignores_tiered_storage, backup_directory, None, assumes_compaction)
-            for name in unique_names
-        ]
+        options = (ignores_tiered_storage, backup_directory, None, assumes_compaction, _ignores_dispute)
+        changes = [DeleteTopic(name, None, *options) for name in unique_names]
         plans = await _plan_deletions(operator, changes, if_exists=if_exists)
         if target.is_dry_run:
             return report_dry_run([replace(plan, warnings=_warnings(plan)) for plan in plans])

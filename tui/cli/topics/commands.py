@@ -313,7 +313,7 @@ create_topic = _ConditionalCommand(
         click.Option(
             ["--if-not-exists"],
             is_flag=True,
-            help="Succeed if the topic already exists, even with different partitions or configs.",
+            help="Succeed if the topic already exists, and note how its partitions or configs differ.",
         ),
     ),
 )
@@ -343,6 +343,11 @@ delete_topics = ChangeCommand(
             ["--assume-compacted"],
             is_flag=True,
             help="With --backup, accept offsets without records, because the topic was once compacted.",
+        ),
+        click.Option(
+            ["--ignore-disputed-metadata"],
+            is_flag=True,
+            help="Delete even if the brokers disagree about a topic, which may then have more records than shown.",
         ),
         click.Option(
             ["--ignore-tiered-storage"],

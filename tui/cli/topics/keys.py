@@ -12,11 +12,12 @@ from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart
-from ktui.adapters.live.broker_lookup import create_broker_lookup
+from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
 from ktui.adapters.records.decoding._format_sample import sample_records
 from ktui.adapters.records.key_stats.model import KeyShare, KeyStats, Percentiles, SampleLimits
 from ktui.adapters.records.key_stats.sampler import TIMEOUTS_PER_SAMPLE, sample_keys
 from ktui.tui.cli._fitting.width import fit_text, output_width
+from ktui.tui.cli._guarded_clusters import settle_masks
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_note
 from ktui.tui.cli.printing import print_lines, print_read_failures
@@ -61,8 +62,11 @@ async def show_keys(
     target: ConnectionConfig, name: str, *, top: int, records: int, as_json: bool, as_csv: bool
 ) -> int:
     """Sample a topic, print its most frequent keys and the sample's statistics, and return the exit code."""
-    decoder = create_decoder(target)
-    stats = await _sample(target, name, SampleLimits(records, seconds=TIMEOUTS_PER_SAMPLE * target.timeout_s))
+    brokers = create_broker_lookup(target)
+    decoder = create_decoder(await settle_masks(brokers, name))
+    stats = await _sample(
+        brokers, name, SampleLimits(records, seconds=TIMEOUTS_PER_SAMPLE * target.timeout_s)
+    )
     decoder._samples = sample_records(name, [key.record for key in stats.keys])
     await decoder.prepare(key.record for key in stats.keys[:top])
     keys = [ListedKey(key, decoder.read_part(key.record, RecordPart.KEY)) for key in stats.keys[:top]]
@@ -79,9 +83,9 @@ async def show_keys(
     return ExitCode.DONE
 
 
-async def _sample(target: ConnectionConfig, name: str, limits: SampleLimits) -> KeyStats:
+async def _sample(brokers: BrokerLookup, name: str, limits: SampleLimits) -> KeyStats:
     """Connect and take the sample, showing its progress on a terminal. Raises AdapterError."""
-    brokers, line, is_terminal = create_broker_lookup(target), ProgressLine(), sys.stderr.isatty()
+    target, line, is_terminal = brokers.target, ProgressLine(), sys.stderr.isatty()
 
     def show_progress(scanned: int, planned: int) -> None:
         if is_terminal:

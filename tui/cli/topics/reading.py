@@ -14,7 +14,7 @@ from ktui.adapters.client._confirmation.topics import disputed_topic_error
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster._partition_states import is_under_replicated
 from ktui.adapters.cluster.health import PartitionClass
-from ktui.adapters.cluster.model import _CUT_OFF, VERSIONS, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import VERSIONS, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common._suggestions import STATUS, suggest
@@ -94,7 +94,6 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
         scope=WHOLE_CLUSTER,
     ) as cluster:
         snapshot = await _read_snapshot(cluster)
-        _print_doubts(cluster._confirmation, snapshot)
         rates = None
         if question.rates_s is not None:
             from ktui.adapters.rates.sampling.measure import measure_rates
@@ -127,18 +126,6 @@ async def _read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
     # An unlisted ISR member may only lack ktui's listener.
     is_suspect |= snapshot.reported_topics is not None
     return await cluster.with_reachability(snapshot) if is_suspect else snapshot
-
-
-def _print_doubts(
-    confirmation: Confirmation | None, snapshot: ClusterSnapshot, names: Iterable[str] = ()
-) -> None:
-    """Name the stale brokers unless a fault does, and say why the metadata is not confirmed."""
-    if confirmation is not None:
-        doubts = filter(None, map(confirmation.doubt, (None, *names)))
-        stale = None if any(fault.what == _CUT_OFF for fault in snapshot.faults) else confirmation.stale_note
-        for note in dict.fromkeys((stale, *(doubt.sentence for doubt in doubts))):
-            if note is not None:
-                print_note(safe(note))
 
 
 def _print_caveats(snapshot: ClusterSnapshot, faults: Iterable[ReadFailure]) -> None:
@@ -203,7 +190,6 @@ async def describe_topics(
         print_json(document)
     else:
         _print_descriptions(snapshot, described, dead_letters, users)
-    _print_doubts(cluster._confirmation, snapshot, (topic.name for topic in topics))
     for message in errors:
         print_error(message)
     return ExitCode.REFUSED if disputed or (missing and not if_exists) else ExitCode.DONE

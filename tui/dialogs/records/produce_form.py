@@ -63,7 +63,7 @@ class ProduceForm(FormScreen):
             submit=self._produce_record,
             action="Send",
             intro=(
-                target_line(topic, state.settings.name, state.settings.environment),
+                target_line(topic, *state.settings._cluster_label),
                 line(TextRun("The record is produced with acks=all. This cannot be undone.", Tone.MUTED)),
                 line(TextRun(hint, Tone.MUTED)),
             ),

@@ -201,7 +201,7 @@ class ResendForm(FormScreen):
             submit=self._produce_record,
             preview=self._preview_lines,
             action="Send",
-            intro=(target_line(subject, settings.name, settings.environment),),
+            intro=(target_line(subject, *settings._cluster_label),),
         )
 
     def compose_boxes(self) -> ComposeResult:

@@ -68,7 +68,7 @@ class DeleteTopicDialog(_DeletionDialog):
         settings = self._state.settings
         rates = self._state.newest_rates
         per_s = rates.with_lower_bounds.per_s(self._topic_name) or rates.per_s(self._topic_name)
-        return deletion_lines(plan, settings.name, settings.environment, per_s=per_s, now=self._state.now())
+        return deletion_lines(plan, *settings._cluster_label, per_s=per_s, now=self._state.now())
 
 
 # Formatting the deletion plan

@@ -194,9 +194,14 @@ DELETE_TOPIC: Final = {
     ),
     "offline partition": Row(DELETE, {after_plan: faults.take_offline}, KEPT),
     "no Read permission": Row(DELETE, {at_start: faults.deny_reads("orders")}, KEPT),
-    "unreadable groups": Row(
+    "groups unreadable since the plan": Row(
         DELETE,
         {after_plan: faults.together(*[faults.lose_request(ApiKey.OFFSET_FETCH)] * 100)},
+        GuardName.OUTDATED,
+    ),
+    "unreadable groups": Row(
+        DELETE,
+        {at_start: faults.together(*[faults.lose_request(ApiKey.OFFSET_FETCH)] * 100)},
         KEPT,
         backups={"orders": ORDERS},
     ),

@@ -481,6 +481,7 @@ async def test_larger_default_is_compared_with_the_previous_default_only(
 ) -> None:
     report("log.retention.bytes", "5", "broker-default" if default else "static")
     monkeypatch.setattr(alter_config, "_read_each_broker", AsyncMock(return_value={1: {}}))
+    monkeypatch.setattr(alter_config, "inheritor_warnings", AsyncMock(return_value=[]))
     assert (
         "log.retention.bytes: " in await stage.warnings(AlterConfig(ALL, {"log.retention.bytes": "9"}))
     ) is warns

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import random
 from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -23,8 +24,19 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.cluster_id import verified_pool
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, NoResponseError, RequestError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectError,
+    ConnectStep,
+    FailureKind,
+    NoResponseError,
+    RequestError,
+)
+from ktui.adapters.live._metadata_notes import MetadataNotes, collecting
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import LIVE, WHOLE_CLUSTER
 from tests.support.clusters.log_cluster import FakePartition
 from tests.support.clusters.wired_cluster import ALIAS, WiredCluster
 from tests.support.virtual_time import run_virtual
@@ -310,3 +322,39 @@ def test_group_offsets_come_from_the_current_coordinator(cluster, run):
     cluster.cut_off(1)
     cluster.groups["g"]["t", 0] = 40
     assert run(cluster, lambda: require_group(BrokerAdmin(cluster.pool), "g")).offsets == {("t", 0): 40}
+
+
+@pytest.mark.parametrize("unreachable", [set(), {2, 3}])
+@pytest.mark.parametrize("scope", [LIVE, WHOLE_CLUSTER])
+def test_any_report_collects_the_doubts_about_its_metadata(cluster, run, unreachable, scope):
+    async def work():
+        cluster.unreachable |= unreachable
+        with collecting(notes := MetadataNotes()):
+            async with open_cluster(cluster.target, scope=scope, with_timeline=False) as opened:
+                await opened.snapshot()
+        return ["may be stale" in note for note in notes]
+
+    assert run(cluster, work) == [True] * bool(unreachable)
+
+
+@pytest.mark.parametrize(("port", "waits"), [(1, True), (1 + ALIAS, False)])
+def test_change_outwaits_the_session_of_a_killed_controller_if_other_brokers_are_reachable(
+    cluster, run, monkeypatch, port, waits
+):
+    monkeypatch.setattr("ktui.adapters.client.client.read_mode", AsyncMock(return_value=Mode.ZOOKEEPER))
+
+    async def work():
+        now = asyncio.get_running_loop().time
+        elected_at = now() + 20
+
+        async def send(_):
+            if now() < elected_at:
+                raise ConnectError("127.0.0.1:3", ConnectStep.CONNECT, "refused", FailureKind.REFUSED)
+            return True
+
+        try:
+            return await cluster.client.on_controller(send, 10)
+        except ConnectError:
+            return False
+
+    assert run(cluster, work, port) is waits

@@ -70,6 +70,7 @@ def test_every_change_command_passes_the_dry_run_flag_to_its_connection_config(
     path: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert "--dry-run" in flags_of(path), "add dry_run_option to the command"
+    assert "--json" in flags_of(path)
     targets: list[ConnectionConfig] = []
 
     def log_in() -> None:  # The last step before the command receives its target.

@@ -1,0 +1,147 @@
+"""What a script learns from a change: whether Kafka validated it, whether anything changed, and the old values."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import sys
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
+
+import pytest
+
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.errors import ConnectionLostError
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.adapters.changes.in_memory_groups import with_groups
+from tests.tui.cli.changes.change_runner import executor_for, run
+
+
+@pytest.fixture
+def admin(monkeypatch, tmp_path) -> FakeAdmin:
+    with_groups(admin := FakeAdmin(Mode.KRAFT, "3.9"))
+    InMemoryCluster(admin, brokers={"1": {"sasl.password": "hunter2"}})
+
+    @asynccontextmanager
+    async def open_cluster(target, **_):
+        done, executor = AsyncMock(return_value=True), executor_for(admin, target, tmp_path)
+        yield SimpleNamespace(
+            operator=executor, wait_until_reachable=done, snapshot=done, _reads_configs_safely=done
+        )
+
+    for name in ("changes.run_change", "topics.changing", "groups.changing"):
+        monkeypatch.setattr(f"ktui.tui.cli.{name}.open_cluster", open_cluster)
+    monkeypatch.setattr("ktui.tui.cli.exits.exit_process", sys.exit)
+    return admin
+
+
+@pytest.fixture
+def report(admin, capsys):
+    def run_json(line: str, code: int = 0):
+        assert run(f"{line} --json") == code
+        output = capsys.readouterr()
+        return SimpleNamespace(**json.loads(output.out), text=output.err)
+
+    return run_json
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "topic create new --if-not-exists",
+        "topic alter orders --partitions 3",
+        "topic delete orders --confirm orders --if-exists",
+        "config set --topic orders retention.ms=5000",
+        "config set --topic orders --topic others retention.ms=1000",
+        "config delete --topic orders retention.ms",
+        "group reset billing --to-offset 5 --execute",
+    ],
+)
+def test_only_the_first_run_reports_a_change(report, line):
+    first, second = report(line), report(line)
+    assert (first.changed, first.changes[0]["outcome"]["state"]) == (True, "done")
+    assert (second.changed, second.error, "Changed" in second.text) == (False, None, False)
+
+
+def test_refused_change_is_no_change_and_a_lost_one_is_unknown(report, admin):
+    refused = report("topic create new --read-only", 3)
+    assert (refused.changed, refused.changes[0]["outcome"]["state"], bool(refused.error)) == (
+        False,
+        "refused",
+        True,
+    )
+    admin.create = AsyncMock(side_effect=ConnectionLostError("reset"))
+    assert report("topic create new", 4).changed is None
+
+
+@pytest.mark.parametrize(
+    ("response", "code"),
+    [
+        (0, 0),
+        (ErrorCode.INVALID_CONFIG, 1),
+        (ErrorCode.TOPIC_AUTHORIZATION_FAILED, 0),
+        (ErrorCode.REQUEST_TIMED_OUT, 0),
+    ],
+)
+def test_dry_run_fails_only_if_kafka_rejects_the_change(report, admin, response, code):
+    admin.create = AsyncMock(return_value=ChangeResult(response))
+    result = report("topic create new --dry-run", code)
+    assert (result.validated, result.changed, admin.create.call_args.kwargs["validate_only"]) == (
+        not response,
+        False,
+        True,
+    )
+    assert ("not validated" in result.text) == bool(response and not code)
+
+
+@pytest.mark.parametrize(
+    ("mode", "option"), [(Mode.ZOOKEEPER, ""), (Mode.UNKNOWN, ""), (Mode.KRAFT, "--read-only")]
+)
+def test_dry_run_sends_no_validation_that_could_do_harm(report, admin, mode, option):
+    admin.mode, admin.create = mode, AsyncMock()
+    result = report(f"topic create new --dry-run {option}")
+    assert (result.validated, "not validated" in result.text, admin.create.called) == (False, True, False)
+
+
+def test_existing_topic_is_compared_with_the_request(report):
+    create = "topic create orders --if-not-exists --replication-factor 2"
+    assert report(f"{create} --partitions 2 --config retention.ms=01000").differences == []
+    drifted = report(f"{create} --partitions 3 --config retention.ms=5 --config typo=1")
+    actual = {one["setting"]: one["actual"] for one in drifted.differences}
+    assert actual == {"partitions": "2", "retention.ms": "1000", "typo": None}
+    assert "retention.ms=1000" in drifted.text
+
+
+@pytest.mark.parametrize(("name", "warns"), [("ord.*", True), ("orders,others", True), ("gone.v1", False)])
+def test_if_exists_warns_about_a_pattern_or_list(report, name, warns):
+    assert ("not expanded" in report(f"topic delete {name} --confirm {name} --if-exists").text) is warns
+
+
+def test_audit_log_has_the_old_values_except_secrets(report, tmp_path):
+    report("config set --topic orders retention.ms=5000")
+    report("config delete --topic orders --topic others retention.ms")
+    secret = report("config set --broker 1 sasl.password=hunter2")
+    log = (tmp_path / "audit.jsonl").read_text()
+    single, bulk, hidden = (json.loads(line)["parameters"]["old"] for line in log.splitlines()[::2])
+    assert single == {"retention.ms": {"value": "1000", "override": True}}
+    assert (bulk["orders"]["retention.ms"]["value"], bulk["others"]["retention.ms"]["override"]) == (
+        "5000",
+        False,
+    )
+    assert (hidden["sasl.password"]["value"], secret.changed, "hunter2" in f"{log}{secret}") == (
+        "***",
+        True,
+        False,
+    )
+
+
+def test_dry_run_does_not_trust_a_compatible_server_to_only_validate(report, admin):
+    identity = replace(asyncio.run(admin.identity()), release=KAFKA_COMPATIBLE)
+    admin.identity, admin.create = AsyncMock(return_value=identity), AsyncMock()
+    assert (report("topic create new --dry-run").validated, admin.create.called) == (False, False)
