@@ -53,7 +53,7 @@ OTHER_CHECKS = tuple(
 )
 HELP_MODULES = 120
 # Each of ktui's modules costs about 0.6 ms and 30 kB.
-FIRST_ROW_MODULES = 510
+FIRST_ROW_MODULES = 514
 PRELOADED_MODULES = 928
 
 

@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.adapters._topic_users.model import Role, TopicUser, UserKind
 from ktui.adapters.cluster._mirror_topics import parse_mirror_topic
+from ktui.adapters.cluster._streams_topics import REPARTITION_NAME
 
 BY_NAME: Final = "the topic's name"
 CHANGELOG: Final = "changelog"
@@ -16,8 +17,7 @@ _OWNERS: Final = tuple(
     (re.compile(pattern, re.IGNORECASE), kind, holds)
     for pattern, kind, holds in (
         (r"-changelog$", UserKind.STREAMS, CHANGELOG),
-        # The second form belongs to foreign-key joins.
-        (r"-repartition$|-subscription-(registration|response)(-\d+)?-topic$", UserKind.STREAMS, REPARTITION),
+        (REPARTITION_NAME.pattern, UserKind.STREAMS, REPARTITION),
         (r"^heartbeats$", UserKind.MIRROR_MAKER, "heartbeats"),
         (r"connect.*[._-]configs?$", UserKind.CONNECT, "connector configs"),
         (r"connect.*[._-]offsets?$", UserKind.CONNECT, "source offsets"),

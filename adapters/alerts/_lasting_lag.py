@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from ktui.adapters.groups.health import FAR_BEHIND_S, assigned_partitions, has_members, is_still_committed
+from ktui.adapters.groups._consumed import consumed_partitions
+from ktui.adapters.groups.health import FAR_BEHIND_S, has_members, is_still_committed
 from ktui.adapters.groups.model import NORMAL_TIME_LAG_S, GroupDetail
 from ktui.adapters.problems.limits import LAG_KINDS, ProblemLimits
 from ktui.adapters.problems.model import ProblemKind
@@ -14,15 +15,13 @@ def is_still_lagging(kind: str, detail: GroupDetail | None, limits: ProblemLimit
         return False
     # An allowance never lowers the threshold.
     allowed_s = max(FAR_BEHIND_S, limits._allowance_s(detail.name))
-    # Offsets on a topic that the group no longer consumes never catch up.
-    topics = detail.assigned_topics or ()
-    consumed = assigned_partitions(detail) or [part for part in detail.parts or () if part.topic in topics]
-    if any((part.topic, part.index) in detail._activity.restarted for part in consumed):
+    consumed = list(consumed_partitions(detail))
+    if detail._activity.restarted:
         return True  # A restart is no recovery until the new members commit.
     if kind == ProblemKind.OPEN_TRANSACTION:
         return False
     if kind == ProblemKind.GROUP_BEHIND and not has_members(detail):
-        consumed = [part for part in detail.parts or () if is_still_committed(part)]
+        consumed = [part for part in consumed if is_still_committed(part)]
     lagging = [part for part in consumed if (part.behind_s or 0.0) >= allowed_s]
     if kind == ProblemKind.GROUP_STUCK:
         return any(part.standing is not None and part.standing.for_s >= NORMAL_TIME_LAG_S for part in lagging)

@@ -20,6 +20,8 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.cluster.problems import _flapping
 from ktui.adapters.cluster.problems._quorum_replicas import is_fetching
+from ktui.adapters.groups._activity.progress import COMMIT_GRACE_S
+from ktui.adapters.groups._consumed import as_consumed
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.health import DEFAULT_STALL_TIMEOUT_S, FAR_BEHIND_S, has_age
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
@@ -129,8 +131,6 @@ _PARTITION_KINDS: Final[Mapping[str, PartitionClass]] = {
 _LISTED_LATE: Final = frozenset(
     {ProblemKind.GROUP_STUCK, ProblemKind.OPEN_TRANSACTION, ProblemKind.MOVE_STUCK, *_CONNECTOR_KINDS}
 )
-_MIN_STALL_PENDING_S: Final = 90.0
-"""The time to commit for a group whose stall is found late. An outage that has just ended may have caused it."""
 _MARGIN_S: Final = 120.0
 _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
     ProblemKind.DISK_FULL: growth.MIN_HISTORY_S + growth.SAMPLE_INTERVAL_S + _MARGIN_S,
@@ -185,19 +185,13 @@ def problem_sightings(picture: ClusterState, annotate: Annotate) -> Iterator[Sig
                 is_capped=about.group is not None or about.connector is not None,
                 related=() if sink_group is None else ((ProblemKind.GROUP_STUCK, sink_group),),
                 critical_hold_s=_critical_pending_period_s(problem, flapping),
-                _state=_group_state(problem, picture.groups),
+                _state=_group_state(problem),
             )
 
 
-def _group_state(problem: Problem, groups: GroupsSnapshot) -> str:
+def _group_state(problem: Problem) -> str:
     """Name the state of a group whose problem has the same key in other states."""
-    if problem.effect.members == 0:
-        return "no consumers"
-    detail = groups.details.get(problem.about.group or "")
-    is_looping = (
-        problem.kind is ProblemKind.GROUP_STUCK and detail is not None and detail._activity.crash_looping
-    )
-    return "crash loop" if is_looping else ""
+    return "no consumers" if problem.kind is ProblemKind.GROUP_BEHIND and problem.effect.members == 0 else ""
 
 
 def _pending_from(problem: Problem, groups: GroupsSnapshot) -> float | None:
@@ -207,7 +201,8 @@ def _pending_from(problem: Problem, groups: GroupsSnapshot) -> float | None:
     detail = groups.details.get(problem.about.group or "")
     if detail is None or detail.read_at is None:
         return problem.since
-    return max(problem.since, detail.read_at + _MIN_STALL_PENDING_S - PENDING_PERIODS_S[problem.kind])
+    # An outage that has just ended may have caused a stall that is found late.
+    return max(problem.since, detail.read_at + COMMIT_GRACE_S - PENDING_PERIODS_S[problem.kind])
 
 
 def _alert_subject(problem: Problem) -> str | None:
@@ -376,6 +371,7 @@ def _has_group_recovered(name: str, groups: GroupsSnapshot, watched_s: float) ->
         return False
     if detail.standby_of is not None:
         return True
+    detail = as_consumed(detail)
     has_watched = watched_s >= DEFAULT_STALL_TIMEOUT_S + _MARGIN_S
     # Records from before the watcher started have only their producer's timestamp, which may be too recent.
     is_dated = has_age(detail) and (has_watched or 2 * (detail.behind_s or 0.0) <= watched_s)
@@ -387,5 +383,7 @@ def _has_group_recovered(name: str, groups: GroupsSnapshot, watched_s: float) ->
         # Its consumers are gone: it is not listed as stuck any more, but records wait unless its topics are gone too.
         return not detail.parts and not detail.is_partial and detail.reason is None
     return (
-        has_watched and not detail.is_partial and all(partition.end is not None for partition in detail.parts)
+        has_watched
+        and not detail.is_partial
+        and all(partition.end is not None for partition in detail.parts or ())
     )

@@ -14,7 +14,7 @@ from uuid import uuid4
 
 from ktui.adapters.alerts.model import Alert, Sighting
 from ktui.adapters.common.formats import plural
-from ktui.adapters.problems.model import Severity
+from ktui.adapters.problems.model import ProblemKind, Severity
 from ktui.aliases import method_aliases
 
 RESOLVE_AFTER_S: Final = 60.0
@@ -358,6 +358,10 @@ class AlertTracker:
         before = cause.held_from, cause.absent_from, cause.is_planned
         absent_s = 0.0 if cause.absent_from is None else max(0.0, now - cause.absent_from)
         held_from = now if cause.held_from is None else min(cause.held_from + absent_s, now)
+        since = observation.since or now
+        if observation.kind == ProblemKind.GROUP_STUCK and (absent_s or since < cause.since):
+            # What passed for a deployment has turned out to be part of the stall.
+            cause.since, held_from = min(since, cause.since), min(held_from, observation.held_from or now)
         cause.held_from = None if observation.is_explained else held_from
         cause.well_from = cause.absent_from = None
         cause.state = observation._state

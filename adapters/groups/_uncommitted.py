@@ -1,8 +1,8 @@
 """Finds the partitions of a group's topics in which it has no committed offset.
 
 The group's position there is unknown: it may start at either end, have lost its offset to expiry, or leave the
-partition to another group on purpose. Such a partition therefore has no lag and raises no problem. If it holds
-records, the group's totals are only lower bounds.
+partition to another group on purpose. Such a partition therefore has no lag. If it holds records, the group's
+totals are only lower bounds. `_activity/unstarted.py` decides whether a member is stuck on it.
 """
 
 from __future__ import annotations

@@ -6,9 +6,9 @@ The group list, the problem list and `ktui status` all use these pure functions.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.groups._consumed import as_consumed
 from ktui.adapters.groups.model import PAST_STEP_S, GroupDetail, GroupPartition, LagStatus, Stall
 
 FAR_BEHIND_S: Final = 300.0
@@ -36,8 +36,8 @@ ABANDONED_S: Final = 7 * 86_400.0
 
 This is Kafka's default for `offsets.retention.minutes`.
 """
-CHURN_STALL_TIMEOUT_S: Final = 300.0
-"""The stall timeout while members join and leave, as during a deployment."""
+CHURN_STALL_TIMEOUT_S: Final = 240.0
+"""The time that a deployment may take: to commit again while members come and go, and then to show a trend."""
 _PAUSE_FACTOR: Final = 2.0
 """The multiple of its usual commit interval for which a group may stall."""
 _PAUSE_DECAY: Final = 0.8
@@ -49,15 +49,11 @@ _OBSERVED_FRACTION: Final = 0.8
 _POSSIBLY_STALLED: Final = frozenset({None, LagStatus.STALLED})
 _BLOCKED_STATUSES: Final = frozenset({LagStatus.OPEN_TRANSACTION, LagStatus.BEYOND_END})
 """The statuses that block a group however rarely it commits."""
-_TREND_SAMPLES: Final = 12
-"""The number of lag samples, about four minutes, whose two halves are compared.
-
-Single samples are unreliable, because lag rises and falls between commits.
-"""
 _MIN_TREND_SAMPLES: Final = 4
 _CATCH_UP_RATIO: Final = 0.98
 """A group that retains more than this fraction of its lag after `_CATCH_UP_WINDOW_S` needs hours to catch up."""
 _CATCH_UP_WINDOW_S: Final = 120.0
+"""The length of the two periods whose lowest lags are compared. Lag rises and falls between commits."""
 
 
 def adjust_status(
@@ -84,6 +80,8 @@ def appears_healthy(detail: GroupDetail) -> bool:
 
 def may_be_stuck(detail: GroupDetail) -> bool:
     """Return whether a group with current or recent members is losing records or has a stalled partition."""
+    if has_members(detail) and (detail._activity.unstarted or detail._activity.needs_members):
+        return True
     if not is_recently_active(detail) or appears_healthy(detail):
         return is_recently_active(detail) and bool(detail.lost)
     return any(part.standing is not None and part.status is not LagStatus.OK for part in detail.parts or ())
@@ -173,7 +171,7 @@ def is_stalled_too_long(part: GroupPartition, detail: GroupDetail, watched_s: fl
     `watched_s` is the length of a one-off observation, which is sufficient if the earlier commits are known.
     """
     standing, now = part.standing, detail.read_at
-    if standing is None or now is None or not _exceeds_stall_timeout(standing, part.status, part.behind_s):
+    if standing is None or now is None or not is_overdue(part):
         return False
     steady_s = 0.0 if detail.steady_since is None else now - detail.steady_since
     timeout_s = _stall_timeout_s(standing, part.status)
@@ -183,6 +181,11 @@ def is_stalled_too_long(part: GroupPartition, detail: GroupDetail, watched_s: fl
     return min(standing.for_s, steady_s) >= required_s or standing.for_s >= max(
         CHURN_STALL_TIMEOUT_S, timeout_s
     )
+
+
+def is_overdue(part: GroupPartition) -> bool:
+    """Return whether the partition has waited for longer than its commit interval explains."""
+    return part.standing is not None and _exceeds_stall_timeout(part.standing, part.status, part.behind_s)
 
 
 def _exceeds_stall_timeout(stall: Stall, status: LagStatus | None, behind_s: float | None) -> bool:
@@ -215,12 +218,10 @@ def usual_pause_s(usual_s: float | None, paused_s: float) -> float:
 def is_catching_up(detail: GroupDetail) -> bool:
     """Return whether the group's lag has been shrinking noticeably over the last few minutes, or since it resumed."""
     first_step = (detail._activity.resumed_at or 0.0) // PAST_STEP_S
-    lags = [lag for step, lag in detail.past[-_TREND_SAMPLES:] if step >= first_step]
+    recent = detail.past[-round(2 * _CATCH_UP_WINDOW_S / PAST_STEP_S) :]
+    lags = [lag for step, lag in recent if step >= first_step]
     if len(lags) < _MIN_TREND_SAMPLES:
-        topics = frozenset(detail.assigned_topics or ())
-        read = replace(
-            detail, parts=tuple(part for part in detail.parts or () if not topics or part.topic in topics)
-        )
+        read = as_consumed(detail)
         return (read.trend or 0.0) * _CATCH_UP_WINDOW_S < (_CATCH_UP_RATIO - 1) * (read.lag or 0)
     half = len(lags) // 2
     return min(lags[half:]) < _CATCH_UP_RATIO * min(lags[:half])

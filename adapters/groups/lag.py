@@ -20,6 +20,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, StepTimer, step_chunks
 from ktui.adapters.groups._activity.progress import Interruptions, Progress
+from ktui.adapters.groups._activity.skips import Offsets, count_skipped
 from ktui.adapters.groups._record_search import POSTPONED, FirstRecord
 from ktui.adapters.groups.health import FAR_BEHIND_S, adjust_status
 from ktui.adapters.groups.model import (
@@ -140,8 +141,8 @@ class LagSeries:
     """
 
     __slots__ = (
-        "_fetch_offset", "_has_backlog", "_numbers", "_progress", "_read", "_rested_ms", "_seen_end", "_seen_ms",
-        "_was_at_end", "_watched_at", "first_unread", "is_off_by_one",
+        "_fetch_offset", "_has_backlog", "_is_late", "_numbers", "_progress", "_read", "_rested_ms", "_seen_end",
+        "_seen_ms", "_step", "_was_at_end", "_watched_at", "first_unread", "is_off_by_one",
     )  # fmt: skip
 
     def __init__(self, progress: Progress | None = None) -> None:
@@ -153,6 +154,10 @@ class LagSeries:
         self._progress = progress or Progress(Interruptions())
         self._has_backlog = True
         """Whether the latest commit left records that the sample before it already had."""
+        self._is_late = False
+        """Whether the latest time lag was too high for the time between two commits."""
+        self._step = 0.0
+        """The number of records by which a commit usually advances, or 0 if unknown."""
         self._was_at_end = False
         self._rested_ms: int | None = None
         """The time when the offset was last seen resting on the last record."""
@@ -226,8 +231,29 @@ class LagSeries:
             self._progress.bridge_gap(at, committed)
         elif committed != self.committed:
             self._has_backlog = committed < numbers[_END - _WIDTH]
+            self._progress.note_move(at)
         had_work = committed > end or (committed < end and (not numbers or self.has_unread))
         self._progress.observe(at, committed, had_work=had_work)
+
+    def _track_skips(self, sample: Sample) -> int:
+        """Return the number of deleted records that a new commit has skipped. Call this before adding the sample."""
+        _, committed, end, _, start = self._numbers[-_WIDTH:]
+        if sample.committed < committed or sample.end < end:
+            return 0
+        progress, skipped = self._progress, 0
+        if self._is_late and self._step and sample.start is not None and sample.start > committed:
+            was_interrupted = progress.is_interrupted or sample.at - progress.sampled_at > 2 * WINDOW_S
+            # Offsets that move in a group that has stopped were reset on purpose.
+            if not progress.interruptions.is_empty if was_interrupted else self._has_backlog:
+                before, after = (
+                    Offsets(start, committed, end),
+                    Offsets(sample.start, sample.committed, sample.end),
+                )
+                skipped = count_skipped(before, after, self._step, was_interrupted=was_interrupted)
+        if not skipped:
+            step = sample.committed - committed
+            self._step = max(step, (self._step + step) / 2)
+        return skipped
 
     def set_commit_pattern(self, offset: int, moved_at: float, paused_s: float | None) -> None:
         """Adopt the last commit time and the commit interval from the commit log, if `offset` is still current.
@@ -255,6 +281,7 @@ class LagSeries:
         known_start = None if start == _UNKNOWN else start
         if committed == end:
             # Fast path: most partitions are fully consumed.
+            self._is_late = False
             elapsed_s = (at - self._numbers[0]) / 1000
             growth = -self._numbers[_LAG] / elapsed_s if elapsed_s >= MIN_TREND_WINDOW_S else None
             return GroupPartition(
@@ -265,6 +292,7 @@ class LagSeries:
             samples = samples.without_lag()
         has_unread = has_unread and not (lag == 1 and self._may_be_marker)
         behind_s, is_at_least = self._time_lag(key, ranges) if has_unread else (0.0, False)
+        self._is_late = (behind_s or 0.0) >= NORMAL_TIME_LAG_S
         standing = self._progress.stall(behind_s) if committed > end or has_unread else None
         status = evaluate_status(
             samples, is_held=is_held, behind_s=behind_s, waits=self.is_blocked_by_transaction

@@ -126,6 +126,12 @@ class GroupDescription:
         """Return whether the group currently has members."""
         return bool(self.members) or self.state not in EMPTY_STATES
 
+    @property
+    def _is_assigned(self) -> bool:
+        """Return whether the group has members, and their assignments are known and complete."""
+        is_settled = bool(self.members) and self.state not in REBALANCING_STATES
+        return is_settled and all(member.assigned is not None for member in self.members)
+
     def owners(self) -> dict[TopicPartition, Member]:
         """Return the member assigned to each partition. In a share group, this is the first of several."""
         return dict(self.assignments())
@@ -278,6 +284,8 @@ class PartitionsWithTotals(tuple[GroupPartition, ...]):
     """A tuple of partitions with precomputed totals, since summing a hundred thousand would block the event loop."""
 
     totals: LagTotals
+    _selection: tuple[object, object, PartitionsWithTotals | None] | None = None
+    """The cache of `select_consumed`: its inputs, and its result unless that is all partitions."""
 
 
 def with_totals(parts: Iterable[GroupPartition]) -> Steps[PartitionsWithTotals]:
@@ -311,7 +319,7 @@ class GroupDetail:
     read_at: float | None = None
     """The time of the latest response, in seconds since the epoch."""
     past: LagTimeline = ()
-    """The observed lag over the last ten minutes, on `assigned_topics` if they are known."""
+    """The observed lag over the last ten minutes, on the partitions that the group reads."""
     is_partial: bool = False
     """Whether the group has, or may have, offsets on topics that this principal may not describe."""
     steady_since: float | None = None

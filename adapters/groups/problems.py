@@ -1,12 +1,12 @@
 """Detects consumer group problems from data that is already known, without sending requests.
 
+`_verdict.py` decides how a group is doing, and this module turns that into problems.
 Nothing is reported if a healthy group could look the same, such as one that commits rarely or whose members are
 restarting. `ktui group why` knows more, because it reads the group's earlier commits.
 """
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -20,29 +20,29 @@ from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, DOWN
 from ktui.adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups._consumed import consumed_partitions, other_partitions
+from ktui.adapters.groups._verdict import GroupProgress, absent_s, is_disposable, is_expected_back, judge
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.health import (
-    ABANDONED_S,
     DEFAULT_STALL_TIMEOUT_S,
     FAR_BEHIND_S,
     INACTIVE_S,
+    MIN_STALL_TIMEOUT_S,
     RECENT_S,
     appears_healthy,
-    assigned_partitions,
     has_age,
     has_members,
-    is_catching_up,
     is_far_behind,
     is_recently_active,
-    is_stalled_too_long,
-    is_still_committed,
     needs_commit_interval,
-    progressing_partitions,
     unread_s,
 )
 from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
-from ktui.adapters.groups.model import REBALANCING_STATES, GroupDetail, GroupPartition, LagStatus
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.problems.limits import NO_LIMITS
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
@@ -59,19 +59,8 @@ _CAUSE_WINDOW_S: Final = 90.0
 """A broker that went down more than this long after a group stalled is not the cause."""
 _MAX_CHECKED_PARTITIONS: Final = 20
 """The maximum number of a group's partitions whose brokers are checked as possible causes."""
-_TREND_WAIT_S: Final = 240.0
-"""The time that a group needs after an interruption to show whether it is catching up."""
 _MAX_LOG_WAIT_S: Final = 2 * DEFAULT_STALL_TIMEOUT_S
 """The stall after which a group is judged without its commit log."""
-_SESSION_EXPIRY_S: Final = 180.0
-"""The longest stall that a killed consumer explains: its last commit interval and a generous session timeout.
-
-It must stay well below the default `max.poll.interval.ms` of 300 s, after which a hung consumer leaves its group.
-"""
-_CONSOLE_GROUP: Final = re.compile(r"(console|perf)-consumer-\d+")
-"""The names that Kafka's own tools generate for a single run. Nobody returns to such a group."""
-_STALL_KINDS: Final = (ProblemKind.GROUP_STUCK, ProblemKind.OPEN_TRANSACTION)
-_STUCK: Final = frozenset({LagStatus.STALLED, LagStatus.STOPPED, LagStatus.BEYOND_END})
 
 Connectors: TypeAlias = Mapping[str, tuple[str, ...]]
 """For each group, the keys of the possible problems of the connector that consumes through it."""
@@ -92,8 +81,8 @@ class _ExplainedAssessment(NamedTuple):
     gone: Sequence[Broker] = ()
     connectors: tuple[str, ...] = ()
     problems: tuple[Problem, ...] = ()
-    standalone_since: Mapping[ProblemKind, float] = {}
-    """The kinds of problem that no broker explained when they were first listed, each with that time."""
+    standalone_since: Mapping[str, float] = {}
+    """The keys of the problems that no broker explained when they were first listed, each with that time."""
 
 
 @method_aliases(look="detect")
@@ -102,6 +91,7 @@ class GroupProblems:
 
     def __init__(self) -> None:
         self._assessments: dict[str, _ExplainedAssessment] = {}
+        self._limits = NO_LIMITS
         self.judged = 0
         """The number of evaluations of groups that did not appear healthy."""
         self.is_known = True
@@ -128,7 +118,8 @@ class GroupProblems:
             entry = before.get(name)
             if entry is None or entry.found.detail is not detail:
                 self.judged += 1
-                found = assess_group(detail, entry and entry.found, view.watched_s)
+                must_run = self._limits._must_run(name)
+                found = assess_group(detail, entry and entry.found, view.watched_s, must_run=must_run)
                 if _awaits_commit_log(detail, view):
                     found = _without_new_stall(found, entry and entry.found)
                 entry = _ExplainedAssessment(found, standalone_since=entry.standalone_since if entry else {})
@@ -157,8 +148,16 @@ def _may_hide_problem(detail: GroupDetail, view: GroupsSnapshot) -> bool:
         has_age(detail) or is_far_behind(detail) or (detail.behind_s is not None and view.watched_s is None)
     )
     lacks_age = is_recently_active(detail) and not is_aged and detail.status in (None, LagStatus.OK)
-    is_unjudged = lacks_age or (view.watched_s is not None and detail.status is None)
+    is_unjudged = lacks_age or (_awaits_commit(detail) if view.watched_s is None else detail.status is None)
     return is_unread or _awaits_commit_log(detail, view) or (is_unjudged and bool(detail.lag))
+
+
+def _awaits_commit(detail: GroupDetail) -> bool:
+    """Return whether a group was just found far behind, so that its next commit may show that it is too slow."""
+    activity = detail._activity
+    if not activity.awaits_commit or activity.stuck or activity.restarted or not is_far_behind(detail):
+        return False
+    return (detail.read_at or 0.0) - (detail.steady_since or 0.0) < MIN_STALL_TIMEOUT_S
 
 
 def _awaits_commit_log(detail: GroupDetail, view: GroupsSnapshot) -> bool:
@@ -176,55 +175,35 @@ def _without_new_stall(found: _Assessment, before: _Assessment | None) -> _Asses
 
 
 def assess_group(
-    detail: GroupDetail, before: _Assessment | None = None, watched_s: float | None = None
+    detail: GroupDetail,
+    before: _Assessment | None = None,
+    watched_s: float | None = None,
+    *,
+    must_run: bool = False,
 ) -> _Assessment:
     """Return the problems of one group, and the partitions that show them.
 
-    `before` is the previous assessment. For `watched_s`, see `GroupsSnapshot`.
+    `before` is the previous assessment. For `watched_s`, see `GroupsSnapshot`. `must_run` says that the user has
+    declared the group to be always running.
     """
-    is_settled = _is_membership_settled(detail)
-    if not is_settled and (stuck := _stalled_while_unsettled(detail)):
-        found = [*_lost_record_problems(detail, stuck), *_stall_problems(detail, stuck)]
-        return _assessments(found, detail, stuck, before)
-    if stopped := tuple(_stopped_consumer_problems(detail)):
-        return _Assessment(detail, stopped, tuple(_lagging_partitions(detail)))
-    if not is_settled:
-        carried, parts = _carry_over_problems(detail, before), progressing_partitions(detail)
-        if carried.problems:
-            return carried
-        return _assessments(_lag_problems(detail, parts, before), detail, parts, before)
-    parts = assigned_partitions(detail)
-    if not parts:
-        return _assess_unassigned(detail, before, watched_s)
-    stalled = [part for part in parts if is_stalled_too_long(part, detail, watched_s)]
-    found = [
-        *_lost_record_problems(detail, parts),
-        *(list(_stall_problems(detail, stalled)) or _lag_problems(detail, parts, before)),
-    ]
-    return _assessments(found, detail, stalled or parts, before)
-
-
-def _assess_unassigned(
-    detail: GroupDetail, before: _Assessment | None, watched_s: float | None
-) -> _Assessment:
-    """Assess a group without assignments. It is abandoned, unless its consumers commit without joining."""
-    parts = detail.parts or ()
-    if keys := detail._activity.losing_ground:
-        consumed = [part for part in parts if (part.topic, part.index) in keys]
-        return _assessments(_lag_problems(detail, consumed, before), detail, consumed, before)
-    abandoned = [part for part in parts if part.status is LagStatus.STOPPED]
-    notes = _abandoned_group_problems(detail, abandoned, is_one_off=watched_s is not None)
-    return _Assessment(detail, tuple(notes), tuple(abandoned))
-
-
-def _stalled_while_unsettled(detail: GroupDetail) -> Sequence[GroupPartition]:
-    """Return the partitions that an endless rebalance or a crash loop blocks, even if no member is assigned to them."""
-    is_rebalancing, looping = has_members(detail), detail._activity.crash_looping
-    return [
-        part
-        for part in (_lagging_partitions(detail) if is_rebalancing or looping else ())
-        if (is_rebalancing or (part.topic, part.index) in looping) and is_stalled_too_long(part, detail)
-    ]
+    progress, parts, has_stopped = run_steps_sync(judge(detail, watched_s, must_run=must_run))
+    found = list(_lost_record_problems(detail, must_run=must_run))
+    if has_stopped:
+        # One sample cannot tell a dead job from one that works through a backlog without joining.
+        is_certain = watched_s is not None or any(
+            part.standing and part.standing.for_s >= MIN_STALL_TIMEOUT_S for part in parts
+        )
+        if is_expected_back(detail) or (must_run and is_certain):
+            found.append(_no_consumers_problem(detail, parts))
+        elif not found:
+            found += _stopped_group_notes(detail, parts)
+    elif progress is GroupProgress.STALLED:
+        found += _stall_problems(detail, parts)
+    elif progress is GroupProgress.LOSING_GROUND:
+        found.append(_lag_problem(detail, parts))
+    if has_members(detail) or (not has_stopped and consumed_partitions(detail)):
+        found += _other_topic_notes(detail)
+    return _assessments(found, detail, parts or consumed_partitions(detail), before)
 
 
 def _assessments(
@@ -234,8 +213,8 @@ def _assessments(
     before: _Assessment | None,
 ) -> _Assessment:
     """Build an assessment in which ongoing problems keep their earliest start time."""
-    known = {} if before is None else {problem.kind: problem.since for problem in before.problems}
-    dated = (_with_earliest_start(problem, known.get(problem.kind)) for problem in problems)
+    known = {each.key: each.since for each in (before.problems if before else ()) if each.affects_health}
+    dated = (_with_earliest_start(problem, known.get(problem.key)) for problem in problems)
     return _Assessment(detail, tuple(dated), tuple(parts))
 
 
@@ -243,34 +222,9 @@ def _can_skip(detail: GroupDetail) -> bool:
     """Return whether the group needs no assessment because it appears healthy or has no data."""
     if detail.read_at is None or not detail.parts or detail.standby_of is not None:
         return True
+    if detail._activity.loss or detail._activity.unstarted or detail._activity.stuck:
+        return False
     return appears_healthy(detail) and not detail.lost and (detail.behind_s or 0.0) < FAR_BEHIND_S
-
-
-def _is_membership_settled(detail: GroupDetail) -> bool:
-    """Return whether the group's membership is stable, or its members are not expected to return."""
-    description = detail.seen
-    if not is_recently_active(detail):
-        return True
-    if description is None:
-        return detail.reason is not None and detail.manned_at == detail.read_at
-    return description.is_live and description.state not in REBALANCING_STATES
-
-
-def _carry_over_problems(detail: GroupDetail, before: _Assessment | None) -> _Assessment:
-    """Keep the previous problems of a rebalancing group until its committed offsets advance.
-
-    A brief stall ends when the members leave: a killed consumer looks stuck until its session expires.
-    """
-    if before is None or not before.problems or before.problems[0].effect.members == 0:
-        return _Assessment(detail)
-    stalls = [each.since or 0.0 for each in before.problems if each.kind in _STALL_KINDS]
-    if stalls and not has_members(detail) and (detail.manned_at or 0.0) - min(stalls) < _SESSION_EXPIRY_S:
-        return _Assessment(detail)
-    offsets = {(part.topic, part.index): part.committed for part in detail.parts or ()}
-    is_same = all(offsets.get((part.topic, part.index)) == part.committed for part in before.parts)
-    outdated = ProblemKind.GROUP_BEHIND if detail._activity.has_only_stalled else None
-    kept = tuple(each for each in before.problems if each.kind is not outdated)
-    return _Assessment(detail, kept, before.parts) if is_same else _Assessment(detail)
 
 
 def _with_earliest_start(problem: Problem, known: float | None) -> Problem:
@@ -285,7 +239,8 @@ def _with_earliest_start(problem: Problem, known: float | None) -> Problem:
 
 def _stall_problems(detail: GroupDetail, stalled: Sequence[GroupPartition]) -> Iterator[Problem]:
     """Yield a stuck-group problem and an open-transaction problem for the stalled partitions, as applicable."""
-    stuck = [part for part in stalled if part.status in _STUCK]
+    stuck = [part for part in stalled if part.status is not LagStatus.OPEN_TRANSACTION]
+    have_left = detail.manned_at is not None and not has_members(detail)
     for kind, severity, parts in (
         (ProblemKind.GROUP_STUCK, _severity(stuck), stuck),
         (
@@ -295,7 +250,9 @@ def _stall_problems(detail: GroupDetail, stalled: Sequence[GroupPartition]) -> I
         ),
     ):
         if parts:
-            yield _build_problem(kind, severity, detail, _stalled_since(detail, parts))
+            yield _build_problem(
+                kind, severity, detail, _stalled_since(detail, parts), members=0 if have_left else None
+            )
 
 
 def _severity(parts: Sequence[GroupPartition]) -> Severity:
@@ -308,99 +265,90 @@ def _off_by_one_problem(group: str) -> Problem:
     return Problem(ProblemKind.GROUP_OFF_BY_ONE, ProblemSubject(group=group), Severity.NOTE)
 
 
-def _lost_record_problems(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Iterator[Problem]:
-    """Yield a problem if retention deleted unread records in any of these partitions."""
-    affected = [part for part in parts if part.lost]
-    if affected:
-        lost = sum(part.lost or 0 for part in affected)
-        name = detail.name
-        causes = tuple(
-            problem_key(kind, ProblemSubject(group=name))
-            for kind in (ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND)
-        )
+def _lost_record_problems(detail: GroupDetail, *, must_run: bool) -> Iterator[Problem]:
+    """Yield a problem if a group that is in use has skipped deleted records, or will have to."""
+    has_committed = detail.manned_at is None and FAR_BEHIND_S <= (absent_s(detail) or 0.0) < RECENT_S
+    is_in_use = (
+        must_run
+        or has_members(detail)
+        or is_expected_back(detail)
+        or (has_committed and not is_disposable(detail))
+    )
+    affected = [part for part in consumed_partitions(detail) if part.lost] if is_in_use else []
+    kind, lost = ProblemKind.GROUP_LOSING_RECORDS, sum(part.lost or 0 for part in affected)
+    if (loss := detail._activity.loss) and not is_disposable(detail):
+        yield _build_problem(kind, Severity.RED, detail, loss.at, lost=lost + loss.records)
+    elif affected and has_members(detail):
         problem = _build_problem(
-            ProblemKind.GROUP_LOSING_RECORDS, _severity(affected), detail, _stalled_since(detail, affected)
+            kind, _severity(affected), detail, _stalled_since(detail, affected), lost=lost
         )
-        yield replace(problem, effect=replace(problem.effect, lost=lost), may_follow_from=causes)
+        causes = (
+            problem_key(each, problem.about) for each in (ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND)
+        )
+        yield replace(problem, may_follow_from=tuple(causes))
+    elif affected:
+        # The loss gets its own alert: it is new harm, and usually comes days after the consumers stopped.
+        yield _build_problem(kind, _severity(affected), detail, None, lost=lost)
 
 
-def _lag_problems(
-    detail: GroupDetail, parts: Sequence[GroupPartition], before: _Assessment | None
-) -> Iterator[Problem]:
-    """Yield a warning if the partitions are far behind and the group is not catching up."""
-    time_lag_s = max((part.behind_s or 0.0 for part in parts), default=0.0)
-    if time_lag_s >= FAR_BEHIND_S and _is_known_to_be_slow(detail, before):
-        since = detail.behind_since or (detail.read_at or 0.0) - time_lag_s
-        problem = _build_problem(ProblemKind.GROUP_BEHIND, Severity.AMBER, detail, since)
-        minutes = time_lag_s // _MINUTE_S * _MINUTE_S
-        yield replace(problem, effect=replace(problem.effect, behind_s=minutes))
+def _lag_problem(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Problem:
+    """Return the warning for a group that is far behind and not catching up."""
+    time_lag_s = max(part.behind_s or 0.0 for part in parts)
+    since = detail.behind_since or (detail.read_at or 0.0) - time_lag_s
+    return _build_problem(ProblemKind.GROUP_BEHIND, Severity.AMBER, detail, since, behind_s=time_lag_s)
 
 
-def _is_known_to_be_slow(detail: GroupDetail, before: _Assessment | None) -> bool:
-    """Return whether a group fails to catch up. One that has just resumed keeps its verdict until it has a trend."""
-    if detail._activity.has_only_stalled:
-        return False
-    resumed_at = detail._activity.resumed_at
-    if resumed_at is None or (detail.read_at or 0.0) - resumed_at >= _TREND_WAIT_S:
-        return not is_catching_up(detail)
-    return before is not None and any(
-        each.kind is ProblemKind.GROUP_BEHIND and each.affects_health and each.effect.members != 0
-        for each in before.problems
+def _no_consumers_problem(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Problem:
+    since, waited_s = _stopped_since(detail, parts), max(map(unread_s, parts))
+    return _build_problem(
+        ProblemKind.GROUP_BEHIND, _severity(parts), detail, since, behind_s=waited_s, members=0
     )
 
 
-def _abandoned_group_problems(
-    detail: GroupDetail, parts: Sequence[GroupPartition], *, is_one_off: bool
-) -> Iterator[Problem]:
-    """Yield a note for a group whose partitions are no longer consumed.
-
-    The age of its next record does not show when it stopped. A one-off check cannot have seen the members leave, so
-    this note is its only report of a dead consumer, and comes sooner.
-    """
-    is_recent = detail.stopped_at is not None and (detail.read_at or 0.0) - detail.stopped_at < FAR_BEHIND_S
-    if is_recent and detail.manned_at is None:
-        return  # A consumer that assigns its own partitions commits without ever joining.
-    is_dated = is_one_off and detail.stopped_at is not None and detail.manned_at is None
-    if max(map(unread_s, parts), default=0.0) >= (FAR_BEHIND_S if is_dated else INACTIVE_S):
-        since = None if has_members(detail) else detail.manned_at or detail.stopped_at
-        yield _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since)
+def _stopped_group_notes(detail: GroupDetail, parts: Sequence[GroupPartition]) -> Iterator[Problem]:
+    """Yield a note for a group that may be a finished job. It has a time lag if it may also be a recent outage."""
+    since, waited_s = _stopped_since(detail, parts), max(map(unread_s, parts))
+    has_traffic = waited_s < INACTIVE_S or any(part.pace and part.pace.written for part in parts)
+    if has_traffic and (detail.read_at or 0.0) - (since or 0.0) < INACTIVE_S and not is_disposable(detail):
+        yield _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since, behind_s=waited_s)
+    elif waited_s >= INACTIVE_S or detail.stopped_at is not None:
+        yield _build_problem(
+            ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, detail.manned_at or detail.stopped_at
+        )
 
 
-def _stopped_consumer_problems(detail: GroupDetail) -> Iterator[Problem]:
-    """Yield problems for an empty group that was recently in use and is lagging or losing records."""
-    since, was_seen = detail.manned_at or detail.stopped_at, detail.manned_at is not None
-    if since is None or has_members(detail) or _CONSOLE_GROUP.fullmatch(detail.name):
-        return
-    if not FAR_BEHIND_S <= (detail.read_at or 0.0) - since < (ABANDONED_S if was_seen else RECENT_S):
-        return
-    parts = _lagging_partitions(detail)
-    stopped = (part for part in parts if part.status is LagStatus.STOPPED and not is_still_committed(part))
-    lagging = [part for part in stopped if unread_s(part) >= FAR_BEHIND_S]
-    if lagging and was_seen:
-        problem = _build_problem(ProblemKind.GROUP_BEHIND, _severity(lagging), detail, since)
-        minutes = max(map(unread_s, lagging)) // _MINUTE_S * _MINUTE_S
-        yield replace(problem, effect=replace(problem.effect, behind_s=minutes, members=0))
-    # The loss gets its own alert: it is new harm, and usually comes days after the first one.
-    for problem in _lost_record_problems(detail, parts):
-        yield replace(problem, since=None, may_follow_from=())
+def _stopped_since(detail: GroupDetail, parts: Sequence[GroupPartition]) -> float | None:
+    return detail.manned_at or detail.stopped_at or _stalled_since(detail, parts)
 
 
-def _lagging_partitions(detail: GroupDetail) -> Sequence[GroupPartition]:
-    """Return the partitions with lag or lost records, except on topics that the group had stopped reading."""
-    topics = detail.assigned_topics
-    return [
-        part
-        for part in detail.parts or ()
-        if (part.lag or part.lost) and (topics is None or part.topic in topics)
-    ]
+def _other_topic_notes(detail: GroupDetail) -> Iterator[Problem]:
+    """Yield a note for lag on topics that the group has retired, or whose consumers have died."""
+    parts = [part for part in other_partitions(detail) if unread_s(part) >= FAR_BEHIND_S]
+    if topics := sorted({part.topic for part in parts}):
+        yield Problem(
+            ProblemKind.GROUP_BEHIND,
+            ProblemSubject(group=detail.name, place="other-topics"),
+            Severity.NOTE,
+            effect=ProblemImpact(records=sum(part.lag or 0 for part in parts)),
+            next=SuggestedAction.WHY,
+            reason=topics[0] + and_more(len(topics) - 1),
+        )
 
 
 def _build_problem(
-    kind: ProblemKind, severity: Severity, detail: GroupDetail, since: float | None
+    kind: ProblemKind,
+    severity: Severity,
+    detail: GroupDetail,
+    since: float | None,
+    *,
+    behind_s: float | None = None,
+    lost: int | None = None,
+    members: int | None = None,
 ) -> Problem:
     """Build a problem about the group, with its lag and lag growth as the effect."""
     growth = None if detail.trend is None else round(detail.trend, 1)
-    effect = ProblemImpact(records=detail.lag, growth=growth)
+    behind_s = behind_s and behind_s // _MINUTE_S * _MINUTE_S
+    effect = ProblemImpact(records=detail.lag, growth=growth, lost=lost, behind_s=behind_s, members=members)
     return Problem(kind, ProblemSubject(group=detail.name), severity, since, effect, SuggestedAction.WHY)
 
 
@@ -440,11 +388,11 @@ def _update_causes(
     last_left_at = max((broker.since or 0.0 for broker in unavailable if broker.id in needed), default=0.0)
     problems, standalone = [], {}
     for problem in found.problems:
-        listed_at = entry.standalone_since.get(problem.kind)
+        listed_at = entry.standalone_since.get(problem.key)
         # A broker that left after the problem was listed did not cause it, even if it now blocks the group too.
         causes = () if listed_at is not None and listed_at < last_left_at else blocking
         if not causes:
-            standalone[problem.kind] = listed_at or found.detail.read_at or 0.0
+            standalone[problem.key] = listed_at or found.detail.read_at or 0.0
         problems.append(_with_causes(problem, causes, keys))
     return _ExplainedAssessment(found, gone, keys, tuple(problems), standalone)
 
@@ -453,8 +401,8 @@ def _suspect_brokers(found: _Assessment, unavailable: Sequence[Broker]) -> Seque
     """Return the unavailable brokers that went down before, or shortly after, the group's problems began."""
     if not unavailable:
         return unavailable
-    since = [problem.since for problem in found.problems]
-    until = max(inf if at is None else at + _CAUSE_WINDOW_S for at in since)
+    since = [problem.since for problem in found.problems if problem.about.place is None]
+    until = max((inf if at is None else at + _CAUSE_WINDOW_S for at in since), default=-inf)
     return [broker for broker in unavailable if (broker.since or 0.0) <= until]
 
 

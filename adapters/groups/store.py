@@ -25,7 +25,6 @@ from ktui.adapters.common.steps import (
     step_chunks,
 )
 from ktui.adapters.groups._activity.ledger import ActivityLedger
-from ktui.adapters.groups._activity_summary import ActivitySummary
 from ktui.adapters.groups._uncommitted import find_uncommitted, without_empty
 from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.group_lists import GroupLists
@@ -286,8 +285,8 @@ class GroupStore:
     def unchanged_offsets_in_steps(self, names: Iterable[str]) -> Steps[Mapping[str, CommittedOffsets]]:
         """Return each group's committed offsets that have not moved since the last sample.
 
-        Only these offsets can be overtaken by retention. A partition without a commit is given its last known log
-        start, because retention may have emptied it since.
+        Retention can overtake these, and the previous offset of a lagging partition, which is included. A partition
+        without a commit is given its last known log start, because retention may have emptied it since.
         """
         found: dict[str, CommittedOffsets] = {}
         pace = StepTimer()
@@ -295,7 +294,10 @@ class GroupStore:
             series, unchanged = self._series.get(name, {}), dict(self.offsets_of(name))
             for key, committed in self.offsets_of(name).items():
                 if (known := series.get(key)) is not None and known.committed != committed.offset:
-                    del unchanged[key]
+                    if known._is_late:
+                        unchanged[key] = Committed(known.committed)
+                    else:
+                        del unchanged[key]
                 if pace.is_over():
                     yield
                     pace.restart()
@@ -335,20 +337,28 @@ class GroupStore:
             if name not in self._reports:
                 continue  # It was deleted meanwhile.
             series, record = self._series.setdefault(name, {}), self._ledger.of(name)
-            was_read = self._reports[name].report.offsets is not None
+            report = self._reports[name].report
             yield from keep_only(series, offsets)
-            if was_read and len(record.progress) > len(series):
+            if report.offsets is not None and len(record.progress) > len(series):
                 yield from keep_only(record.progress, offsets)
+            moved: set[str] = set()
             for key in common_partitions(offsets, ends):
                 (end, at), start = ends[key], self._ranges.starts.get(key)
                 commit = offsets[key]
                 lag, offset = commit.lag(end, start or 0), commit._offset_for_loss(start or 0)
+                sample = Sample(at, offset, end, lag, start)
                 if (known := series.get(key)) is None:
                     known = series[key] = LagSeries(record.progress_of(key))
-                known.add(Sample(at, offset, end, lag, start))
+                elif offset != known.committed:
+                    moved.add(key[0])
+                    # The start offset of a share group also jumps over records that were acknowledged.
+                    if commit.told_lag is None and (skipped := known._track_skips(sample)):
+                        record.note_loss(key[0], skipped, time.time())
+                known.add(sample)
                 if pace.is_over():
                     yield
                     pace.restart()
+            record.presence = record.presence.after_commits(moved, report.seen)
         self._mark_dirty(committed, has_lag=True)
         yield from self._prune_ranges()
 
@@ -402,7 +412,7 @@ class GroupStore:
             record.interruptions.note_return(min(at - clock_offset_s, time.monotonic()))
         detail = self.view.details.get(name)
         if detail is not None and stopped_before_monitoring(detail) and habits.last_active is not None:
-            record.stopped = habits.last_active
+            record.stopped = habits._stop(time.time())
         self._mark_dirty((name,))
         yield
 
@@ -442,10 +452,14 @@ class GroupStore:
             parts = yield from build_group_partitions(report, listed, series, self._ranges)
             uncommitted = yield from without_empty(entry.uncommitted, self._ranges)
             record = self._ledger.of(name)
-            if has_lag and parts is not None and not report.is_partial:
-                yield from record.sample_lag(parts, time.time())
-            activity = yield from record.follow_lag(parts, self._clock_offset_s)
-            rebuilt[name] = self._build_detail(name, entry._replace(uncommitted=uncommitted), parts, activity)
+            detail = self._build_detail(name, entry._replace(uncommitted=uncommitted), parts)
+            if has_lag and report.offsets is not None:
+                keys = entry.uncommitted if report.offsets else ()
+                yield from record.unstarted.follow(
+                    detail, keys, self._ranges.ends, record.interruptions, time.monotonic()
+                )
+                yield from record.sample_lag(detail, time.time())
+            rebuilt[name] = yield from record.follow(detail, self._clock_offset_s)
             yield
             if appears_healthy(rebuilt[name]) and not is_far_behind(rebuilt[name]):
                 record.behind_since = None
@@ -466,11 +480,7 @@ class GroupStore:
             self._evict_groups(list(islice(oldest, 1 + len(details) * excess // self._cached_partitions)))
 
     def _build_detail(
-        self,
-        name: str,
-        entry: _TimedReport,
-        parts: tuple[GroupPartition, ...] | None,
-        activity: ActivitySummary,
+        self, name: str, entry: _TimedReport, parts: tuple[GroupPartition, ...] | None
     ) -> GroupDetail:
         """Build a group's `GroupDetail` from its latest report and its history."""
         (report, read_at, uncommitted), record = entry, self._ledger.of(name)
@@ -478,7 +488,7 @@ class GroupStore:
         return GroupDetail(
             name, report.seen, parts, report.reason, read_at, record.lags, report.is_partial,
             presence.steady_since, presence.last_member_at, record.behind_since, presence.topics or topics,
-            stopped_at, uncommitted=tuple(uncommitted), _activity=activity,
+            stopped_at, uncommitted=tuple(uncommitted),
         )  # fmt: skip
 
     def _evict_groups(self, names: Collection[str]) -> None:

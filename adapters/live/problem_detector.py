@@ -153,6 +153,7 @@ class ProblemDetector:
         expiries = (self.unclean.changes_at, self._disks.changes_at, self._flapping.changes_at)
         self.changes_at = min(self.changes_at, self._catching_up.progress.expires_at, *expiries)
         found += self._transactions.current(transactions, self.limits)
+        self._groups._limits = self.limits
         found += self._groups.detect(groups, snapshot, connector_problems.problem_keys_by_group(connectors))
         gaps = [*_unchecked_parts(snapshot)]
         gaps += () if self._groups.is_known else ("groups",)

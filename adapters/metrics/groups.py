@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.groups.model import REBALANCING_STATES, GroupDetail, GroupPartition, GroupType, Member
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupType, Member
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.metrics.text import MetricFamily, PageWriter, SampleSubject, format_labels
 
@@ -200,10 +200,6 @@ def _assigned_topics(detail: GroupDetail) -> frozenset[str]:
     The lag on a topic that the group no longer consumes would grow forever.
     """
     description = detail.seen
-    if (
-        description is None
-        or description.state in REBALANCING_STATES
-        or any(member.assigned is None for member in description.members)
-    ):
+    if description is None or not description._is_assigned:
         return frozenset()
     return frozenset(topic for member in description.members for topic in member.assigned or ())

@@ -28,6 +28,8 @@ class ProblemLimits:
     """Pairs of a group pattern and the time in seconds for which matching groups may lag."""
     ignore: tuple[str, ...] = ()
     """The patterns for the problem keys or kinds to ignore."""
+    always_running: tuple[str, ...] = ()
+    """The patterns for the groups whose stop is an outage, even if they were never seen with members."""
 
     def filter_problems(self, found: Iterable[Problem], now: float) -> list[Problem]:
         """Return the problems that are neither ignored nor within their group's lag allowance."""
@@ -66,6 +68,9 @@ class ProblemLimits:
         lag_s = now - problem.since
         # The time lag can be shorter: its topics may have been idle, or it may trail at a constant distance.
         return min(lag_s, problem.effect.behind_s or lag_s) < self._allowance_s(name)
+
+    def _must_run(self, group: str) -> bool:
+        return any(fnmatchcase(group, pattern) for pattern in self.always_running)
 
     def _allowance_s(self, group: str) -> float:
         """Return the group's lag allowance, or 0 if it has none."""

@@ -71,7 +71,9 @@ def _has_known_start(problem: Problem | None) -> bool:
 
 
 def _group_problem_rows(rows: Mapping[str, Any]) -> list[str]:
-    return [row for row in rows if row.split()[1].startswith(("group-", "open-transaction:"))]
+    """Omit the notes, because groups that earlier tests left on the shared cluster can be listed as stopped."""
+    of_groups = (row for row in rows if row.split()[1].startswith(("group-", "open-transaction:")))
+    return [row for row in of_groups if not row.startswith("note group-behind:")]
 
 
 def redeploy_repeatedly(groups: UnhealthyGroups, name: str, is_over: Event) -> int:
@@ -103,9 +105,7 @@ def test_each_kind_of_group_problem_is_listed_with_its_start_time_until_the_grou
             _check(ill, rows)
             problems = json.loads(real.ktui("status", "--json", "--groups", "30s").stdout)["wrong"]
             by_row = {f"{each['severity']} {each['key']}": each for each in problems}
-            # Groups that earlier tests left on the shared cluster can be listed as stopped.
-            stopped = {row for row in by_row if row.startswith("note group-behind:")} - wanted
-            assert {*_group_problem_rows(by_row)} - stopped == wanted
+            assert {*_group_problem_rows(by_row)} == wanted
             for row in wanted:
                 name = row.rpartition(":")[2]
                 assert by_row[row]["next"] == f"ktui group why {name}"

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-from ktui.adapters.groups import health, lag, poller, problems, schedule
+from ktui.adapters.groups import _verdict, health, lag, poller, schedule
 from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.live.feed import Feed
@@ -94,7 +94,7 @@ def commit(servers: str, name: str, *offsets: int) -> None:
 def test_lagging_group_is_reported_as_critical_after_its_last_consumer_leaves(
     cluster: Sandbox, latest_state: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    for module in (health, problems):
+    for module in (health, _verdict):
         monkeypatch.setattr(module, "FAR_BEHIND_S", QUICK_S)
     with UnhealthyGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic()

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import lru_cache
 
+from ktui.adapters.groups._verdict import group_status
 from ktui.adapters.groups.health import has_members, is_recently_active
 from ktui.adapters.groups.model import EMPTY_STATES, GroupDetail, LagStatus
 from ktui.adapters.problems.model import Severity
@@ -27,9 +28,9 @@ def problem_tones(problems: ProblemsSnapshot) -> Mapping[str, Tone]:
 
 def is_running(detail: GroupDetail) -> bool:
     """Return whether a group has members, or works through a backlog without joining."""
-    if has_members(detail) or detail.status is LagStatus.WARNING:
+    if has_members(detail) or group_status(detail) is LagStatus.WARNING:
         return True
-    return detail.status is LagStatus.OK and status_cell(detail).text == CATCHES_UP
+    return group_status(detail) is LagStatus.OK and status_cell(detail).text == CATCHES_UP
 
 
 def has_just_stopped(detail: GroupDetail) -> bool:

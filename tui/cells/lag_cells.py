@@ -6,6 +6,8 @@ from dataclasses import replace
 from math import inf
 from typing import Final
 
+from ktui.adapters.groups._consumed import as_consumed
+from ktui.adapters.groups._verdict import group_status, stuck_before_first_commit
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import (
     NORMAL_TIME_LAG_S,
@@ -93,6 +95,7 @@ def _format_lag(lag: int | None) -> TextRun:
 
 def is_late(seen: GroupDetail | GroupPartition) -> bool:
     """Return whether the first unread record is older than the interval between two commits."""
+    seen = as_consumed(seen) if isinstance(seen, GroupDetail) else seen
     return seen.behind_s is not None and seen.behind_s >= NORMAL_TIME_LAG_S
 
 
@@ -101,12 +104,14 @@ def is_behind(detail: GroupDetail) -> bool:
 
     Every count of lagging groups uses this definition.
     """
-    is_lagging = detail.standby_of is None and is_late(detail)
+    detail = as_consumed(detail)
+    is_lagging = detail.standby_of is None and (is_late(detail) or bool(stuck_before_first_commit(detail)))
     return detail.status not in (None, LagStatus.OK) or is_lagging or bool(detail.lost)
 
 
 def is_keeping_up(detail: GroupDetail) -> bool:
     """Return whether there is evidence that the group has members and is not late."""
+    detail = as_consumed(detail)
     is_fresh = not detail.lag or (detail.behind_s is not None and not is_late(detail))
     is_ok = detail.status is LagStatus.OK and not detail.lost and not _owns_uncommitted(detail)
     return is_ok and is_fresh and has_members(detail)
@@ -127,6 +132,7 @@ def time_lag_cell(seen: GroupDetail | GroupPartition | None) -> TextRun:
         return TextRun(UNKNOWN, Tone.MUTED)
     if seen is None or (isinstance(seen, GroupDetail) and seen.parts == ()):
         return TextRun("", Tone.MUTED)
+    seen = as_consumed(seen) if isinstance(seen, GroupDetail) else seen
     seconds = seen.behind_s
     is_lower_bound = seen.is_behind_at_least or (isinstance(seen, GroupDetail) and bool(seen.uncommitted))
     if seconds is None:
@@ -155,7 +161,7 @@ def pace_cells(detail: GroupDetail | None) -> tuple[TextRun, TextRun]:
 
     The cells are blank if nothing was committed.
     """
-    pace = None if detail is None else detail.pace
+    pace = None if detail is None else as_consumed(detail).pace
     if pace is None:
         unknown = TextRun(READING if detail is not None and detail.lag is not None else "", Tone.MUTED)
         return unknown, unknown
@@ -175,6 +181,7 @@ def catch_up_cell(detail: GroupDetail | None) -> TextRun:
 
     The cell shows `never` while the lag grows, and `-` while it is steady or the group is keeping up or has left.
     """
+    detail = detail and as_consumed(detail)
     if detail is None or not detail.lag:
         return TextRun("", Tone.MUTED)
     if _has_left(detail):
@@ -198,7 +205,8 @@ def status_cell(seen: GroupDetail | GroupPartition | None, *, is_empty: bool = F
 
     For a partition, `is_empty` says whether its group has no members.
     """
-    status = None if seen is None else seen.status
+    seen = as_consumed(seen) if isinstance(seen, GroupDetail) else seen
+    status = group_status(seen) if isinstance(seen, GroupDetail) else seen.status if seen else None
     if seen is None or (status is None and seen.lag is None):
         return TextRun("", Tone.MUTED)
     if status in _UNDECIDED and isinstance(seen, GroupDetail) and _has_left(seen) and not seen.lost:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.formats import and_more, counted
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.tui.problems._stopped_groups import stopped_groups_notice
 from ktui.tui.problems.descriptions import problem_title
 from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
 from ktui.tui.text.formats import number
@@ -43,6 +44,9 @@ def no_problems_message(
         more = and_more(len(snoozed) - 1)
         missing = f" Unknown: {format_unknown_areas(problems)}." if problems.not_known else ""
         return f"No active problems. Snoozed: {problem_title(snoozed[0])}{more}.{missing}"
+    if notice := stopped_groups_notice(problems):
+        rest = f"Unknown: {format_unknown_areas(problems)}" if problems.not_known else "No other problems"
+        return f"{notice}. {rest}."
     if problems.not_known:
         missing = format_unknown_areas(problems)
         # The topic count is omitted so that the sentence fits in 80 columns.

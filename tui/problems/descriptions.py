@@ -111,8 +111,14 @@ def _group_title(text: str) -> Callable[[Problem], str]:
     return lambda problem: f"group {safe(problem.about.group or '')} {text}"
 
 
+def _stuck_group_phrase(problem: Problem) -> str:
+    return "is stuck, with no consumers" if problem.effect.members == 0 else "is stuck"
+
+
 def _lagging_group_phrase(problem: Problem) -> str:
     """Return the phrase for a lagging group: it has no consumers, has stopped or is falling behind."""
+    if problem.about.place is not None:
+        return "has unread topics"
     if problem.effect.members == 0:
         return "has no consumers"
     return "has stopped" if problem.severity is Severity.NOTE else "is falling behind"
@@ -198,7 +204,7 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
         "disk nearly full" if problem.effect.left_s is None else "disk filling up"
     )(problem),
     ProblemKind.GROUP_LOSING_RECORDS: _group_title("is losing records"),
-    ProblemKind.GROUP_STUCK: _group_title("is stuck"),
+    ProblemKind.GROUP_STUCK: lambda problem: _group_title(_stuck_group_phrase(problem))(problem),
     ProblemKind.GROUP_BEHIND: lambda problem: _group_title(_lagging_group_phrase(problem))(problem),
     ProblemKind.GROUP_OFF_BY_ONE: _group_title("commits off by one"),
     ProblemKind.OPEN_TRANSACTION: _group_title("is blocked by a transaction"),

@@ -11,7 +11,7 @@ from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.profiles.table import ConfigTable
 
-SETTINGS: Final = ("groups", "ignore")
+SETTINGS: Final = ("groups", "ignore", "always_running")
 _KINDS: Final = (*ProblemKind, BLIND)
 _MIN_TIME_LAG_S: Final = 300.0
 """The time lag below which no group is reported as lagging."""
@@ -32,7 +32,7 @@ def parse_problem_limits(profile: ConfigTable) -> ProblemLimits:
     ignored = table.get_strings("ignore")
     for pattern in ignored:
         _validate_ignore_pattern(table, pattern)
-    return ProblemLimits(thresholds, ignored)
+    return ProblemLimits(thresholds, ignored, table.get_strings("always_running"))
 
 
 def _parse_lag_threshold(groups: ConfigTable, pattern: str) -> float:

@@ -5,10 +5,9 @@ Its lag alone cannot show that, because the lag of a job that has finished grows
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
-_MIN_LOSSES: Final = 3
-"""The number of commits that distinguishes a consumer from an operator who resets offsets."""
+from ktui.adapters.groups._activity.progress import REPEATS
 
 
 class Ground(NamedTuple):
@@ -27,7 +26,7 @@ class Ground(NamedTuple):
 
     @property
     def is_losing(self) -> bool:
-        return self.losses >= _MIN_LOSSES
+        return self.losses >= REPEATS
 
     def after(self, committed: int, end: int) -> Ground:
         """Return the state after a sample. A change too small to be certain adds up until it is."""
@@ -37,7 +36,7 @@ class Ground(NamedTuple):
             return self._replace(end=end)
         least, most = self.end - committed, end - committed
         if least > self.most_lag:
-            return Ground(committed, end, least, most, min(self.losses + 1, 2 * _MIN_LOSSES))
+            return Ground(committed, end, least, most, min(self.losses + 1, 2 * REPEATS))
         if most < self.least_lag:
             return Ground(committed, end, least, most, max(self.losses - 1, 0))
         return Ground(committed, end, self.least_lag or least, min(self.most_lag, most), self.losses)

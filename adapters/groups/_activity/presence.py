@@ -22,7 +22,7 @@ class Presence(NamedTuple):
     seen_at: float | None = None
     """The last time at which the group certainly had members."""
     topics: tuple[str, ...] | None = None
-    """The topics of the newest complete assignment."""
+    """The topics of the newest complete assignment, and those that were committed since."""
     assumed_at: float | None = None
     """The time of the latest report, if it could not rule out members."""
     steady_since: float | None = None
@@ -60,6 +60,12 @@ class Presence(NamedTuple):
         if state in REBALANCING_STATES:
             return Presence(True, now, self.topics)
         return Presence(True, now, self._assigned_topics(described), None, since, members)
+
+    def after_commits(self, topics: set[str], described: GroupDescription | None) -> Presence:
+        """Add the topics on which offsets have moved, unless the members show what the group reads."""
+        if not topics or (self.has_members is not False and (described or self.topics is None)):
+            return self
+        return self._replace(topics=tuple(sorted(topics.union(self.topics or ()))))
 
     def _left_at(self, now: float) -> float | None:
         """Return when the members left. If that was during a short restart of ktui, it may have been just now."""

@@ -6,13 +6,18 @@ from dataclasses import dataclass
 from math import inf
 from typing import Final
 
-from ktui.adapters.groups.health import FAR_BEHIND_S, MIN_STALL_TIMEOUT_S, usual_pause_s
+from ktui.adapters.groups.health import (
+    CHURN_STALL_TIMEOUT_S,
+    FAR_BEHIND_S,
+    MIN_STALL_TIMEOUT_S,
+    usual_pause_s,
+)
 from ktui.adapters.groups.model import Stall
 
-CRASH_LOOP_RETURNS: Final = 3
-"""The number of returns without a commit that makes a crash loop. Two can be a failed deployment and its rollback."""
-_MAX_RESUMPTIONS: Final = 4
-"""A group that resumes more often without ever catching up is judged across its interruptions."""
+REPEATS: Final = 3
+"""The number of returns or commits that makes a pattern. Two can be a deployment or a reset, and its rollback."""
+COMMIT_GRACE_S: Final = 90.0
+"""The delay of a commit that a restart explains: a killed member's session of 45 s, and as long again."""
 
 
 @dataclass(slots=True)
@@ -24,10 +29,10 @@ class Interruptions:
     """The latest times at which a member joined the empty group, oldest first."""
     resumed_at: float = -inf
     resumptions: int = 0
-    """How often commits have resumed since the group last caught up."""
+    """How often commits have resumed since the group last caught up or ran long enough to show a trend."""
 
     def note_return(self, at: float) -> None:
-        self.returns = (*self.returns, at)[-CRASH_LOOP_RETURNS:]
+        self.returns = (*self.returns, at)[-REPEATS:]
 
     def note_resumption(self, at: float) -> None:
         """Record a commit that ends an interruption. Partitions that resume together count once."""
@@ -39,8 +44,8 @@ class Interruptions:
 
     @property
     def trend_start(self) -> float:
-        """Return the time before which the lag says nothing about the current consumers' speed."""
-        return max((self.resumed_at, *self.returns)) if self.resumptions <= _MAX_RESUMPTIONS else -inf
+        """Return the time before which the lag says nothing about the speed, unless interruptions are the norm."""
+        return max((self.resumed_at, *self.returns)) if self.resumptions < REPEATS else -inf
 
 
 @dataclass(slots=True)
@@ -58,37 +63,62 @@ class Progress:
     """The usual pause between commits."""
     committed_at: float | None = None
     """The time of the latest commit, which only `__consumer_offsets` can provide."""
+    stuck_since: float | None = None
+    """The start of the current stall, once no deployment can explain it."""
+    moves: tuple[float, ...] = ()
+    """The latest times at which the offset moved between two polls, oldest first."""
 
     def observe(self, at: float, offset: int, *, had_work: bool) -> None:
         """Record a sample. `had_work` says whether records have been waiting since the previous one."""
         if self.offset is None:
             self.waiting_since, self.is_whole, self.pause_s, self.committed_at = at, False, None, None
+            self.stuck_since = None
         elif offset != self.offset:
             self._end_pause(at, is_rewind=offset < self.offset)
             self.restart(at)
         elif not had_work:
-            self.waiting_since, self.is_whole = at, True
+            self.waiting_since, self.is_whole, self.stuck_since = at, True, None
         self.offset, self.sampled_at = offset, at
 
     def bridge_gap(self, at: float, offset: int) -> None:
         """Prepare for the first sample after an eviction or a restart. Only a stall continues across a long gap."""
+        self.moves = ()
         is_same_stall = offset == self.offset and self.waiting_since < self.sampled_at
         if at - self.sampled_at >= FAR_BEHIND_S and not is_same_stall:
             self.offset = None
 
     def restart(self, at: float) -> None:
         """Start a new pause, because the consumer has committed or could not have done so earlier."""
-        self.waiting_since, self.is_whole, self.committed_at = at, True, None
+        self.waiting_since, self.is_whole, self.committed_at, self.stuck_since = at, True, None, None
+
+    def note_move(self, at: float) -> None:
+        self.moves = (*self.moves, at)[-REPEATS:] if self.interruptions.is_empty else (at,)
+
+    @property
+    def observed_pause_s(self) -> float:
+        """Return the current pause, without the time before the members returned, which is no commit interval."""
+        return max(0.0, self.sampled_at - max((self.waiting_since, *self.interruptions.returns)))
+
+    @property
+    def is_interrupted(self) -> bool:
+        """Return whether the current pause is a stall or includes a restart."""
+        is_stall = self.observed_pause_s > max(MIN_STALL_TIMEOUT_S, 2 * (self.pause_s or 0.0))
+        return is_stall or self.interruptions.returns_after(self.waiting_since) > 0
+
+    @property
+    def outlasts_restart(self) -> bool:
+        """Return whether the current pause is too long for a killed member whose session has yet to expire."""
+        return self.observed_pause_s >= COMMIT_GRACE_S + (
+            MIN_STALL_TIMEOUT_S if self.pause_s is None else self.pause_s
+        )
 
     def _end_pause(self, at: float, *, is_rewind: bool) -> None:
-        # Time without members is no commit interval, or every run of a scheduled job would raise its stall timeout.
-        began_at = max((self.waiting_since, *self.interruptions.returns))
-        paused_s = max(0.0, self.sampled_at - began_at)
-        was_stalled = paused_s > max(MIN_STALL_TIMEOUT_S, 2 * (self.pause_s or 0.0))
-        if is_rewind or was_stalled or began_at > self.waiting_since:
+        if is_rewind or self.is_interrupted:
             self.interruptions.note_resumption(at)
+        elif at - self.interruptions.resumed_at >= CHURN_STALL_TIMEOUT_S:
+            self.interruptions.resumptions = 0
         if self.is_whole:
-            self.pause_s = usual_pause_s(self.pause_s, paused_s)
+            self.pause_s = usual_pause_s(self.pause_s, self.observed_pause_s)
 
     def learn(self, committed_at: float, pause_s: float | None) -> None:
         """Adopt the time of the last commit from the commit log, and the usual pause if none was observed."""
@@ -103,10 +133,11 @@ class Progress:
         return min(self.waiting_since, max(self.committed_at, self.sampled_at - behind_s))
 
     def stall(self, behind_s: float | None) -> Stall | None:
-        """Return the current stall. It starts again when members return, unless they keep crashing."""
+        """Return the current stall. It starts again when members return, unless they were stuck or keep crashing."""
         since, group = self.stalled_since(behind_s), self.interruptions
-        if not group.is_empty and 0 < group.returns_after(since) < CRASH_LOOP_RETURNS:
-            return Stall(max(0.0, self.sampled_at - group.returns[-1]), self.pause_s, is_whole=True)
+        if 0 < group.returns_after(since) < REPEATS and not (group.is_empty and self.stuck_since is None):
+            since = group.returns[-1] if self.stuck_since is None else self.stuck_since
+            return Stall(max(0.0, self.sampled_at - since), self.pause_s, is_whole=True)
         if since >= self.sampled_at:
             return None
         return Stall(self.sampled_at - since, self.pause_s, self.is_whole or self.committed_at is not None)

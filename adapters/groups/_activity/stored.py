@@ -1,18 +1,23 @@
 """Converts the ledger to and from JSON, in which all times are seconds since the epoch.
 
 Release 0.4.0 reads and writes only each group's `at` and `topics`, so every other key is optional.
+The file has no version number: new keys are added, and old ones keep their types.
 """
 
 from __future__ import annotations
 
+from itertools import islice
 from math import inf
 from typing import Any
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.adapters.groups._activity.ground import Ground
-from ktui.adapters.groups._activity.ledger import ActivityLedger, GroupRecord
+from ktui.adapters.groups._activity.ledger import ActivityLedger
 from ktui.adapters.groups._activity.presence import Presence
 from ktui.adapters.groups._activity.progress import Interruptions, Progress
+from ktui.adapters.groups._activity.record import MAX_LASTING_PARTITIONS, GroupRecord
+from ktui.adapters.groups._activity_summary import Loss
 from ktui.adapters.groups.health import ABANDONED_S
 
 
@@ -22,13 +27,14 @@ def encode_ledger(ledger: ActivityLedger, now: float, clock_offset_s: float) -> 
     pace = StepTimer()
     for name, record in list(ledger.records.items()):
         presence = record.presence
-        is_slow = any(record.ground[key].losses for key in record.lasting if key in record.ground)
-        if is_slow or now - (presence.seen_at or -inf) < ABANDONED_S:
+        is_lagging = record.lasting or record.unstarted.waiting
+        if is_lagging or record.loss or now - (presence.seen_at or -inf) < ABANDONED_S:
             document[name] = {
                 "at": presence.seen_at or 0,
                 "topics": presence.topics,
                 "has_members": presence.has_members,
-                **(_encode_lag(record, clock_offset_s) if record.lasting else {}),
+                **(_encode_lag(record, clock_offset_s) if is_lagging else {}),
+                **({"loss": record.loss} if record.loss else {}),
             }
         if pace.is_over():
             yield
@@ -42,21 +48,30 @@ def _encode_lag(record: GroupRecord, clock_offset_s: float) -> dict[str, object]
         "returns": [at + clock_offset_s for at in interruptions.returns],
         "resumed_at": max(0.0, interruptions.resumed_at + clock_offset_s),
         "resumptions": interruptions.resumptions,
+        "is_slow": record.is_slow,
         "lags": record.lags,
         "partitions": [
-            {
-                "topic": key[0],
-                "index": key[1],
-                "offset": progress.offset,
-                "waiting_since": progress.waiting_since + clock_offset_s,
-                "sampled_at": progress.sampled_at + clock_offset_s,
-                "is_whole": progress.is_whole,
-                "pause_s": progress.pause_s,
-                "ground": record.ground.get(key),
-            }
+            {**_encode_progress(key, progress, clock_offset_s), "ground": record.ground.get(key)}
             for key in record.lasting
             if (progress := record.progress.get(key)) is not None
         ],
+        "unstarted": [
+            _encode_progress(key, progress, clock_offset_s)
+            for key, progress in islice(record.unstarted.waiting.items(), MAX_LASTING_PARTITIONS)
+        ],
+    }
+
+
+def _encode_progress(key: TopicPartition, progress: Progress, clock_offset_s: float) -> dict[str, object]:
+    return {
+        "topic": key[0],
+        "index": key[1],
+        "offset": progress.offset,
+        "waiting_since": progress.waiting_since + clock_offset_s,
+        "sampled_at": progress.sampled_at + clock_offset_s,
+        "is_whole": progress.is_whole,
+        "pause_s": progress.pause_s,
+        "stuck_since": None if progress.stuck_since is None else progress.stuck_since + clock_offset_s,
     }
 
 
@@ -77,18 +92,26 @@ def _decode_record(entry: Any, clock_offset_s: float) -> GroupRecord:
             resumptions=int(entry.get("resumptions", 0)),
         ),
         lags=tuple((int(step), int(lag)) for step, lag in entry.get("lags", ())),
+        is_slow=bool(entry.get("is_slow")),
+        loss=Loss(int(entry["loss"][0]), float(entry["loss"][1])) if "loss" in entry else None,
     )
-    for part in entry.get("partitions", ()):
-        key = str(part["topic"]), int(part["index"])
-        record.progress[key] = Progress(
-            record.interruptions,
-            int(part["offset"]),
-            float(part["waiting_since"]) - clock_offset_s,
-            float(part["sampled_at"]) - clock_offset_s,
-            bool(part["is_whole"]),
-            None if part["pause_s"] is None else float(part["pause_s"]),
-        )
-        if part["ground"] is not None:
-            record.ground[key] = Ground(*map(int, part["ground"]))
+    for name, table in (("partitions", record.progress), ("unstarted", record.unstarted.waiting)):
+        for part in entry.get(name, ()):
+            key = str(part["topic"]), int(part["index"])
+            table[key] = _decode_progress(part, record.interruptions, clock_offset_s)
+            if part.get("ground") is not None:
+                record.ground[key] = Ground(*map(int, part["ground"]))
     record.lasting = tuple(record.progress)
     return record
+
+
+def _decode_progress(part: Any, interruptions: Interruptions, clock_offset_s: float) -> Progress:
+    return Progress(
+        interruptions,
+        int(part["offset"]),
+        float(part["waiting_since"]) - clock_offset_s,
+        float(part["sampled_at"]) - clock_offset_s,
+        bool(part["is_whole"]),
+        None if part["pause_s"] is None else float(part["pause_s"]),
+        stuck_since=None if part.get("stuck_since") is None else float(part["stuck_since"]) - clock_offset_s,
+    )

@@ -15,6 +15,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.groups.health import (
+    FAR_BEHIND_S,
     INACTIVE_S,
     appears_healthy,
     is_far_behind,
@@ -64,6 +65,13 @@ class GroupCommitPatterns(NamedTuple):
     """The last commit or membership change, or None if the log has neither."""
     returns: tuple[float, ...] = ()
     """The times at which a member joined the empty group, oldest first."""
+
+    def _stop(self, now: float) -> LastActive | None:
+        """Return when an empty group stopped. A member that has only just left may have hung long before."""
+        active = self.last_active
+        if active is None or not self.of or now - active.at >= FAR_BEHIND_S:
+            return active
+        return active._replace(at=max(pattern.moved_at for pattern in self.of.values()))
 
 
 ReadCommitPatterns = Callable[[str], Awaitable[GroupCommitPatterns]]

@@ -219,16 +219,17 @@ def test_group_with_crash_looping_members_is_stuck_until_it_makes_progress(
         lambda at: (f"m-{at // 60}",) if at < 300 or at > 1_500 or at % 60 < 20 else (),
     )
     observed = list(group.watch(1_800.0))
-    assert not any(problems for at, problems in observed if at < 600)
+    assert not any(problems for at, problems in observed if at < 540)
     assert all(problems[0].kind is ProblemKind.GROUP_STUCK for at, problems in observed if 700 < at < 1_500)
     assert not any(problems for at, problems in observed if at > 1_530)
 
 
-def test_group_never_seen_with_members_gets_an_informational_note_after_an_hour_of_lag(
+def test_group_never_seen_with_members_gets_an_informational_note_after_five_minutes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The group was never seen with members."""
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 60)), lambda at: ())
     observed = [(at, problems[0]) for at, problems in group.watch(4_000.0) if problems]
-    assert 3_600 <= observed[0][0] <= 3_700
+    assert 360 <= observed[0][0] <= 400
+    assert max(at for at, one in observed if one.effect.behind_s) == pytest.approx(3_660, abs=40)
     assert {(one.kind, one.severity) for _, one in observed} == {(ProblemKind.GROUP_BEHIND, Severity.NOTE)}

@@ -57,11 +57,10 @@ def test_stuck_or_record_losing_group_is_critical_and_a_slow_or_blocked_group_is
     ]
 
 
-def test_topic_that_a_group_no_longer_consumes_is_not_reported_as_a_problem() -> None:
+def test_topic_that_a_group_no_longer_consumes_is_only_a_note() -> None:
     left = part(member=None, status=LagStatus.STOPPED)
     healthy = part(1, LagStatus.OK, lag=0, standing=None, behind_s=0.0)
-    assert kinds(left, healthy) == []
-    assert kinds(left, members=()) == []
+    assert kinds(left, healthy) == kinds(left, members=()) == [(ProblemKind.GROUP_BEHIND, Severity.NOTE)]
     assert kinds(replace(left, behind_s=4_000.0), members=()) == [(ProblemKind.GROUP_BEHIND, Severity.NOTE)]
 
 

@@ -13,6 +13,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups.history.commit_patterns import (
     MAX_STOPPED_GROUPS,
+    CommitPattern,
     CommitPatternQueue,
     GroupCommitPatterns,
     last_active,
@@ -20,7 +21,7 @@ from ktui.adapters.groups.history.commit_patterns import (
 from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.membership import membership_times
-from ktui.adapters.groups.model import Committed, GroupDescription, GroupDetail, LagStatus
+from ktui.adapters.groups.model import Committed, GroupDescription, GroupDetail, LagStatus, LastActive
 from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.store import GroupStore
 from ktui.adapters.live.problem_detector import ProblemDetector
@@ -60,7 +61,7 @@ def test_group_becomes_critical_five_minutes_after_all_its_consumers_crash(
     } == {(("group g has no consumers", Severity.RED, 100_080),)}
 
 
-@pytest.mark.parametrize("poll_limit_s", [240, 300])
+@pytest.mark.parametrize("poll_limit_s", [120, 240, 300])
 def test_hung_consumer_stays_critical_when_the_poll_limit_removes_it(monkeypatch, poll_limit_s) -> None:
     group = WatchedGroup(
         monkeypatch,
@@ -74,24 +75,24 @@ def test_hung_consumer_stays_critical_when_the_poll_limit_removes_it(monkeypatch
 
 def test_stall_of_a_killed_consumer_ends_when_its_session_expires(monkeypatch) -> None:
     group = WatchedGroup(
-        monkeypatch, lambda at: end_at(min(at, 200)), lambda at: ("m",) if at < 350 else (), has_log=True
+        monkeypatch, lambda at: end_at(min(at, 200)), lambda at: ("m",) if at < 285 else (), has_log=True
     )
-    assert 300 < max(at for at, problems in group.watch(600.0) if problems) < 350
+    assert 250 < max(at for at, problems in group.watch(550.0) if problems) < 285
 
 
-def test_endless_rebalance_is_stuck_after_five_minutes(monkeypatch) -> None:
+def test_endless_rebalance_is_stuck_after_four_minutes(monkeypatch) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(min(at, 200)), has_log=True, rebalances_from=210)
     for at, problems in group.watch(1_200.0):
-        if not 500 <= at < 540:
-            assert [one.kind for one in problems] == ([ProblemKind.GROUP_STUCK] if at > 500 else []), at
+        if not 440 <= at < 480:
+            assert [one.kind for one in problems] == ([ProblemKind.GROUP_STUCK] if at > 440 else []), at
 
 
 @pytest.mark.parametrize(("pace", "expected"), [(1.8, []), (0.5, [ProblemKind.GROUP_BEHIND])])
 def test_trend_ignores_a_topic_that_the_members_no_longer_read(monkeypatch, pace, expected) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(pace * at - 1_000), has_old_topic=True)
-    assert [one.kind for one in group.status(0.0)[0]] == expected
+    assert [one.kind for one in group.status(0.0)[0] if one.affects_health] == expected
     for at, problems in group.watch(600.0, first=40.0):
-        assert [one.kind for one in problems] == expected, at
+        assert [one.kind for one in problems if one.affects_health] == expected, at
 
 
 def test_memberless_group_becomes_critical_only_after_it_stops_committing(
@@ -236,3 +237,24 @@ def test_last_active_time_is_unknown_for_an_empty_group_if_list_groups_omits_its
     assumed = GroupDetail("g", read_at=NOW, manned_at=NOW)
     described = GroupReport(GroupDescription("g", "Empty", (), ""), {})
     assert membership_times(described, listed, assumed, NOW + 5).manned_at is None
+
+
+@pytest.mark.parametrize(
+    ("committed_s", "expected"), [(None, [Severity.RED]), (900, [Severity.RED]), (20, [])]
+)
+def test_one_sample_shows_status_that_a_declared_group_has_stopped(committed_s, expected) -> None:
+    group = detail("g", part(member=None, status=LagStatus.STOPPED, standing=None), members=())
+    group = replace(group, stopped_at=committed_s and NOW - committed_s)
+    detector = ProblemDetector()
+    detector.limits = ProblemLimits(always_running=("g*",))
+
+    problems = detector.check(ClusterSnapshot(), view(group, watched_s=30.0), now=NOW).problems
+
+    assert [each.severity for each in problems] == expected
+
+
+def test_hung_member_that_has_just_left_stopped_at_its_last_progress() -> None:
+    log = GroupCommitPatterns(
+        {("orders", 0): CommitPattern(50, NOW - 330, 5)}, last_active=LastActive(NOW - 30, None)
+    )
+    assert log._stop(NOW) == (NOW - 330, None)

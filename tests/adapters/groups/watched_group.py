@@ -74,6 +74,7 @@ class WatchedGroup:
         ahead_s: float = 0.0,
         rebalances_from: float = inf,
         has_old_topic: bool = False,
+        starts: Reads = lambda at: 0,
     ) -> None:
         """Set up the group.
 
@@ -89,7 +90,7 @@ class WatchedGroup:
         patch.setattr(book_module, "time", self.clock)
         patch.setattr(lag_module, "time", self.clock)
         self._begins = self.clock.now
-        self._reads, self._members = reads, members
+        self._reads, self._members, self._starts = reads, members, starts
         self._book = GroupStore()
         self._rules = GroupProblems()
 
@@ -126,8 +127,12 @@ class WatchedGroup:
         report = GroupReport(seen, offsets)
         book.take_groups({"g": report}, now, shows=False)
         end = round(PER_S * (at + 10_000))
+        asked = run_steps_sync(book.unchanged_offsets_in_steps(["g"]))["g"]
         book.take_ends(
-            book.committed(["g"]), offsets, dict.fromkeys(offsets, (end, now)), dict.fromkeys(offsets, 0)
+            book.committed(["g"]),
+            offsets,
+            dict.fromkeys(offsets, (end, now)),
+            dict.fromkeys(asked, self._starts(at)),
         )
         for place in (
             book.offsets_to_fetch(["g"])

@@ -56,6 +56,7 @@ EXPECTED: Final = (
     ),
     Expected("status", "displayed_state", "A new field", _added, until="0.4.0"),
     Expected("status", "next_command", "A new field", _added, until="0.5.0"),
+    Expected("status", "effect.behind_s", "A recently stopped group has a time lag", _added, until="0.5.0"),
     Expected("tail", "notes|gaps.message", "The advice on keys was reworded", until="0.5.0"),
     Expected(
         "tail", "notes", "A search shows the stored keys that explain its result", _added, until="0.5.0"

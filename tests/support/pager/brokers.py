@@ -5,16 +5,25 @@ from __future__ import annotations
 import time
 from bisect import bisect_left
 from collections.abc import Iterable, Mapping
+from functools import cache, partial
 from typing import Any
 
 import pytest
 
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.offsets.wire import EARLIEST
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.groups.history.commit_patterns import CommitPattern, GroupCommitPatterns
-from ktui.adapters.groups.model import Committed, GroupDescription, GroupListing, GroupType, Member
+from ktui.adapters.groups.model import (
+    Committed,
+    GroupDescription,
+    GroupListing,
+    GroupType,
+    Member,
+    PartitionOffset,
+)
 from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.unread import FirstRecord
 from tests.adapters.client.connections.scripted_link import response
@@ -23,7 +32,8 @@ from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, read
 from tests.adapters.groups.requests.assignments import assignment
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.support.broker_faults import cluster
-from tests.support.pager.world import BROKERS, EPOCH, HOUR, Group, World, stand_in
+from tests.support.pager.recording import RecordedCluster
+from tests.support.pager.world import BROKERS, EPOCH, HOUR, Group, WatcherRun, World, stand_in
 from tests.tui.builders import partition, topic
 
 
@@ -150,25 +160,42 @@ class SimulatedBroker(Coordinator):
         return self._reply(request, responses=topics)
 
 
-def bypass_sockets(world: World, patch: pytest.MonkeyPatch) -> None:
+class SimulatedCluster:
+    """What the brokers of a world report now. `RecordedCluster` has the same methods."""
+
+    def __init__(self, world: World) -> None:
+        self._world, self._metadata = world, cache(partial(metadata, world))
+        self.listing, self.commit_log = partial(_listing, world), partial(read_commit_log, world)
+
+    def metadata(self, run: WatcherRun) -> ClusterSnapshot:
+        return self._metadata(self._world.down(time.monotonic()), shows_offsets_topic=run.reads_commit_log)
+
+    def report(self, broker: int, name: str) -> GroupReport:
+        return _report(self._world.groups[name], self._world.coordinated_by(broker, time.monotonic()))
+
+    def offset(self, key: TopicPartition, timestamp: int) -> int:
+        return _offset(self._world.groups[key[0]], timestamp)
+
+    def first_record(self, at: PartitionOffset) -> FirstRecord:
+        group = self._world.groups[at.topic]
+        return FirstRecord(at.offset, group.timestamp_ms(at.offset), group.end(time.monotonic()))
+
+
+def bypass_sockets(source: SimulatedCluster | RecordedCluster, patch: pytest.MonkeyPatch) -> None:
     """Give the poller the stub brokers' responses without encoding them, which would take most of a long run."""
 
     async def list_groups(link: int, broker: int) -> object:
-        return _listing(world, broker)
+        return source.listing(broker)
 
     async def read_batch(broker: int, kind: object, names: Iterable[str], *, with_members: bool) -> object:
-        homes = world.coordinated_by(broker, time.monotonic())
-        return {name: _report(world.groups[name], homes) for name in names}
+        return {name: source.report(broker, name) for name in names}
 
     async def list_offsets(pool: object, leader: int, parts: Any, timestamp: int, value: Any) -> object:
-        found = {name: value(_offset(world.groups[name], timestamp), time.monotonic()) for name in parts}
-        return {(name, index): found[name] for name in parts for index in parts[name]}
+        keys = ((name, index) for name in parts for index in parts[name])
+        return {key: value(source.offset(key, timestamp), time.monotonic()) for key in keys}
 
     async def read_records(reader: object, topics: object, leader: int, positions: Any) -> object:
-        pairs, now = ((each, world.groups[each.topic]) for each in positions), time.monotonic()
-        return {
-            at: FirstRecord(at.offset, group.timestamp_ms(at.offset), group.end(now)) for at, group in pairs
-        }
+        return {at: source.first_record(at) for at in positions}
 
     for name, replacement in {
         "poller.GroupPoller._link": lambda poller, broker: broker,

@@ -13,7 +13,8 @@ from tests.support.pager.world import BROKERS, DAY, HOUR, MINUTE, Group, Outage,
 THRESHOLD_S = PENDING_S = 5 * MINUTE
 STALL_NOTICE_S: Final = 90
 """The least time between finding a stall and its alert."""
-TREND_S: Final = 4 * MINUTE
+TREND_S = CHURN_S = 4 * MINUTE
+LOSS_LISTED_S: Final = 15 * MINUTE
 SESSION_TIMEOUT_S: Final = 45
 _LONGEST_EVENT_S: Final = 70 * MINUTE
 _POLLS_PER_RUN: Final = 150
@@ -45,7 +46,8 @@ class Schedule:
         self.counts: Counter[str] = Counter()
         self._service_events = cycle((
             self._maintenance, self._dead_consumer, self._deployment, self._crash_loop, self._offset_reset,
-            self._stuck_partition, self._maintenance, self._slow_consumer, self._deployment,
+            self._stuck_partition, self._maintenance, self._slow_consumer, self._deployment, self._hung_consumer,
+            self._stuck_rebalance,
         ))  # fmt: skip
         roles = (
             *[self._service] * 5,
@@ -238,6 +240,24 @@ class Schedule:
         end = self._resume(group, at)
         times = began_at, began_at + PENDING_S, returns[2] + STALL_NOTICE_S, at
         self._expect("crash loop", group, "red group-stuck", times)
+        return end
+
+    def _hung_consumer(self, group: Group, at: float) -> float:
+        """Hang until `max.poll.interval.ms` removes the member. Polls a minute apart cannot resolve a shorter limit."""
+        group.run(at, 0.0)
+        group.stop(at + self._random.choice((300, 345, 600)))
+        end = self._resume(group, repaired_at := at + self._between(20, 30) * MINUTE)
+        self._expect(
+            "hung consumer", group, "red group-stuck", (at, at + PENDING_S, at + PENDING_S, repaired_at)
+        )
+        return end
+
+    def _stuck_rebalance(self, group: Group, at: float) -> float:
+        group.run(at, 0.0)
+        group.block_rebalance(at + self._between(5, 200))
+        end = self._resume(group, repaired_at := at + self._between(20, 30) * MINUTE)
+        times = at, at + PENDING_S, at + CHURN_S + STALL_NOTICE_S, repaired_at
+        self._expect("stuck rebalance", group, "red group-stuck", times)
         return end
 
     def _stuck_partition(self, group: Group, at: float) -> float:

@@ -28,7 +28,12 @@ from ktui.adapters.watching.watcher import ClusterWatcher, WatchConfig
 from tests.adapters.client.connections.stub import running
 from tests.adapters.groups.coordinators import pool_of
 from tests.adapters.watching.scripted_watcher import ScriptedSupervisor
-from tests.support.pager.brokers import SimulatedBroker, bypass_sockets, metadata, read_commit_log
+from tests.support.pager.brokers import (
+    SimulatedBroker,
+    SimulatedCluster,
+    bypass_sockets,
+)
+from tests.support.pager.recording import RecordedCluster
 from tests.support.pager.verdict import Page
 from tests.support.pager.world import BROKERS, EPOCH, WatcherRun, World
 from tests.support.virtual_time import run_virtual
@@ -36,6 +41,23 @@ from tests.support.virtual_time import run_virtual
 
 def simulate(world: World, state_directory: Path, *, uses_sockets: bool) -> list[Page]:
     """Return the alerts that the world causes."""
+    allowed = (group for group in world.groups.values() if group.allowance_s)
+    limits = ProblemLimits(tuple((group.name, group.allowance_s) for group in allowed))
+    return _run(
+        _Simulation(world, SimulatedCluster(world), limits), state_directory, uses_sockets=uses_sockets
+    )
+
+
+def replay(
+    source: RecordedCluster, limits: ProblemLimits, state_directory: Path, *runs: WatcherRun
+) -> tuple[list[Page], ClusterState]:
+    """Return the alerts that recorded consumers cause, and the last state."""
+    simulation = _Simulation(World(runs=list(runs)), source, limits)
+    return _run(simulation, state_directory, uses_sockets=False), simulation.state
+
+
+def _run(simulation: _Simulation, state_directory: Path, *, uses_sockets: bool) -> list[Page]:
+    world = simulation.world
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("XDG_STATE_HOME", str(state_directory))
         patch.setattr(time, "time", lambda: EPOCH + world.clock_skew_s + time.monotonic())
@@ -44,21 +66,22 @@ def simulate(world: World, state_directory: Path, *, uses_sockets: bool) -> list
         no_exporter = SimpleNamespace(run=lambda: asyncio.Event().wait(), not_known=())
         patch.setattr("ktui.adapters.watching.watcher.MetricsExporter", lambda *_, **__: no_exporter)
         if not uses_sockets:
-            bypass_sockets(world, patch)
-        return run_virtual(_Simulation(world).run(patch), patch)
+            bypass_sockets(simulation.source, patch)
+        return run_virtual(simulation.run(patch), patch)
 
 
 class _Simulation:
-    def __init__(self, world: World) -> None:
-        self._world = world
+    def __init__(
+        self, world: World, source: SimulatedCluster | RecordedCluster, limits: ProblemLimits
+    ) -> None:
+        self.world, self.source, self._limits = world, source, limits
+        self.state = ClusterState()
         self._pages: list[Page] = []
-        allowed = (group for group in world.groups.values() if group.allowance_s)
-        self._limits = ProblemLimits(tuple((group.name, group.allowance_s) for group in allowed))
 
     async def run(self, patch: pytest.MonkeyPatch) -> list[Page]:
-        stubs = {broker: SimulatedBroker(self._world, broker) for broker in BROKERS}
+        stubs = {broker: SimulatedBroker(self.world, broker) for broker in BROKERS}
         async with running(*stubs.values()):
-            for run in self._world.runs:
+            for run in self.world.runs:
                 await asyncio.sleep(run.start - time.monotonic())
                 patch.setattr("ktui.adapters.groups.poller.IDLE_STEP_S", run.tick_s)
                 patch.setattr("ktui.adapters.watching.active_groups.UPDATE_INTERVAL_S", run.tick_s)
@@ -66,7 +89,7 @@ class _Simulation:
         return self._pages
 
     async def _watch(self, run: WatcherRun, addresses: Mapping[int, Address]) -> None:
-        world, pool, groups = self._world, pool_of(addresses), GroupsSnapshot()
+        pool, groups = pool_of(addresses), GroupsSnapshot()
 
         def publish(view: GroupsSnapshot) -> None:
             nonlocal groups
@@ -74,11 +97,8 @@ class _Simulation:
                 poller.set_interest(GroupInterest(has_list=True, groups=frozenset(view.by_name)))
             groups = view
 
-        snapshots = {
-            down: metadata(world, down, shows_offsets_topic=run.reads_commit_log) for down in (None, *BROKERS)
-        }
-        commit_log = partial(read_commit_log, world) if run.reads_commit_log else None
-        poller = GroupPoller(pool, lambda: snapshots[world.down(time.monotonic())], publish, commit_log)
+        commit_log = self.source.commit_log if run.reads_commit_log else None
+        poller = GroupPoller(pool, partial(self.source.metadata, run), publish, commit_log)
         poller.set_interest(GroupInterest(has_list=True))
         detector, supervisor = ProblemDetector(), ScriptedSupervisor(self._limits)
         config = WatchConfig(
@@ -93,7 +113,7 @@ class _Simulation:
             ]
             while time.monotonic() < run.end:
                 problems = detector.check(snapshot := poller.snapshot(), groups, now=time.time())
-                supervisor.picture = ClusterState(snapshot, groups=groups, problems=problems)
+                supervisor.picture = self.state = ClusterState(snapshot, groups=groups, problems=problems)
                 watcher.tick(time.time())
                 await asyncio.sleep(min(run.tick_s, run.end - time.monotonic() + 0.001))
             for task in tasks:

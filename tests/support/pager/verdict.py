@@ -8,7 +8,14 @@ from itertools import pairwise
 from math import inf
 from typing import Final
 
-from tests.support.pager.schedule import PENDING_S, STALL_NOTICE_S, THRESHOLD_S, Expected, Schedule
+from tests.support.pager.schedule import (
+    LOSS_LISTED_S,
+    PENDING_S,
+    STALL_NOTICE_S,
+    THRESHOLD_S,
+    Expected,
+    Schedule,
+)
 from tests.support.pager.world import MINUTE, World
 
 RESOLVE_S: Final = MINUTE
@@ -53,11 +60,18 @@ def _firing_window(world: World, due: Expected) -> tuple[float, float]:
     if was_restarted and due.group.timestamp_shift_s != world.clock_skew_s:
         # Only their wrong timestamps date the records from before the restart.
         return min(earliest, due.began_at + PENDING_S), latest + slack_s + THRESHOLD_S
-    return earliest, latest + slack_s + STALL_NOTICE_S * was_restarted
+    # Without the commit log, a watcher must see two commits to know their interval, or it lists a stall after 5 min.
+    is_learning = any(
+        not run.reads_commit_log and 0 <= due.began_at - run.start < 2 * (due.group.commit_s + run.interval_s)
+        for run in world.runs
+    )
+    return earliest, latest + slack_s + STALL_NOTICE_S * (was_restarted or is_learning)
 
 
 def _resolving_window(world: World, due: Expected) -> tuple[float, float]:
     repaired_at, recovered_at = due.recovers
+    if due.incident == "retention":  # The consumer skips the deleted records when it returns.
+        recovered_at = max(recovered_at, repaired_at + LOSS_LISTED_S)
     latest = recovered_at + due.group.commit_s + RESOLVE_S
     slack_s, was_restarted = _slack(world, due, (recovered_at - WARM_UP_S, latest), 3)
     return repaired_at + RESOLVE_S, latest + slack_s + WARM_UP_S * was_restarted

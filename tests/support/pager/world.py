@@ -28,6 +28,7 @@ class Phase(NamedTuple):
     positions: tuple[float, ...]
     speeds: tuple[float, ...]
     """Each partition's consume rate, as a multiple of the produce rate."""
+    is_rebalancing: bool = False
 
 
 @dataclass
@@ -73,11 +74,12 @@ class Group:
     def state(self, at: float) -> str:
         if (member := self.phase(at).member) is None:
             return "Empty"
-        return "Stable" if self.phase(at - REBALANCE_S).member == member else "PreparingRebalance"
+        is_settled = self.phase(at - REBALANCE_S).member == member and not self.phase(at).is_rebalancing
+        return "Stable" if is_settled else "PreparingRebalance"
 
     def positions(self, at: float) -> list[float]:
         """Return the committed position in each partition."""
-        start, _, positions, speeds = self.phase(at)
+        start, _, positions, speeds, _ = self.phase(at)
         ran_s = (at - start) // self.commit_s * self.commit_s
         head = self.head(start + ran_s)
         return [
@@ -101,6 +103,11 @@ class Group:
 
     def stop(self, at: float) -> None:
         self.run(at, 0.0, joins=False)
+
+    def block_rebalance(self, at: float) -> None:
+        """Start a rebalance that waits for a hung member."""
+        self.run(at, 0.0)
+        self.phases[-1] = self.phases[-1]._replace(is_rebalancing=True)
 
     def reset(self, at: float, behind_s: float) -> None:
         count = self.partitions

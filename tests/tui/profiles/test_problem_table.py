@@ -22,6 +22,7 @@ def test_group_lag_thresholds_and_ignore_patterns_are_loaded(tmp_path: Path) -> 
         tmp_path, 'groups = { "nightly-*" = "12h" }\nignore = ["one-copy:test-*", "leaders-away"]'
     )
     assert limits == ProblemLimits((("nightly-*", 43_200.0),), ("one-copy:test-*", "leaders-away"))
+    assert limits_of(tmp_path, 'always_running = ["flink-*"]') == ProblemLimits(always_running=("flink-*",))
 
 
 @pytest.mark.parametrize(

@@ -123,6 +123,11 @@ def test_lag_explanations_omit_masked_keys() -> None:
         (group(part(end=5, committed=5, owner=None), knows_past=False),
          "The group is not lagging on the topics that you"),
         (group(part(end=105, committed=5, owner=None)), "The group has no members, and 100 records are waiting."),
+        (
+            group(part(end=105, committed=5, owner=None, moves=commits(5, 1, until=NOW_THERE - 400),
+                       unread=unread(5, 400)), commits_without_members=True),
+            "The consumers commit without joining the group, and 100 records are waiting. Commits have stopped on",
+        ),
         (group(), "The group has no committed offsets on topics that you can describe."),
         (group(is_partial=True), "The lag is unknown: you are not authorized to describe all of the group's"),
         (

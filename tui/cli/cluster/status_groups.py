@@ -64,7 +64,7 @@ async def check_groups(
     deadline = time.monotonic() + _LAST_ACTIVE_BUDGET_S
     for detail in _stopped_groups(details.values())[:MAX_STOPPED_GROUPS]:
         is_due = detail.stopped_at is None and time.monotonic() < deadline
-        if is_due and (active := (await habits(detail.name)).last_active) is not None:
+        if is_due and (active := (await habits(detail.name))._stop(detail.read_at or 0.0)) is not None:
             details[detail.name] = replace(detail, stopped_at=active.at, assigned_topics=active.topics)
     client = KafkaClient(cluster.pool, timeout_s=cluster.target.timeout_s)
     return GroupsSnapshot(

@@ -17,6 +17,7 @@ from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.problems._commands import next_command
 from ktui.tui.problems._severity_words import SEVERITY_WORDS
+from ktui.tui.problems._stopped_groups import stopped_groups_notice
 from ktui.tui.problems.descriptions import SEVERITY_TONE, describe_effect, problem_title, shell_step
 from ktui.tui.problems.document import problem_document
 from ktui.tui.problems.recovery import describe_recovery
@@ -77,6 +78,8 @@ def _headline(view: ProblemsSnapshot, unchecked: Sequence[str], *, passes: bool)
     unknown_suffix = f"; unknown: {', '.join(map(safe, not_known))}" if not_known else ""
     if not view.counted_problems and not passes:
         return f"Health could not be confirmed{unknown_suffix}"
+    if not view.counted_problems and (notice := stopped_groups_notice(view)):
+        return f"{notice}. No other problems found{unknown_suffix}"
     if not view.counted_problems:
         return f"No problems found{' in the available data' if unknown_suffix else ''}{unknown_suffix}"
     has_several = len(view.counted_problems) > 1

@@ -27,7 +27,7 @@ from ktui.adapters.groups.causes.finding import (
     _MissingSourceEvidence,
 )
 from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
-from ktui.adapters.groups.causes.stalls import has_paused, is_off_by_one
+from ktui.adapters.groups.causes.stalls import has_paused, is_off_by_one, is_stalled, uses_manual_assignment
 from ktui.adapters.records.decoding._binary_keys import is_mostly_printable, read_binary
 from ktui.adapters.records.decoding.formats import is_text, read_scalar
 from ktui.adapters.transactions.verdict import TransactionStatus
@@ -362,12 +362,20 @@ def no_cause_message(facts: GroupFacts) -> str:
     return f"The group is not lagging{where}."
 
 
+def _memberless_message(facts: GroupFacts, backlog: str) -> str:
+    if not uses_manual_assignment(facts):
+        return f"The group has no members, and {backlog}."
+    stalled = next((part for part in facts.parts if is_stalled(part, facts.now)), None)
+    stall = "" if stalled is None else f" Commits have stopped on {safe(stalled.topic)}-{stalled.index}."
+    return f"The consumers commit without joining the group, and {backlog}.{stall}"
+
+
 def _lag_message(facts: GroupFacts) -> str | None:
     """Describe the lag of the partitions in which the group has a position, or return None if there is none."""
     lag = sum(part.lag for part in facts.parts)
     backlog = f"{counted(lag, 'record')} {_waiting_phrase(lag)}"
     if lag and facts.is_empty:
-        return f"The group has no members, and {backlog}."
+        return _memberless_message(facts, backlog)
     if all(part.lag <= 1 for part in facts.parts) and is_off_by_one(facts):
         return (
             "The consumers seem to commit the offset of the last processed record instead of the next one: every"

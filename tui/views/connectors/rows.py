@@ -6,6 +6,7 @@ from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.connectors.model import Connector
+from ktui.adapters.groups._consumed import as_consumed
 from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
@@ -108,7 +109,7 @@ def sort_connectors(
     def lag_value(connector: Connector) -> float:
         """Return a connector's time lag or offset lag, depending on the sort column, or -1 if it is unknown."""
         group = group_detail(connector)
-        value = None if group is None else group.behind_s if column == "behind" else group.lag
+        value = None if group is None else as_consumed(group).behind_s if column == "behind" else group.lag
         return -1.0 if value is None else value
 
     keys: dict[str, Callable[[Connector], tuple[object, ...]]] = {

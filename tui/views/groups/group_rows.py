@@ -7,7 +7,8 @@ from functools import cached_property
 from typing import Final
 
 from ktui.adapters.acls.model import quote_if_padded
-from ktui.adapters.common.formats import counted
+from ktui.adapters.common.formats import and_more, counted
+from ktui.adapters.groups._consumed import as_consumed, other_partitions
 from ktui.adapters.groups._topology import Topology
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, LagStatus, Member
 from ktui.tui.cells._group_attention import console_state_cell
@@ -101,6 +102,11 @@ def summary_lines(
             uncommitted=() if detail is None else detail.uncommitted,
         ),
     ]
+    if detail is not None and (others := sorted({part.topic for part in other_partitions(detail)})):
+        names = safe(others[0]) + and_more(len(others) - 1)
+        lines.append(
+            (TextRun(f"The lag includes partitions that the group does not read: {names}.", Tone.MUTED),)
+        )
     if detail is not None and detail.reason:
         lines.append((TextRun(f"▲ {safe(detail.reason)}", Tone.WARN),))
     return tuple(lines)
@@ -120,7 +126,7 @@ def _lag_line(detail: GroupDetail | None, offline: Offline, *, is_stale: bool) -
         TextRun("   lag ", Tone.MUTED),
         total_lag_cell(detail, offline),
         TextRun("   trend ", Tone.MUTED),
-        trend_cell(None if detail is None else detail.trend, lag),
+        trend_cell(None if detail is None else as_consumed(detail).trend, lag),
         *((TextRun("   catch-up ", Tone.MUTED), catch_up_cell(detail)) if lag else ()),
         TextRun("   status ", Tone.MUTED),
         TextRun("unknown: coordinator unavailable", Tone.WARN) if is_stale else status_cell(detail),

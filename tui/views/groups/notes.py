@@ -10,6 +10,8 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicMap, TopicSettings
 from ktui.adapters.common.formats import and_more, counted
+from ktui.adapters.groups._consumed import consumed_partitions
+from ktui.adapters.groups._verdict import group_status, is_stuck, stuck_before_first_commit
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupType, LagStatus
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME, key_text
@@ -145,7 +147,7 @@ def lag_advice(
     if offline:
         yield _offline_advice(detail, len(offline), None if keymap is None else diagnose_key)
         return
-    match detail.status:
+    match status := group_status(detail):
         case LagStatus.OK if detail.standby_of is not None:
             yield (
                 TextRun(
@@ -154,8 +156,9 @@ def lag_advice(
             )
             return
         case LagStatus.STALLED:
-            parts = detail.parts or ()
-            stuck = sum(part.status is LagStatus.STALLED for part in parts)
+            parts = consumed_partitions(detail)
+            stuck = sum(part.status is LagStatus.STALLED or is_stuck(part, detail) for part in parts)
+            stuck += len(stuck_before_first_commit(detail))
             problem = (
                 f"The group is stuck on {stuck:,} of {len(parts):,} partitions."
                 if 0 < stuck < len(parts)
@@ -171,12 +174,12 @@ def lag_advice(
         case _:
             return
     advice = () if keymap is None else (TextRun(f"Next: {action}", Tone.NORMAL),)
-    yield (TextRun(f"{problem}  ", STATUS_TONE[detail.status]), *advice)
+    yield (TextRun(f"{problem}  ", STATUS_TONE[status]), *advice)
 
 
 def _offline_advice(detail: GroupDetail, count: int, diagnose_key: str | None) -> Line:
     """Return the advice for a group with offline partitions, which no change to its consumers can fix."""
-    stopped = ", and no consumers are running" if detail.status is LagStatus.STOPPED else ""
+    stopped = ", and no consumers are running" if group_status(detail) is LagStatus.STOPPED else ""
     problem = TextRun(f"{counted(count, 'offline partition')} cannot be consumed{stopped}.  ", Tone.BAD)
     if diagnose_key is None:
         return (problem,)

@@ -13,6 +13,7 @@ from typing import Final
 from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.steps import Steps, sorted_in_steps
+from ktui.adapters.groups._consumed import as_consumed
 from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.problems.tracker import ProblemsSnapshot
@@ -144,7 +145,7 @@ def group_row(
     status = offline_count_cell(offline) if offline else group_status_cell(group, detail)
     if problems is not None and status.tone is not Tone.MUTED and not offline:
         status = toned_status(status, problem_tones(problems).get(group.name))
-    trend = trend_cell(None if detail is None else detail.trend, lag)
+    trend = trend_cell(None if detail is None else as_consumed(detail).trend, lag)
     catch_up = catch_up_cell(detail if detail is not None and is_late(detail) else None)
     if status.tone is Tone.MUTED:  # Lag also grows between commits, and in every abandoned group.
         trend, catch_up = replace(trend, tone=Tone.MUTED), replace(catch_up, tone=Tone.MUTED)
@@ -183,6 +184,7 @@ def group_sort_value(detail: GroupDetail, column: str) -> tuple[float, float] | 
 
     Unconsumed records of unknown age rank highest in time lag, because they may be older than all others.
     """
+    detail = detail if column == "lag" else as_consumed(detail)
     if column == "trend":
         return None if detail.trend is None else (detail.trend, 0)
     if column == "lag":

@@ -10,6 +10,8 @@ from typing import Final, NamedTuple
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.formats import counted
+from ktui.adapters.groups._consumed import as_consumed
+from ktui.adapters.groups._verdict import group_status
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
@@ -75,12 +77,12 @@ def lagging_groups(view: GroupsSnapshot) -> tuple[GroupDetail, ...]:
         key=lambda detail: (
             not is_running(detail),
             detail.behind_s is not None,
-            -(detail.behind_s or 0),
+            -(as_consumed(detail).behind_s or 0),
             -(detail.lag or 0),
             detail.name,
         )
     )
-    return tuple(sorted(lagging, key=lambda detail: detail.status is not LagStatus.STALLED))
+    return tuple(sorted(lagging, key=lambda detail: group_status(detail) is not LagStatus.STALLED))
 
 
 @lru_cache(maxsize=1)
@@ -122,7 +124,11 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     count = number(len(groups.listed))
     counts: Line = (TextRun(f"  {count}", Tone.MUTED),)
     if lagging:
-        state = "falling behind" if all(each.status is LagStatus.WARNING for each in lagging) else "lagging"
+        state = (
+            "falling behind"
+            if all(group_status(each) is LagStatus.WARNING for each in lagging)
+            else "lagging"
+        )
         counts = (
             TextRun(f"  {number(len(lagging))} {state}", Tone.WARN),
             TextRun(f" of {count}", Tone.MUTED),
@@ -251,12 +257,13 @@ def _is_known_to_keep_up(detail: GroupDetail | None) -> bool:
 def _lagging_row(detail: GroupDetail) -> _GroupRow:
     """Format a lagging group's name, status, lag and time lag."""
     label = status_cell(detail).text
-    state = LagStatus.STOPPED if label == NO_MEMBERS else detail.status
+    state = LagStatus.STOPPED if label == NO_MEMBERS else group_status(detail)
+    read = as_consumed(detail)
     status, tone = _STATUS_LABELS.get(state, (label if label == CATCHES_UP else "lagging", Tone.NORMAL))
-    if detail.status is LagStatus.OK and detail.lost:
+    if read.status is LagStatus.OK and read.lost:
         status, tone = "records lost", Tone.BAD
-    if state is LagStatus.WARNING and detail.trend and detail.trend > 0:
-        status += f", +{rate(detail.trend)}/s"
+    if state is LagStatus.WARNING and read.trend and read.trend > 0:
+        status += f", +{rate(read.trend)}/s"
     lag, time_lag = (
         TextRun(lag_cell(detail).text, Tone.TITLE),
         TextRun(time_lag_cell(detail).text, Tone.TITLE),

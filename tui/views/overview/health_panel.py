@@ -11,6 +11,7 @@ from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Su
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.loss_lines import _loss_lines
+from ktui.tui.problems._stopped_groups import stopped_groups_notice
 from ktui.tui.problems.all_clear import no_problems_message
 from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
@@ -167,4 +168,5 @@ def _no_problems_panel(facts: OverviewFacts) -> Panel:
     message = TextRun(
         no_problems_message(snapshot, facts.problems, elect_key=facts.hint("elect")), Tone.TITLE
     )
-    return Panel((TextRun(f"{OK_SYMBOL} ", Tone.GOOD), message) if facts.problems.is_healthy else (message,))
+    is_clear = facts.problems.is_healthy and not stopped_groups_notice(facts.problems)
+    return Panel((TextRun(f"{OK_SYMBOL} ", Tone.GOOD), message) if is_clear else (message,))

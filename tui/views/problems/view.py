@@ -29,6 +29,7 @@ from ktui.tui.lists._query import Query
 from ktui.tui.lists._relations import Relations
 from ktui.tui.lists.impact import NO_IMPACT, ImpactScanner
 from ktui.tui.lists.selection import TopicSelector
+from ktui.tui.problems._stopped_groups import stopped_groups_notice
 from ktui.tui.problems._subjects import problem_subject
 from ktui.tui.problems.all_clear import no_problems_message
 from ktui.tui.problems.descriptions import next_step
@@ -324,7 +325,7 @@ class ProblemsView(DetailedTableView):
         text = counted(count, "problem")
         if not count:
             all_clear = "No active problems" if snoozed_root_problems(view) else "No problems found"
-            text = f"{all_clear} so far" if view.not_known else all_clear
+            text = stopped_groups_notice(view) or (f"{all_clear} so far" if view.not_known else all_clear)
         order = self._order_note if count > 1 else ""
         missing = f"  unknown: {format_unknown_areas(view)}" if view.not_known else ""
         return (TextRun(text, Tone.TITLE), TextRun(order), TextRun(missing, Tone.MUTED))

@@ -87,6 +87,7 @@ async def test_group_that_makes_no_progress_is_reported_as_stuck_only_if_it_has_
     assert [(one.kind, one.about.group) for one in problems.problems if one.about.group] == [
         (ProblemKind.GROUP_STUCK, "read"),
         (ProblemKind.GROUP_BEHIND, "left"),
+        (ProblemKind.GROUP_BEHIND, "read"),  # A note for the partitions that are not assigned.
     ]
     assert "groups" not in problems.not_known
     assert coordinator.described["left"] == 1 < coordinator.described["read"]

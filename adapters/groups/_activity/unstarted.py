@@ -1,0 +1,62 @@
+"""Times the stalls of assigned partitions that have no committed offset.
+
+A consumer may start at the end of such a partition, so only records that arrive after its assignment count.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.steps import Steps, step_chunks
+from ktui.adapters.groups._activity.progress import Interruptions, Progress
+from ktui.adapters.groups._activity_summary import FirstCommitWait
+from ktui.adapters.groups.model import GroupDetail
+
+
+@dataclass(slots=True)
+class Unstarted:
+    """The partitions without an offset of a group that has offsets on others."""
+
+    ends: dict[TopicPartition, tuple[int, bool]] = field(default_factory=dict)
+    """The latest end offset of each, and whether it was assigned."""
+    waiting: dict[TopicPartition, Progress] = field(default_factory=dict)
+    needs_members: bool = False
+    """Whether records have arrived in one whose assignment was not read."""
+
+    def follow(
+        self,
+        detail: GroupDetail,
+        keys: Sequence[TopicPartition],
+        ends: Mapping[TopicPartition, int],
+        group: Interruptions,
+        now: float,
+    ) -> Steps[None]:
+        """Record a sample. `keys` also has the empty partitions, which `detail.uncommitted` omits."""
+        is_described = detail.seen is not None and detail.seen._is_assigned
+        owned, filled = set[TopicPartition](), set(detail.uncommitted)
+        for parts in step_chunks((detail.parts or ()) if keys else ()):
+            owned.update((part.topic, part.index) for part in parts if part.committed is None and part.member)
+            yield
+        before, waited = self.ends, self.waiting
+        self.ends, self.waiting, self.needs_members = {}, {}, False
+        for chunk in step_chunks(keys):
+            for key in chunk:
+                last_end, was_assigned = before.get(key, (None, key in waited))
+                is_assigned, end = key in owned if is_described else was_assigned, ends.get(key, last_end)
+                has_grown = end is not None and last_end is not None and end > last_end
+                self.needs_members |= has_grown and detail.seen is None
+                if end is not None:
+                    self.ends[key] = end, is_assigned
+                if is_assigned and key in filled and (key in waited or (has_grown and was_assigned)):
+                    self.waiting[key] = waited.get(key) or Progress(group, -1, now, is_whole=True)
+                    self.waiting[key].sampled_at = now
+            yield
+
+    def wait_of(self, key: TopicPartition, pause_s: float | None) -> FirstCommitWait:
+        """Describe a waiting partition, which is expected to be committed every `pause_s` like the others."""
+        progress = self.waiting[key]
+        progress.pause_s = progress.pause_s if pause_s is None else pause_s
+        stall = progress.stall(None)
+        return FirstCommitWait(key, stall.for_s if stall else 0.0, progress.pause_s)

@@ -1,0 +1,25 @@
+"""Names the groups that stopped recently. A watcher that saw their members may have paged the user for them."""
+
+from __future__ import annotations
+
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.problems.model import ProblemKind, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.text.formats import age
+from ktui.tui.text.sanitise import safe
+
+
+def stopped_groups_notice(view: ProblemsSnapshot) -> str | None:
+    """Return a sentence without a full stop that names the group that stopped last, or None if there is none."""
+    notes = [
+        each
+        for each in view.problems
+        if (each.kind, each.severity) == (ProblemKind.GROUP_BEHIND, Severity.NOTE)
+        and each.effect.behind_s
+        and not each.is_put_off
+    ]
+    if not notes:
+        return None
+    latest = min(notes, key=lambda each: (each.effect.behind_s, each.key))
+    name, time_lag = safe(latest.about.group or ""), age(latest.effect.behind_s or 0.0)
+    return f"Group {name} (time lag {time_lag}){and_more(len(notes) - 1)} may have stopped"
