@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from typing import ClassVar, Final
 
 from textual import on
@@ -44,11 +44,15 @@ class DetailedTableView(TableView):
     KEEPS_DETAILS: ClassVar[bool] = False
     """Whether the detail panel stays visible below a long table, because no other screen shows its content."""
     TABLE_SHARE: ClassVar[float] = MAX_TABLE_SHARE
+    _DETAILS_IGNORE_FILTER: ClassVar[bool] = False
+    """Whether the details can stay as they are while the user types a filter."""
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self.detail_panel = DetailPanel(self._refresh_details)
         self.detail_panel.display = False
+        self._detailed: tuple[object, Hashable] = (None, None)
+        """The cluster state and the row that the details were last built for."""
         self._detail_rebuilder: IncrementalRebuilder[Sequence[Line]] = IncrementalRebuilder(
             self, self.details, self.detail_panel.show
         )
@@ -62,8 +66,14 @@ class DetailedTableView(TableView):
 
     def show_model(self, model: RowModel) -> None:
         """Display new rows and resize the table and the detail panel to fit them."""
+        is_new_filter = self._displayed_filter != self.name_filter.text
         super().show_model(model)
-        self._update_layout()
+        state, key = self._detailed
+        is_same = state is self.cluster_state and key == self.table.cursor_key
+        if self._DETAILS_IGNORE_FILTER and is_new_filter and is_same:
+            self._divide_height()
+        else:
+            self._update_layout()
 
     def on_resize(self) -> None:
         super().on_resize()
@@ -79,6 +89,10 @@ class DetailedTableView(TableView):
         return self.KEEPS_DETAILS
 
     def _update_layout(self) -> None:
+        self._divide_height()
+        self._refresh_details()
+
+    def _divide_height(self) -> None:
         """Divide the height between the table and the detail panel, and hide the panel if it does not fit."""
         rows = HEADER_HEIGHT + self.table.listed_rows.count
         fits = rows <= self.TABLE_SHARE * self.size.height
@@ -90,11 +104,11 @@ class DetailedTableView(TableView):
             self.table.styles.height = table_height
         if self.detail_panel.display != shows_details:
             self.detail_panel.display = shows_details
-        self._refresh_details()
 
     def _refresh_details(self) -> None:
         """Schedule a rebuild of the detail panel if it is visible and a row is selected."""
         if self.detail_panel.display and self.table.cursor_key is not None:
+            self._detailed = (self.cluster_state, self.table.cursor_key)
             self._detail_rebuilder.request()
 
     @property

@@ -12,8 +12,9 @@ from textual.suggester import Suggester
 
 from ktui.widgets.bars.prompt_bar import PromptBar
 from ktui.widgets.forms.line_input import LineInput
-from ktui.widgets.text.cells import TextRun, Tone, line
-from ktui.widgets.text.fitting import text_width
+from ktui.widgets.lines.line_widget import Note
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
+from ktui.widgets.text.fitting import cell_width, text_width
 
 MAX_HISTORY_LENGTH = 100
 MAX_LISTED_COMPLETIONS = 8
@@ -30,6 +31,19 @@ class FirstCompletionSuggester(Suggester):
 
     async def get_suggestion(self, value: str) -> str | None:
         return next((text for text in self._suggest(value) if text.startswith(value)), None)
+
+
+class _Completions(Note):
+    """A right-aligned note of a fixed width, so that typing needs no new layout."""
+
+    DEFAULT_CSS = "_Completions { width: 50%; }"
+
+    def show(self, content: Line) -> None:
+        self._content = content
+        self.repaint_changed()
+
+    def build_line(self, width: int) -> Line:
+        return (TextRun(" " * (width - cell_width(self._content))), *self._content)
 
 
 class CommandBar(PromptBar):
@@ -89,6 +103,9 @@ class CommandBar(PromptBar):
     def make_input(self) -> LineInput:
         """Create an input that suggests the first completion inline."""
         return LineInput(suggester=FirstCompletionSuggester(self._suggest))
+
+    def _make_note(self) -> Note:
+        return _Completions(id="note")
 
     def open(self, text: str = "") -> None:
         """Show the bar with `text` filled in, and list its completions."""

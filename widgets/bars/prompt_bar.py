@@ -35,12 +35,15 @@ class PromptBar(Horizontal):
     def __init__(self, *, id: str | None = None, classes: str | None = None) -> None:
         super().__init__(id=id, classes=classes)
         self._input = self.make_input()
-        self._note = Note(id="note")
+        self._note = self._make_note()
         self._focused_before: Widget | None = None
 
     def make_input(self) -> LineInput:
         """Create the input widget. Subclasses override this to customise it."""
         return LineInput()
+
+    def _make_note(self) -> Note:
+        return Note(id="note")
 
     def compose(self) -> ComposeResult:
         yield Note(line(TextRun(self.PROMPT, Tone.KEY)), id="prompt")

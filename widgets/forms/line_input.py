@@ -9,6 +9,8 @@ from rich.segment import Segment
 from rich.text import Text
 from textual import events
 from textual.actions import SkipAction
+from textual.geometry import Size
+from textual.reactive import Reactive
 from textual.strip import Strip
 from textual.suggester import Suggester
 from textual.widgets import Input
@@ -36,6 +38,7 @@ class LineInput(Input):
         text-style: reverse;
     }
     """
+    virtual_size = Reactive(Size(0, 0))  # Textual's own lays out the whole screen for each character.
 
     def __init__(
         self,
@@ -60,6 +63,10 @@ class LineInput(Input):
         self.cursor_blink = False
         self.takes_pasted: Callable[[str], bool] | None = None
         """A hook that sees pasted text first and returns whether it handled it. If not, the text is inserted."""
+
+    def _watch_virtual_size(self, before: Size, now: Size) -> None:
+        if max(before.width, now.width) >= self.size.width:  # The range of scrolling changes.
+            self.refresh(layout=True)
 
     def on_paste(self, event: events.Paste) -> None:
         """Insert pasted text without its final line breaks, unless the `takes_pasted` hook handles it."""

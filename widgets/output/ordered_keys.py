@@ -16,6 +16,7 @@ from typing import Final, TypeVar
 from textual import events
 from textual.app import App
 from textual.command import CommandPalette
+from textual.keys import key_to_character
 from textual.message_pump import MessagePump
 
 from ktui.aliases import method_aliases
@@ -108,6 +109,12 @@ class OrderedKeysApp(App[Result]):
                 await self._dispatch_input(aimed)
         else:
             await super().on_event(event)
+
+    async def _check_bindings(self, key: str, priority: bool = False) -> bool:
+        """Skip the bindings for text that an input takes. Textual would copy and filter them all to find none."""
+        focused = self.focused
+        is_text = focused is not None and focused.check_consume_key(key, key_to_character(key))
+        return not (priority and is_text) and await super()._check_bindings(key, priority)
 
     def _queue_drag(self, move: AimedEvent) -> None:
         """Queue a drag behind its press. Only the newest position is kept, so that dragging builds no backlog."""

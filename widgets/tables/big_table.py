@@ -14,6 +14,7 @@ from textual.scroll_view import ScrollView
 from textual.strip import Strip
 
 from ktui.frozen import frozen
+from ktui.widgets.tables._reused_rows import RowStore
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.tables.regions import line_regions
 from ktui.widgets.tables.rows import EMPTY_MODEL, OrderedRows, Row, RowModel
@@ -135,6 +136,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """The rows as they are listed."""
         self._marks: frozenset[Hashable] = frozenset()
         self._stays_on_top = False
+        self._store = RowStore()
         self._rows: dict[int, Row] = {}
         """The rows that have been read from the model, by position."""
         self._key: Hashable | None = None
@@ -420,7 +422,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         if row is None:
             if len(self._rows) >= MAX_CACHED_ROWS:
                 self._rows.clear()
-            row = self._model.row(position)
+            row = self._store.row(self._model, position)
             row = self._rows[position] = replace(row, marked=True) if row.key in self._marks else row
         return row
 

@@ -72,7 +72,7 @@ async def test_command_bar_lists_the_completions_that_match_the_typed_prefix() -
     app = CommandApp()
     async with app.run_test(size=(60, 10)) as pilot:
         await pilot.press("t")
-        assert app.bar.query_one("#note").render_line(0).text == "topics  topic"
+        assert app.bar.query_one("#note").render_line(0).text.strip() == "topics  topic"
 
 
 async def test_browsing_the_command_history_does_not_discard_a_half_typed_command() -> None:

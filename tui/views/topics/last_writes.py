@@ -54,8 +54,8 @@ class LastWriteReader:
 
     @property
     def last_writes(self) -> LastWrites:
-        """Return the last write times that are known so far."""
-        return LastWrites(self._known, self._state.times, self._state.now())
+        """Return the last write times that are known so far. Whole seconds let the table reuse its rows."""
+        return LastWrites(self._known, self._state.times, self._state.now() // 1)
 
     def poll(self, topics: Collection[str]) -> None:
         """Request the last write times of the given visible topics, if they are due.
