@@ -45,7 +45,7 @@ def truth(tmp_path: Path) -> ClusterTruth:
 def test_outage_checks_fail_if_the_screen_reports_a_running_node_as_down(
     truth: ClusterTruth, advice: str
 ) -> None:
-    screen = f"broker 2 is missing\n{advice}"
+    screen = f"broker 2 is down\n{advice}"
     assert list(checks.problems(truth, screen)) == ["running nodes are blamed: {3}"]
     assert not list(checks.problems(truth, screen.replace("3", "2")))
 
@@ -59,10 +59,10 @@ def test_outage_checks_fail_if_the_screen_reports_a_running_node_as_down(
         (checks.title_bar, "2/3 brokers", "● OK 2/3 brokers"),
         (checks.partitions, "usual 0 1 1 2✕ 3 2/3 at min ISR", "usual 0 1 1 2 3 2/3 at min ISR"),
         (checks.partitions, "usual 0 1 1 2✕ 3 2/3 at min ISR", "usual 0 1 1 2✕ 3 2/3 under min ISR"),
-        (checks.problems, "broker 2 is missing", "broker 2 is missing\nbroker 3 is catching up"),
+        (checks.problems, "broker 2 is down", "broker 2 is down\nbroker 3 is catching up"),
         (checks.remembered_problems, "", "broker 2 keeps dropping out"),
         (checks.remembered_problems, "", "broker 3 has an empty disk"),
-        (health_checks.header, "broker 2 is missing", "1 partition is offline"),
+        (health_checks.header, "broker 2 is down", "1 partition is offline"),
         (health_checks.overview, "│ under-replicated 1\n│ at min ISR 1", "│ at min ISR 1"),
         (health_checks.topics, " usual  1  3  2  1 at min ISR", " usual  1  3  2  ok"),
         (health_checks.partitions, " usual 0 1 2/3 at min ISR", " usual 0 1 2/3 under-replicated"),

@@ -114,4 +114,12 @@ class BrokerRegistry:
         # A broker that was fenced at startup is reported as missing until it has been queried directly.
         was_down = seen.since is None and {seen.state, broker.state} == _DOWN_STATES
         since = (seen.since or broker.since) if was_down or seen.state is broker.state else now
-        return replace(broker, version=version, since=since)
+        return _with_outage_start(replace(broker, version=version, since=since), seen)
+
+
+def _with_outage_start(broker: Broker, before: Broker) -> Broker:
+    """Carry the start of an outage over to the broker's next state."""
+    if before.state is BrokerState.UP and before.version is None:
+        return broker  # ktui has never reached it, so its silence does not date the failure.
+    earlier, own = before.outage_since, broker.outage_since
+    return replace(broker, first_failed_at=earlier) if earlier and own and earlier < own else broker

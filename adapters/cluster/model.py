@@ -67,6 +67,16 @@ class Broker:
     """The time since which the broker has not responded to ktui, while the cluster still lists it as active."""
     is_unregistered: bool = False
     """Whether a missing broker is known to have no registration. A stopped KRaft broker keeps its own."""
+    is_refusing: bool = False
+    """Whether a silent broker refuses connections, instead of ignoring them."""
+    first_failed_at: float | None = None
+    """The start of an outage that began in an earlier state, such as the silence before a broker is fenced."""
+
+    @property
+    def outage_since(self) -> float | None:
+        """Return when the broker's current outage began, or None if it has none or the time is unknown."""
+        is_down = self.state in (BrokerState.MISSING, BrokerState.FENCED)
+        return self.first_failed_at or (self.since if is_down else self.silent_since)
 
     @property
     def release(self) -> str | None:

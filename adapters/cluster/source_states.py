@@ -96,7 +96,7 @@ class SourceStateStore:
         polled = self.registered.get(SourceName.POLL, ())
         silent = {broker.id: broker for broker in polled if broker.silent_since is not None}
         return tuple(
-            replace(broker, state=found.state, silent_since=found.silent_since)
+            replace(broker, state=found.state, silent_since=found.silent_since, is_refusing=found.is_refusing)
             if broker.state is BrokerState.UP and (found := silent.get(broker.id))
             else broker
             for broker in self.registered[source]

@@ -130,7 +130,7 @@ class ProblemDetector:
         is_same = len(self._last_inputs) == len(inputs) and all(map(is_, self._last_inputs, inputs))
         if is_same and now < self.changes_at:
             return self._tracker.view
-        if now >= self._catching_up.progress.expires_at:
+        if now >= self._catching_up.expires_at:
             self._checked_snapshot = None
         if self._checked_snapshot is not snapshot:
             self._check_snapshot(snapshot, now)
@@ -151,7 +151,7 @@ class ProblemDetector:
         found = self._disks.add_to(found, snapshot, now, self.unclean.keep_s)
         found = self._flapping.add_to(found, snapshot, now)
         expiries = (self.unclean.changes_at, self._disks.changes_at, self._flapping.changes_at)
-        self.changes_at = min(self.changes_at, self._catching_up.progress.expires_at, *expiries)
+        self.changes_at = min(self.changes_at, self._catching_up.expires_at, *expiries)
         found += self._transactions.current(transactions, self.limits)
         self._groups._limits = self.limits
         found += self._groups.detect(groups, snapshot, connector_problems.problem_keys_by_group(connectors))

@@ -10,6 +10,7 @@ Start with `poller.py`, which has the `Poller` base class and the state that all
 | topic configs | 10 min; 15 s for topics with a problem |
 | log directories | 30 s; up to 2 min if the responses are large |
 | settings of missing internal topics | 10 min, and when brokers change; 30 s while one cannot be created |
+| a liveness probe | 3 s, one broker in turn; at once when a connection is refused or closed |
 | a new connection to the advertised addresses | 5 s, only while no broker responds there |
 
 Every poll passes the gate (`client/connections/_gate/`), which enforces the traffic limit and remembers denials.

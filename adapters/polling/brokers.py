@@ -36,6 +36,7 @@ from ktui.adapters.common.errors import (
     AdapterError,
     ClusterMismatchError,
     ConnectError,
+    FailureKind,
     NoResponseError,
     WrongClusterError,
 )
@@ -83,7 +84,7 @@ class BrokersPoller(Poller):
         """Whether the last broker that was queried failed to respond."""
         self._racing: set[asyncio.Task[ClusterDescription]] = set()
         self.last_error: AdapterError | None = None
-        self._before_report: Callable[[], Awaitable[None]] | None = None
+        self._before_report: Callable[[Collection[int]], Awaitable[None]] | None = None
         self._next_header: Callable[[], Awaitable[MetadataHeader | None]] | None = None
         self._last_response: ClusterDescription | None = None
         self._described_at = 0.0
@@ -132,7 +133,7 @@ class BrokersPoller(Poller):
         self.state.clear_faults_except(self.what, ())
         self.state.pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.brokers})
         if self._before_report is not None:
-            await self._before_report()
+            await self._before_report([broker.id for broker in response.brokers if not broker.is_fenced])
         self._report_brokers(response)
         if was_unreachable and self.state.brokers == known:
             # Otherwise the slower pollers would keep their errors for up to two minutes.
@@ -315,8 +316,15 @@ class BrokersPoller(Poller):
         if described.is_fenced:
             is_responding = self._responding.get(described.id, False)
             state, silent_since = BrokerState.FENCED if is_responding else BrokerState.MISSING, None
+        was_refused = self.state._probe_failures.get(described.id) is FailureKind.REFUSED
         return Broker(
-            described.id, described.host, described.port, described.rack, state, silent_since=silent_since
+            described.id,
+            described.host,
+            described.port,
+            described.rack,
+            state,
+            silent_since=silent_since,
+            is_refusing=silent_since is not None and was_refused,
         )
 
     async def _is_responding(self, broker_id: int) -> bool:

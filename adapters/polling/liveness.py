@@ -7,13 +7,16 @@ from __future__ import annotations
 
 import asyncio
 import time
+from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping
 from itertools import count
 from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.api_versions import ping
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConnectError
+from ktui.adapters.polling._probe_limits import MIN_INTERVAL_S, ProbeLimit
 from ktui.adapters.polling._rest import SHARED_RESPONSE_S
 from ktui.adapters.polling.each_controller import is_node_responding
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
@@ -24,7 +27,7 @@ ROUTINE_EVERY: Final = 3
 
 
 class LivenessPoller(Poller):
-    """A poller that probes each broker after a request to it has failed, and reports it if the probe fails too."""
+    """A poller that probes a broker after a request or connection has failed, and reports it if the probe fails too."""
 
     what = "liveness"
     is_vital = True
@@ -34,9 +37,37 @@ class LivenessPoller(Poller):
         self._on_change = on_change
         self._polls = count(1)
         self._failing_since: dict[int, float] = {}
+        self._limits: defaultdict[int, ProbeLimit] = defaultdict(ProbeLimit)
+        self._suspects: asyncio.Queue[int] = asyncio.Queue()
 
     def period_s(self) -> float:
         return PERIOD_S
+
+    async def _poll_forever(self) -> None:
+        """Probe suspects beside the polls, which a hung broker can hold up for seconds."""
+        if not self.state.scope.follows_changes:
+            return await super()._poll_forever()
+        network = self.state.pool.network
+        network._on_failure = self._on_failed_connection
+        try:
+            async with asyncio.TaskGroup() as tasks:
+                tasks.create_task(super()._poll_forever())
+                while True:
+                    tasks.create_task(self._probe(await self._suspects.get()))
+        finally:
+            network._on_failure = None
+
+    def _on_failed_connection(self, address: Address, is_refused: bool) -> None:
+        """Probe the broker at an address now, or at the next poll if it has just been probed."""
+        now = time.monotonic()
+        for broker in (each for each in self.state.up if self.state.pool.address_of(each) == address):
+            limit = self._limits[broker]
+            if limit.running or broker in self.state.silent or not (is_refused or limit.admit_closure(now)):
+                continue
+            self._failing_since.setdefault(broker, time.time())
+            if now - limit.sent_at >= MIN_INTERVAL_S:
+                limit.sent_at = limit.triggered_at = now
+                self._suspects.put_nowait(broker)
 
     async def poll(self) -> None:
         up = self.state.up
@@ -49,9 +80,8 @@ class LivenessPoller(Poller):
         if routine and self.state.may_rest and not self._failing_since:
             await self._probe_unless_heard(routine[0])
         else:
-            await asyncio.gather(
-                *map(self._probe, {*self._failing_since, *self.state.silent, *routine}.intersection(up))
-            )
+            due = {*self._failing_since, *self.state.silent, *routine}.intersection(up)
+            await asyncio.gather(*map(self._probe_unless_triggered, due))
         self._report({broker: at for broker, at in self.state.silent.items() if broker in self.state.up})
 
     async def confirm(self, suspects: Collection[int]) -> Mapping[int, float]:
@@ -66,7 +96,11 @@ class LivenessPoller(Poller):
         pool, tick_at = self.state.pool, asyncio.get_running_loop().time()
         await asyncio.sleep(SHARED_RESPONSE_S)
         if (address := pool.address_of(broker)) is None or pool.network.node(address).heard_at < tick_at:
-            await self._probe(broker, QUICK_TIMEOUT_S - SHARED_RESPONSE_S)
+            await self._probe_unless_triggered(broker, QUICK_TIMEOUT_S - SHARED_RESPONSE_S)
+
+    async def _probe_unless_triggered(self, broker: int, timeout_s: float | None = None) -> None:
+        if time.monotonic() - self._limits[broker].triggered_at >= MIN_INTERVAL_S:
+            await self._probe(broker, timeout_s)
 
     async def _probe(self, broker: int, timeout_s: float | None = None) -> None:
         since, sent_at = self._failing_since.get(broker), time.time()
@@ -79,18 +113,23 @@ class LivenessPoller(Poller):
         elif since is None:
             self._failing_since.setdefault(broker, sent_at)
         else:
+            self._limits[broker].reset_backoff()
             self._report({broker: since, **self.state.silent})
 
     async def _is_silent(self, broker: int, timeout_s: float) -> bool | None:
         """Send a probe. Return None if it failed because of latency, a login, a tunnel or a pause of ktui."""
-        pool = self.state.pool
+        pool, limit = self.state.pool, self._limits[broker]
+        limit.running, limit.sent_at = limit.running + 1, time.monotonic()
         try:
             await ping(pool.link(broker, Lane.READ, timeout_s=timeout_s, is_urgent=True))
         except AdapterError as error:
+            self.state._probe_failures[broker] = error.kind
             is_rejected = isinstance(error, ConnectError) and not error.is_silent
             if responds := is_node_responding(error):
                 return False
             return True if responds is False and (is_rejected or pool.silence_s(broker) > 0) else None
+        finally:
+            limit.running -= 1
         return False
 
     def _report(self, silent: Mapping[int, float]) -> None:

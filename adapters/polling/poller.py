@@ -109,6 +109,8 @@ class PollState:
     """Whether all brokers would let a KRaft controller take over. They do not report whether one has."""
     _is_claimed_by_kraft: bool | None = None
     """Whether a KRaft controller then holds `/controller`, or None if ZooKeeper has not been read."""
+    _probe_failures: dict[int, FailureKind] = field(default_factory=dict)
+    """How each broker's last failed liveness probe ended."""
 
     def __post_init__(self) -> None:
         gate = gate_of(self.pool)

@@ -265,6 +265,8 @@ class Problem:
     """Whether a node to start appears to be hung or already starting, so that it should be checked instead."""
     _first_may_be_running: bool = False
     """Whether that is true of the node in `blocked_by` or, without one, of a broker in `start_first`."""
+    min_isr: int | None = None
+    """The min ISR, if it is the reason why a topic with several replicas cannot lose a broker."""
     key: str = field(init=False)
     """The problem's stable identifier, which stays the same if the problem resolves and recurs."""
 

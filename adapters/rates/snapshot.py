@@ -174,7 +174,8 @@ class RatesSnapshot:
             return BytesRate(exact, RateMethod.METRICS)
         messages = self.per_s(key)
         if not messages:
-            return BytesRate(0.0, RateMethod.LOG_GROWTH) if messages == 0.0 else None
+            is_unknown = messages is None or isinstance(messages, LowerBound)
+            return None if is_unknown else BytesRate(0.0, RateMethod.LOG_GROWTH)
         size = self.record_sizes.get(key) if isinstance(key, str) else self.total_record_sizes.get(key)
         if size is None:
             return None

@@ -58,6 +58,8 @@ class Incident:
     dropped: int = 0
     frozen: EventGroup | None = None
     """The cached immutable form of the incident, or None after a change."""
+    _failed_at: float | None = None
+    """When the broker stopped responding, if that was before the cluster reported it."""
 
     def add(self, held: IncidentItem) -> None:
         """Add a batch of entries, and update the counts and times."""
@@ -113,7 +115,7 @@ class Incident:
             is_outage = head is not None and head.kind in BROKER_DOWN_KINDS
             first = head.at if head is not None and is_outage else min(part.at for part in parts)
             self.frozen = EventGroup(
-                self.id, head, parts, dict(self.counts), first, self.last_at,
+                self.id, head, parts, dict(self.counts), self._failed_at or first, self.last_at,
                 self.is_open, self.healed_at, back, self.dropped,
             )  # fmt: skip
         return self.frozen

@@ -236,6 +236,15 @@ class IncidentTracker:
         )
         self._report_waiting(lambda owner, _: owner is incident)
 
+    def _date_outage(self, broker: int, failed_at: float) -> None:
+        """Move the start of a broker's ongoing incident back to its first failure."""
+        incident = self._brokers.get(broker)
+        if incident is None or incident.head is None or not incident.is_away:
+            return
+        if failed_at < (incident._failed_at or incident.head.part.at) and self.store.contains(incident):
+            incident._failed_at, incident.frozen = failed_at, None
+            self.store.put(incident)
+
     def _attribute_to_broker(
         self, incident: Incident, broker: int, at: float, *, has_left: bool, back: bool
     ) -> None:

@@ -156,6 +156,12 @@ class Timeline:
         for kind, broker, state, detail in self._brokers.update(owner, {b.id: b for b in brokers}):
             self._incidents.add_broker_event(TimelineEntry(kind, stamp, broker=broker, detail=detail), state)
 
+    def _date_outages(self, brokers: Iterable[Broker]) -> None:
+        """Give each broker's incident the same start as its problem."""
+        for broker in brokers:
+            if broker.first_failed_at is not None:
+                self._incidents._date_outage(broker.id, broker.first_failed_at)
+
     def brokers_forgotten(self, brokers: Iterable[int]) -> None:
         """Close the incidents of brokers that no longer belong to the cluster."""
         self._incidents.end_brokers(brokers)

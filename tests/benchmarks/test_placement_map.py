@@ -62,7 +62,7 @@ def measure(variant: str, cpu_file: Path) -> dict[str, list[float]]:
         seconds = {"first row, CPU": [float(cpu_file.read_text())], "key, idle": press_keys(terminal)}
         seconds["key in the map"] = (press_keys_in_map if variant == "map" else press_keys)(terminal)
         terminal.signal(signal.SIGUSR1)
-        terminal.wait_for("✕ 12" if variant == "map" else "1 missing", 30)
+        terminal.wait_for("✕ 12" if variant == "map" else "1 down", 30)
         return {**seconds, "key, broker flapping": press_keys(terminal)}
 
 

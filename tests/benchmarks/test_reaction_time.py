@@ -292,7 +292,7 @@ def test_killed_broker_is_shown_as_missing_promptly(healed: Sandbox, report: Rep
                 killed_at = time.monotonic()
                 healed.inject_fault(FaultAction.KILL, f"broker-{broker}")
                 gone = watch.first(lambda seen, dead=broker: dead not in seen, 30, since=killed_at)
-                took.append(terminal.wait_for(f"Broker {broker} left", 20, since=gone.at))
+                took.append(terminal.wait_for(f"Broker {broker} down", 20, since=gone.at))
             healed.inject_fault(FaultAction.RESTART, f"broker-{broker}")
     report_times(
         report, "killed broker missing on the screen, after librdkafka first saw it gone", took, SOON_S

@@ -54,7 +54,7 @@ def test_timeline_processes_a_burst_of_partition_changes_in_under_a_second(each:
     report(f"{words}, diffed and folded", f"{min(took):.3f} s", f"under {LIMIT_S} s")
     report(f"{words}, {story.size:,} entries", f"{sum(p.byte_count for p in story.parts) / 1e6:.1f} MB")
     assert story.counts[EventKind.ISR_SHRANK] == PARTITIONS // each * each
-    assert summarize_event_group(story).startswith("broker 2 left: 3")
+    assert summarize_event_group(story).startswith("broker 2 down: 3")
     assert_below(min(took), LIMIT_S)
 
 
@@ -104,5 +104,5 @@ def test_timeline_finishes_grouping_a_burst_of_changes_within_100_ms_of_the_last
     )
     report("    a slice, median and most", f"{1000 * median(took):.0f} / {1000 * max(took):.0f} ms")
     assert story.counts[EventKind.ISR_SHRANK] == PARTITIONS // each * each
-    assert summarize_event_group(story).startswith("broker 2 left: 3")
+    assert summarize_event_group(story).startswith("broker 2 down: 3")
     assert_below(took[-1], AFTER_S)

@@ -89,7 +89,7 @@ def fail_and_recover(three: list[Sandbox], directory: Path) -> dict[str, tuple[f
 
         expect(60, "all healthy", "● away", "● loses", "● sticks")
         loses.inject_fault(FaultAction.KILL, "broker-2")
-        expect(REPORTED_WITHIN_S, "broker 2 is missing", "▲ loses", "● away", "● sticks")
+        expect(REPORTED_WITHIN_S, "broker 2 is down", "▲ loses", "● away", "● sticks")
         groups.fill(group, {0: 40})
         expect(STUCK_S, "is stuck", "✕ sticks", "▲ loses", "● away")
         away.down(at_once=True)

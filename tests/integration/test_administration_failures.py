@@ -297,7 +297,7 @@ def test_only_a_stopped_broker_can_be_unregistered(tmp_path: Path) -> None:
 
 def unregister_by_keyboard(real: Real) -> None:
     with Terminal(ktui("-b", real.cluster.bootstrap_servers), columns=80, rows=24, env=real.env) as terminal:
-        terminal.wait_for("broker 3 is missing", 60)
+        terminal.wait_for("broker 3 is down", 60)
         terminal.press(":")
         terminal.type("unregister 3")
         terminal.press("enter")

@@ -131,7 +131,7 @@ def test_common_tasks_take_fewer_keystrokes_than_in_the_first_release(
         hands.home()
         hands.begin("what broke")
         real.cluster.inject_fault(FaultAction.KILL, "broker-3")
-        hands.press(until="▲ Broker 3 left")
+        hands.press(until="▲ Broker 3 down")
         hands.press(until="under-replicated")
         hands.begin("another cluster")
         hands.type(":clusters", ":clusters")

@@ -268,7 +268,7 @@ class Drill:
         self.terminal.signal(signal.SIGCONT)
         self.truth.settle()
         self.compare_all()
-        if b"not responding" in self.terminal.raw:
+        if re.search(b"not responding|refuses connections", self.terminal.raw):
             self.record("a node was shown as not responding after ktui was paused", "")
 
     def lose_quorum_and_broker(self) -> None:

@@ -80,7 +80,7 @@ def test_partition_without_an_offset_is_named_and_not_shifted(real: Real, kind: 
         member.leave()
     commit(real.cluster, kind, kind, {0: 10})
     assert_names_partition_1(real, kind)
-    assert "≥0" in next(
+    assert " ? " in next(
         line for line in real.done("group", "list", "--lag").splitlines() if line.startswith(kind)
     )
     commit(real.cluster, kind, kind, {0: 10})  # Offsets expire within a minute here.

@@ -216,7 +216,7 @@ def test_the_console_asks_for_kinit_when_the_ticket_expires(
         console.wait_gone("elect leaders")  # The footer follows one frame later.
         screen = console.screen()
         assert [
-            word for word in ("offline", "missing", "elect", "no quorum", "start ") if word in screen
+            word for word in ("offline", " down", "elect", "no quorum", "start ") if word in screen
         ] == [], screen
         kinit("1h")
         console.wait_for("1/1 brokers")

@@ -201,7 +201,7 @@ def test_console_reports_a_topic_deletion_as_queued_while_a_broker_with_a_replic
         assert not terminal.shows("Deleted stuck")
         terminal.press("escape")
         terminal.wait_gone("╭", PATIENCE_S)
-        go(terminal, "problems", has("stuck is pending deletion", "broker 2 is missing"))
+        go(terminal, "problems", has("stuck is pending deletion", "broker 2 is down"))
         assert "stuck" in plain.queued_deletions()
         healed.inject_fault(FaultAction.RESTART, "broker-2")
         wait_until(lambda: "stuck" not in plain.queued_deletions(), WITHIN_S, "it finishes by itself")

@@ -29,7 +29,7 @@ def test_status_advises_starting_the_last_leader_first_if_all_replicas_of_a_part
                 "the leader changes",
             )
         lines = real.ktui("status").stdout.splitlines()
-        stale = next(line for line in lines if "broker 2 is missing" in line or "broker 2 is fenced" in line)
+        stale = next(line for line in lines if "broker 2 is down" in line or "broker 2 is fenced" in line)
         assert "start broker 3 first" in stale
     finally:
         healed.up()

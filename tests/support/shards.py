@@ -61,8 +61,8 @@ SHARDS: Final = {
     "restarts": integration(
         "may_stop may_stop_accuracy may_stop_topologies quorum rolling_restart zookeeper_outage"
     ),
-    # A migration with a rollback, a new listener, and `status` throughout rolling restarts.
-    "transitions": integration("migration_phases broker_transitions"),
+    # A migration with a rollback, a new listener, every state of an outage, and `status` throughout rolling restarts.
+    "transitions": integration("migration_phases broker_transitions dead_broker"),
     # Ten consoles and twenty runs of `status` during a ZooKeeper outage, judged from the broker's side.
     "footprint": integration("footprint"),
     # Hanging transactions, unclean leader elections and broker log levels.

@@ -191,7 +191,7 @@ async def all_clusters(servers: str) -> None:
     known.apply_config(config)
     try:
         async with ClustersApp(known, ClusterListState()).run_test(size=SIZE) as pilot:
-            await save(pilot, "all-clusters", "is missing", STUCK_S)
+            await save(pilot, "all-clusters", "is down", STUCK_S)
     finally:
         known.stop()
 

@@ -108,7 +108,7 @@ def test_header_totals_the_under_min_isr_partitions_across_all_dead_brokers() ->
     rows = [partition(index, (1, 2 if index < 4 else 3)) for index in range(7)]
     snapshot = with_dead(kraft([topic("a", rows[:5]), topic("b", [replace(rows[6], index=0)])]), 2, 3)
     header = health_verdict(snapshot, ProblemDetector().check(snapshot, now=NOW))
-    assert header.words == "6 partitions are under min ISR (+1 more)"
+    assert header.words == "broker 2 is down: 6 partitions are under min ISR (+1 more)"
 
 
 async def test_healthy_reassignment_is_never_shown_as_under_replicated() -> None:

@@ -377,7 +377,7 @@ class CommandDispatcher:
         await self._host.show_place(place)
 
     async def _back(self) -> None:
-        """Clear the user's filter if there is one, or else return to the previous location."""
+        """Clear the user's filter if there is one, or else return to the previous location, or else clear the marks."""
         view, here = self._host.pages.view, self._host.page_stack.here
         # A filter that came with a link was not typed by the user, so it is not cleared first.
         is_filter_of_place = view.filter_text == (
@@ -388,6 +388,8 @@ class CommandDispatcher:
             self._host.show_keys()
         elif self._host.page_stack.can_go_back:
             await self._go_back()
+        elif "unmark" in view.table_commands():
+            view.run_table_command("unmark")
 
     async def _go_back(self) -> None:
         self._host.pages.view._close()

@@ -46,4 +46,4 @@ def end_and_lag(part: GroupPartition, *, is_offline: bool) -> tuple[str, TextRun
 
 
 def _at_least(lag: int) -> TextRun:
-    return TextRun(f"≥{number(lag)}", value=lag)
+    return TextRun(f"≥{number(lag)}" if lag else UNKNOWN, value=lag)

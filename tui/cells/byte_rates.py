@@ -13,7 +13,7 @@ from ktui.widgets.text.cells import Cell, TextRun, Tone
 ESTIMATED: Final = " est."
 
 
-def bytes_cell(told: BytesRate | None) -> Cell:
+def bytes_cell(told: BytesRate | None, *, marks_estimate: bool = True) -> Cell:
     """Format a byte rate as a cell, such as `1.2M est.`.
 
     Rates from the brokers' own counters and known zeros have no `est.` suffix.
@@ -23,7 +23,8 @@ def bytes_cell(told: BytesRate | None) -> Cell:
     if not told.per_s:
         return TextRun("0", Tone.MUTED)
     number = TextRun(rate(told.per_s), value=told.per_s)
-    return (number, TextRun(ESTIMATED, Tone.MUTED)) if told.method is RateMethod.LOG_GROWTH else number
+    is_marked = marks_estimate and told.method is RateMethod.LOG_GROWTH
+    return (number, TextRun(ESTIMATED, Tone.MUTED)) if is_marked else number
 
 
 def format_byte_rate(told: BytesRate | None) -> str:

@@ -71,7 +71,7 @@ def lag_cell(detail: GroupDetail | None) -> TextRun:
     if not any(part.committed is not None for part in detail.parts):
         return TextRun(NONE, Tone.MUTED)
     if detail.uncommitted and detail.lag is not None:
-        return TextRun(f"≥{number(detail.lag)}", value=detail.lag)
+        return TextRun(f"≥{number(detail.lag)}" if detail.lag else UNKNOWN, value=detail.lag)
     if detail.lag is None and (known := sum(part.lag or 0 for part in detail.parts)):
         return TextRun(f"≥{number(known)}", value=known)
     return _format_lag(detail.lag)

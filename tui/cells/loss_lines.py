@@ -14,12 +14,12 @@ from ktui.widgets.text.fitting import cell_width, fit, text_width
 
 LOSSES: Final = {
     ImpactLevel.OFFLINE: ("offline", Tone.BAD, "cannot be read or written"),
-    ImpactLevel.COPY_MISSING: ("under-replicated", Tone.NORMAL, "still above min ISR"),
-    ImpactLevel.NO_WRITES: ("  under min ISR", Tone.BAD, "acks=all writes are rejected"),
-    ImpactLevel.WRITES_AT_RISK: ("  at min ISR", Tone.WARN, "one more failure blocks acks=all writes"),
-    ImpactLevel.LAST_COPY: ("    last replica", Tone.WARN, "offline after one more failure"),
+    ImpactLevel.NO_WRITES: ("under min ISR", Tone.BAD, "acks=all writes are rejected"),
+    ImpactLevel.COPY_MISSING: ("under-replicated", Tone.MUTED, "still above min ISR"),
+    ImpactLevel.WRITES_AT_RISK: ("  at min ISR", Tone.MUTED, "one more failure blocks acks=all writes"),
+    ImpactLevel.LAST_COPY: ("    last replica", Tone.MUTED, "offline after one more failure"),
 }
-"""The lines in order. A line's count includes those of the lines that are indented below it."""
+"""What is broken, and then what is at risk. A line's count includes those that are indented below it."""
 _LABEL_WIDTH: Final = 17
 _COUNT_WIDTH: Final = 7
 _MIN_NAME_WIDTH: Final = 20
@@ -29,10 +29,12 @@ _MIN_WIDTH_FOR_MEANING: Final = 120
 
 
 def _loss_lines(damage: PartitionImpact, width: int) -> Iterator[tuple[ImpactLevel, Line]]:
-    """Yield the line of each impact level that has partitions."""
-    for level in LOSSES:
+    """Yield the line of each impact level that has partitions. A failure's consequence may take a second line."""
+    for level, (_, tone, meaning) in LOSSES.items():
         if _total(damage, level):
-            yield level, loss_line(damage, level, width)
+            yield level, (line := loss_line(damage, level, width))
+            if tone is Tone.BAD and meaning not in line[-1].text:
+                yield level, (TextRun(" " * cell_width(line[:2]) + meaning),)
 
 
 def _total(damage: PartitionImpact, level: ImpactLevel) -> int:
@@ -50,11 +52,10 @@ def loss_line(damage: PartitionImpact, loss: ImpactLevel, width: int) -> Line:
     """
     label, tone, meaning = LOSSES[loss]
     count = _total(damage, loss)
-    if not damage.under_replicated:  # A replication factor below min ISR rejects writes with a full ISR.
-        label = label.strip()
+    is_broken = tone is Tone.BAD
     start: Line = (
         TextRun(fit(label, _LABEL_WIDTH), tone),
-        TextRun(f"{count:>{_COUNT_WIDTH},}   ", Tone.TITLE),
+        TextRun(f"{count:>{_COUNT_WIDTH},}   ", Tone.TITLE if is_broken else Tone.NORMAL),
     )
     if loss is ImpactLevel.COPY_MISSING and count > damage.count(loss):
         # The worse states name their own topics.
@@ -74,7 +75,10 @@ def loss_line(damage: PartitionImpact, loss: ImpactLevel, width: int) -> Line:
     return (
         *start,
         *names,
-        TextRun(fit(meaning, width - cell_width((*start, *names)), Align.RIGHT), Tone.MUTED),
+        TextRun(
+            fit(meaning, width - cell_width((*start, *names)), Align.RIGHT),
+            Tone.NORMAL if is_broken else Tone.MUTED,
+        ),
     )
 
 

@@ -182,14 +182,20 @@ def replicas_cell(partition: Partition, states: BrokerStates, topic: Topic | Non
 
 
 def isr_cell(
-    partition: Partition, changed: frozenset[ChangedPart] = frozenset(), topic: Topic | None = None
+    partition: Partition,
+    changed: frozenset[ChangedPart] = frozenset(),
+    topic: Topic | None = None,
+    states: BrokerStates | None = None,
 ) -> TextRun:
     """Format the number of in-sync replicas out of all replicas as a cell, such as `2/3`."""
     if not partition.is_loaded or not partition.replicas:
         return TextRun(UNKNOWN, Tone.MUTED)
-    short = len(partition.isr) < len(partition.replicas)
+    in_sync = len(partition.isr)
+    if partition.leader == NO_LEADER and states is not None:  # Kafka keeps the last ISR, even if it is dead.
+        in_sync -= sum(map(states.is_down, partition.isr))
+    short = in_sync < len(partition.replicas)
     tone = _lagging_tone(topic, partition) if short else Tone.MUTED
-    text = f"{len(partition.isr)}/{len(partition.replicas)}"
+    text = f"{in_sync}/{len(partition.replicas)}"
     return TextRun(text, Tone.CHANGED if ChangedPart.ISR in changed else tone, value=len(partition.isr))
 
 

@@ -114,7 +114,7 @@ def _partition_line(
         TextRun(label),
         leader_cell(partition),
         replicas_cell(partition, states, topic),
-        isr_cell(partition, topic=topic),
+        isr_cell(partition, topic=topic, states=states),
         state,
     )
     tone = Tone.NORMAL if width >= WIDE else state.tone

@@ -97,9 +97,10 @@ def message_rate_column(spark_width: int, rank: int = 0) -> ColumnSpec:
     return rate_column(RATE, "MSG/S", number_width=NUMBER_WIDTH, spark_width=spark_width, rank=rank)
 
 
-def bytes_column(rank: int) -> ColumnSpec:
+def bytes_column(rank: int, *, is_estimated: bool = False) -> ColumnSpec:
     """Return the specification of the bytes-per-second column."""
-    return ColumnSpec("bytes", "BYTES/S", 11, Align.RIGHT, rank=rank)
+    title = "BYTES/S est." if is_estimated else "BYTES/S"
+    return ColumnSpec("bytes", title, max(11, len(title)), Align.RIGHT, rank=rank, label="bytes/s")
 
 
 def rate_sort_key(rates: RatesSnapshot, key: str | int | ClusterKey) -> int:

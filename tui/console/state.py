@@ -241,14 +241,20 @@ class ConsoleState:
 
         The worst problem's title may use all the space that the rest leaves in a header of `width` cells.
         """
-        context = self._header_context(MAX_TITLE_WIDTH)
+        context = self._header_context(width, MAX_TITLE_WIDTH)
         if width and self.problems.worst is not None:
             spare = width - required_width(header_segments(self.snapshot, context))
             if spare > 0:
-                return self._header_context(MAX_TITLE_WIDTH + spare)
+                return self._header_context(width, MAX_TITLE_WIDTH + spare)
         return context
 
-    def _header_context(self, title_width: int) -> HeaderContext:
+    @property
+    def _stale_s(self) -> float | None:
+        """Return the age of the data if it is too old to count as current."""
+        heard_at = None if self.is_paused else self.feed.heard_at()
+        return None if heard_at is None else stale_age(self.monotonic() - heard_at, self.feed.period_s())
+
+    def _header_context(self, width: int, title_width: int) -> HeaderContext:
         """Return the header's data, with the worst problem's title shortened to `title_width`."""
         heard_at = self.feed.heard_at()
         response_age_s = None if heard_at is None else self.monotonic() - heard_at
@@ -267,13 +273,14 @@ class ConsoleState:
                 self.problems,
                 times=self.times,
                 now=self.now(),
-                silence_s=None if self.is_paused else stale_age(response_age_s, period_s),
+                silence_s=self._stale_s,
                 error=self.feed.last_error(),
                 title_width=title_width,
             ),
             self.rates,
             problems=self.problems.problems,
             _skips_safeguards=settings._skips_safeguards,
+            width=width,
         )
 
     def _age_line(self, response_age_s: float | None, period_s: float) -> Line:

@@ -25,7 +25,7 @@ _PARTITION_STATES: Final = (
     "ok",
 )
 _STATES: Final = {
-    Kind.BROKER: ("missing", "fenced", "not-responding", "up"),
+    Kind.BROKER: ("down", "fenced", "not-responding", "up"),
     Kind.GROUP: (
         "stuck",
         "falling-behind",

@@ -29,7 +29,8 @@ def problem_subject(problem: Problem, relations: Relations) -> Subject:
     )  # fmt: skip
     refs = [Ref(kind, str(name)) for kind, name in named if name is not None]
     has_related = refs or problem.kind in _CLUSTER_WIDE or problem.effect.partitions
-    states = (problem.kind.value, problem.kind.value.partition("-")[2])
+    state = problem.kind.value.partition("-")[2]
+    states = (problem.kind.value, state, *(("down",) if problem.kind is ProblemKind.BROKER_MISSING else ()))
     return Subject(
         refs[0] if refs else None,
         tuple(refs[1:]),

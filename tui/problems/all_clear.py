@@ -13,7 +13,11 @@ from ktui.tui.text.verdict import NO_BROKER_RESPONDS, NO_VISIBLE_TOPICS_MESSAGE
 
 
 def no_problems_message(
-    snapshot: ClusterSnapshot, problems: ProblemsSnapshot = NOT_CHECKED, *, elect_key: str | None = "E"
+    snapshot: ClusterSnapshot,
+    problems: ProblemsSnapshot = NOT_CHECKED,
+    *,
+    elect_key: str | None = "E",
+    is_stale: bool = False,
 ) -> str:
     """Return the message for an empty problem list, noting anything that is unknown, still loading or snoozed.
 
@@ -25,6 +29,8 @@ def no_problems_message(
         return "ktui cannot authenticate. The data shown may be out of date."
     if snapshot.is_unanswered:
         return NO_BROKER_RESPONDS
+    if is_stale:
+        return "The cluster's health is unknown: the data is out of date."
     if snapshot.sees_no_topic:
         return NO_VISIBLE_TOPICS_MESSAGE
     health = snapshot.topics.health

@@ -40,7 +40,7 @@ class NextStep:
 
 
 def problem_title(problem: Problem) -> str:
-    """Return a problem's title, such as `broker 3 is missing`."""
+    """Return a problem's title, such as `broker 3 is down`."""
     return (_TITLES_BY_ACTION.get(problem.next) or _TITLES[problem.kind])(problem)
 
 
@@ -176,7 +176,7 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.BROKER_ISOLATED: lambda problem: (
         f"broker {problem.about.broker} is not replicating with {name_brokers(problem.about.peers)}"
     ),
-    ProblemKind.BROKER_MISSING: _broker_title("is missing"),
+    ProblemKind.BROKER_MISSING: _broker_title("is down"),
     ProblemKind.BROKER_FENCED: _broker_title("is fenced"),
     ProblemKind.BROKER_CUT_OFF: _broker_title("cannot reach the quorum"),
     ProblemKind.BROKER_DISK_REPLACED: _broker_title("has an empty disk"),
@@ -184,7 +184,9 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.BROKER_CATCHING_UP: lambda problem: (
         f"broker {problem.about.broker} is {'catching up' if problem.next is SuggestedAction.WAIT else 'out of sync'}"
     ),
-    ProblemKind.BROKER_NOT_RESPONDING: _broker_title("is not responding"),
+    ProblemKind.BROKER_NOT_RESPONDING: lambda problem: _broker_title(
+        "refuses connections" if problem.failure is FailureKind.REFUSED else "is not responding"
+    )(problem),
     ProblemKind.SLOW_BROKER: _broker_title("is slow"),
     ProblemKind.MIRROR_TASK_FAILED: lambda problem: (
         f"mirroring from {safe(problem.about.place or '')} has a failed task"
@@ -213,14 +215,17 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.CONNECTOR_FAILED: _connector_title("has failed"),
     ProblemKind.TASK_FAILED: _connector_title("has failed tasks"),
     ProblemKind.CONTROLLER_MISSING: lambda problem: (
-        f"{_controller_label(problem)} is {'missing' if problem.next is SuggestedAction.START else 'lagging'}"
+        f"{_controller_label(problem)} is {'down' if problem.next is SuggestedAction.START else 'lagging'}"
     ),
     ProblemKind.MOVE_STUCK: _topic_title("has a stuck reassignment", "more topics have stuck reassignments"),
     ProblemKind.THROTTLE_LEFT: lambda problem: (
         f"leftover throttle on {counted(problem.effect.count or 1, 'broker')}"
     ),
     ProblemKind.CERTIFICATE_ENDS: lambda problem: _certificate_title(problem),
-    ProblemKind.ONE_COPY: _topic_title("has only one replica", "more topics have only one replica"),
+    ProblemKind.ONE_COPY: lambda problem: _topic_title(
+        "has only one replica" if problem.about.topic and not problem.min_isr else "cannot lose a broker",
+        "more topics cannot lose a broker",
+    )(problem),
     ProblemKind.VERSIONS_DIFFER: lambda problem: "broker versions differ",
     ProblemKind.UPGRADE_NOT_FINALIZED: lambda problem: "upgrade is not finalized",
     ProblemKind.DELETION_WAITS: _topic_title("is pending deletion", "more topics are pending deletion"),

@@ -31,6 +31,7 @@ NOT_YET: Final = "○"
 LOCAL: Final = TimeFormatter()
 MAX_TITLE_WIDTH: Final = 40
 """The width to which the header shortens the worst problem's title, unless it has space to spare."""
+_CAUSE_WIDTH: Final = len("broker 3 is down: ")
 _PARTLY_OFFLINE: Final = " is partly offline"
 _NAME: Final = "{name}"
 _NAME_AND_VERB: Final = re.compile(r"^{name}\S* (is|has a|has) |( on)? {name}")
@@ -58,12 +59,16 @@ def health_verdict(
     if worst is not None:
         more = len(problems.counted_problems) - 1
         worst, others = _with_cluster_counts(worst, snapshot), f" (+{number(more)} more)" if more else ""
+        tone, sign = SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity]
+        if _is_blocking_broker(worst):
+            fit = partial(_cause_and_impact, worst, others, snapshot.topics)
+            return HealthIndicator(fit(title_width + _CAUSE_WIDTH + len(others)), tone, sign, fit)
         brief = partial(_brief_headline, worst, others, snapshot.topics, times, now)
         is_partial = _is_partly_offline(worst, snapshot.topics)
         text = headline(worst, times, now, title_width, _is_partial=is_partial) + others
         if ELLIPSIS in text and (worst.about.topic or worst.effect.topic):
             text = brief(title_width + len(others))
-        return HealthIndicator(text, SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity], brief)
+        return HealthIndicator(text, tone, sign, brief)
     if not snapshot.is_loaded:
         return HealthIndicator("loading topics…", Tone.MUTED, NOT_YET)
     snoozed_count = len(snoozed_root_problems(problems))
@@ -73,6 +78,27 @@ def health_verdict(
             f"OK so far (unknown: {format_unknown_areas(problems)}){suffix}", Tone.NORMAL, NOT_YET
         )
     return HealthIndicator(f"OK{suffix}", Tone.GOOD, OK_SYMBOL)
+
+
+def _is_blocking_broker(problem: Problem) -> bool:
+    is_blocking = bool(problem.effect.offline or problem.effect.refuse_writes)
+    return (
+        is_blocking and problem.about.broker is not None and problem.next is not SuggestedAction.ADD_LISTENER
+    )
+
+
+def _cause_and_impact(problem: Problem, others: str, topics: TopicMap, width: int) -> str:
+    """Return as much as fits of a headline such as `broker 2 is down: audit is offline`. The cause stays longest."""
+    effect, cause = problem.effect, fit_problem_title(problem, 0)
+    short, blocked = cause.replace(" is ", " "), effect.offline + effect.refuse_writes
+    forms = [f"{each}: {counted(blocked, 'partition')} blocked" for each in (cause, short)]
+    if not (effect.offline and effect.refuse_writes):
+        impact = headline(problem, LOCAL, 0.0, width, _is_partial=_is_partly_offline(problem, topics))
+        count = f"{counted(blocked, 'partition')} {'offline' if effect.offline else 'under min ISR'}"
+        forms[:0] = f"{cause}: {impact}", f"{short}: {impact.replace(' is ', ' ')}", f"{short}: {count}"
+    forms.append(f"{short}: {number(blocked)} blocked")
+    candidates = (*(form + others for form in forms), forms[-1], cause)
+    return next((text for text in candidates if text_width(text) <= width), cut(short, width))
 
 
 def _brief_headline(
@@ -110,17 +136,11 @@ def _brief_headline(
 
 
 def _with_cluster_counts(problem: Problem, snapshot: ClusterSnapshot) -> Problem:
-    """Return a broker's problem with the whole cluster's count of blocked partitions.
-
-    Its headline does not name the broker, so the count reads as the cluster's.
-    """
+    """Return a broker's problem with the whole cluster's count of blocked partitions, for the header."""
     effect, health = problem.effect, snapshot.topics.health
     if problem.about.broker is None or not (effect.offline or effect.refuse_writes):
         return problem
-    is_whole = effect.offline >= health.offline and (
-        effect.offline or effect.refuse_writes >= health.under_min_isr
-    )
-    if is_whole:
+    if effect.offline >= health.offline and effect.refuse_writes >= health.under_min_isr:
         return problem
     whole = replace(effect, offline=health.offline, refuse_writes=health.under_min_isr, topic=None)
     return replace(problem, effect=whole)
@@ -150,7 +170,7 @@ def headline(
 ) -> str:
     """Return a problem's headline: its impact if it blocks clients, or else its title.
 
-    Examples are `audit is offline` and `broker 3 is missing`. Names are shortened to fit in `most` cells.
+    Examples are `audit is offline` and `broker 3 is down`. Names are shortened to fit in `most` cells.
     """
     effect = problem.effect
     if problem.about.advertised is not None or problem.next is SuggestedAction.ADD_LISTENER:

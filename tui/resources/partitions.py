@@ -17,14 +17,18 @@ if TYPE_CHECKING:
 
 
 def offline_commands(snapshot: ClusterSnapshot, topic: str | None = None) -> frozenset[str]:
-    """Return the names of the commands to offer while the topic, or else the cluster, has an offline partition."""
+    """Return the commands to offer while the topic, or else the cluster, has a replica to elect uncleanly."""
     from ktui.adapters.cluster._misreported_brokers import brokers_without_listener
+    from ktui.adapters.cluster.leaderless import has_electable_replica
+    from ktui.adapters.cluster.model import BrokerState
 
     if brokers_without_listener(snapshot.faults):  # A partition may have a leader that ktui cannot see.
         return frozenset()
     scope = snapshot.topics if topic is None else snapshot.topics.get(topic)
-    is_needed = scope is not None and scope.health.offline and not snapshot.is_unanswered
-    return frozenset({"elect-unclean"} if is_needed else ())
+    if scope is None or not scope.health.offline or snapshot.is_unanswered:
+        return frozenset()
+    up = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP}
+    return frozenset({"elect-unclean"} if has_electable_replica(scope, up) else ())
 
 
 def _read_access() -> tuple[DataAccess, ...]:

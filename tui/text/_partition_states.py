@@ -15,7 +15,7 @@ STATE_TEXTS: Final = {
     State.OFFLINE: TextRun("offline", Tone.BAD),
     State.UNDER_MIN_ISR: TextRun("under min ISR", Tone.BAD),
     State.STALLED: TextRun("writes stalled", Tone.BAD),
-    State.NOT_RESPONDING: TextRun("not responding", Tone.WARN),
+    State.NOT_RESPONDING: TextRun("writes may stall", Tone.WARN),
     State.AT_MIN_ISR: TextRun("at min ISR", Tone.WARN),
     State.UNDER_REPLICATED: TextRun("under-replicated", Tone.WARN),
     State.NOT_LOADED: TextRun("not loaded", Tone.MUTED),

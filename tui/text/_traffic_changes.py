@@ -15,7 +15,7 @@ MARK_WIDTH: Final = len(" ▲ surge 14m ago, was 1.2k")
 SHORT_MARK_WIDTH: Final = len(" ▲ surge 14m")
 TINY_MARK_WIDTH: Final = len("▲14m")
 _RANKS: Final = {"stop": 0, "drop": 1, "surge": 1, "new": 2}
-VERBS: Final = {"surge": "surged", "drop": "slowed down", "stop": "went idle", "new": "became active"}
+VERBS: Final = {"surge": "surged", "drop": "slowed down", "stop": "stopped", "new": "became active"}
 
 
 def notable_changes(rates: RatesSnapshot, topics: TopicMap) -> Changes:

@@ -37,7 +37,7 @@ _SOURCES: Final = {"poll": "broker metadata", "zookeeper": "ZooKeeper"}
 
 _BROKER_VERBS: Final = {
     EventKind.BROKER_JOINED: "joined",
-    EventKind.BROKER_LEFT: "left",
+    EventKind.BROKER_LEFT: "down",
     EventKind.BROKER_RESTARTED: "restarted",
     EventKind.BROKER_FENCED: "fenced",
     EventKind.BROKER_UNFENCED: "unfenced",
@@ -279,7 +279,8 @@ def _broker_verb(group: EventGroup, head: TimelineEntry) -> str:
         return _BROKER_VERBS[EventKind.BROKER_RESTARTED]
     if head.kind is EventKind.BROKER_FENCED and EventKind.BROKER_RESTARTED in group.counts:
         return _BROKER_VERBS[EventKind.BROKER_RESTARTED]
-    if head.kind is EventKind.BROKER_FENCED and EventKind.BROKER_LEFT in group.counts:
+    was_silent = group.started_at < head.at
+    if head.kind is EventKind.BROKER_FENCED and (was_silent or EventKind.BROKER_LEFT in group.counts):
         return _BROKER_VERBS[EventKind.BROKER_LEFT]
     return _entry_verb(head)
 
@@ -383,7 +384,7 @@ def _format_duration(seconds: float) -> str:
 
 
 def summarize_event_group(story: EventGroup) -> str:
-    """Summarize an event group in one line, such as `broker 2 left: 312 leaders moved, resolved after 41s`."""
+    """Summarize an event group in one line, such as `broker 2 down: 312 leaders moved, resolved after 41s`."""
     rest = ", ".join(part for part in (describe_consequences(story), describe_outcome(story)) if part)
     if not rest:
         return event_group_title(story)

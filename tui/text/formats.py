@@ -40,12 +40,12 @@ def size_with_unit(value: int | None) -> str:
 def rate(value: float | None) -> str:
     """Format a per-second rate in at most five cells, such as `<0.1`, `3.4` or `12.4k`, or return `?` for None.
 
-    A lower bound gives up a decimal where its sign needs the cell, as in `≥12k`.
+    A lower bound gives up a decimal where its sign needs the cell, as in `≥12k`. A bound of zero is unknown.
     """
-    if value is None:
+    if value is None or (isinstance(value, LowerBound) and value < 0.05):
         return UNKNOWN
     if isinstance(value, LowerBound):
-        text = rate(float(value)).replace("<0.1", "0")
+        text = rate(float(value))
         return f"≥{text[:2]}{text[-1]}" if len(text) == len("12.4k") else f"≥{text}"
     if value <= 0:
         return "0"

@@ -15,6 +15,7 @@ from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.formats import UNKNOWN, age, spaced_rate
+from ktui.tui.text.labels import CONTROLLER_SYMBOL
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
 from ktui.widgets.lines.segments import StatusSegment
@@ -35,6 +36,7 @@ _MIN_NAME_WIDTH: Final = 13
 """Twelve characters and an ellipsis."""
 _MIN_ENVIRONMENT_WIDTH: Final = 7
 _MIN_VERDICT_WIDTH: Final = 18
+_STANDARD_WIDTH: Final = 80
 
 
 @frozen
@@ -54,6 +56,8 @@ class HeaderContext:
     rates: RatesSnapshot = EMPTY_RATES
     problems: Sequence[Problem] = ()
     _skips_safeguards: bool = False
+    width: int = 0
+    """The width of the header, or 0 if it is unknown."""
 
 
 def header_segments(
@@ -73,8 +77,9 @@ def header_segments(
     if snapshot.brokers_loaded or snapshot.is_loaded:
         parts.append(StatusSegment(_broker_count(snapshot, around.problems), rank=1, grow_right=True))
     if snapshot.controller is not None and not snapshot.is_unanswered:
-        controller = _muted_line(f"controller {snapshot.controller.id}")
-        parts.append(StatusSegment(controller, rank=5, grow_right=True))
+        is_outage = count_brokers_up(snapshot, around.problems) < len(snapshot.brokers)
+        is_kept = is_outage and around.width >= _STANDARD_WIDTH and not keeps_name
+        parts.append(_controller_segment(snapshot.controller.id, is_kept=is_kept))
     if snapshot.knows_topics:
         topics, partitions = len(snapshot.topics), snapshot.topics.partition_count
         parts.append(StatusSegment(_muted_line(counted(topics, "topic")), rank=6, grow_right=True))
@@ -107,6 +112,14 @@ def _identity_segments(context: HeaderContext, *, keeps_name: bool) -> list[Stat
     if environment:
         parts.append(StatusSegment((_badge(environment, context),), rank=3, shorten=short_environment))
     return parts
+
+
+def _controller_segment(controller: int, *, is_kept: bool) -> StatusSegment:
+    """Return the active controller. If it `is_kept`, it outlasts the rate, and then shrinks to its symbol."""
+    whole, short = (_muted_line(f"{label} {controller}") for label in ("controller", CONTROLLER_SYMBOL))
+    if is_kept:
+        return StatusSegment(whole, rank=3, grow_right=True, shorten=lambda _: short)
+    return StatusSegment(whole, rank=5, grow_right=True)
 
 
 def _verdict_segment(verdict: HealthIndicator) -> StatusSegment:

@@ -34,7 +34,7 @@ BROKER_STATE_LABELS: Final = {
     BrokerState.UP: "up",
     BrokerState.FENCED: "fenced",
     BrokerState.SHUTTING_DOWN: "shutting down",
-    BrokerState.MISSING: "missing",
+    BrokerState.MISSING: "down",
 }
 
 BROKER_STATE_SYMBOLS: Final = {

@@ -5,12 +5,13 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.cluster._partition_states import stalled_state, summarize_topic
+from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.text._partition_states import STATE_TEXTS, summary_text
 from ktui.tui.text.formats import UNKNOWN, age
-from ktui.tui.text.labels import CONTROLLER_SYMBOL
+from ktui.tui.text.labels import BROKER_STATE_LABELS, CONTROLLER_SYMBOL
 from ktui.widgets.text.cells import TextRun, Tone
 
 _SYMBOLS: Final = {
@@ -47,11 +48,24 @@ def node_symbol(health: NodeHealth) -> TextRun:
 
 def node_label(health: NodeHealth, now: float | None = None) -> TextRun:
     """Return the styled name of a node's state. With `now`, an outage also has its duration."""
-    label, tone = health.condition.replace("-", " "), node_symbol(health).tone
+    exported, tone = health.condition.replace("-", " "), node_symbol(health).tone
+    label = (
+        BROKER_STATE_LABELS[BrokerState.MISSING] if health.condition is NodeCondition.MISSING else exported
+    )
     if now is None or health.since is None or health.condition not in _TIMED:
-        return TextRun(label, Tone.MUTED if tone is Tone.GOOD else tone)
+        return TextRun(label, Tone.MUTED if tone is Tone.GOOD else tone, value=exported)
     joiner = " for " if health.condition is NodeCondition.DOWN else " "
-    return TextRun(f"{label}{joiner}{age(now - health.since)}", tone, value=label)
+    return TextRun(f"{label}{joiner}{age(now - health.since)}", tone, value=exported)
+
+
+def broker_label(broker: Broker, health: NodeHealth, now: float | None = None) -> TextRun:
+    """Return `node_label`, but tell a broker that refuses connections from one that ignores them."""
+    run = node_label(health, now)
+    return (
+        TextRun(run.text.replace("not responding", "refusing"), run.tone, value=run.value)
+        if broker.is_refusing
+        else run
+    )
 
 
 def stall_label(stalls: Stalls) -> TextRun:

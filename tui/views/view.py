@@ -14,7 +14,7 @@ from textual.containers import Vertical
 from textual.widget import Widget
 from textual.worker import Worker, WorkerState
 
-from ktui.adapters.cluster.model import _CUT_OFF, _LISTED_AS_PROBLEMS, ReadFailure
+from ktui.adapters.cluster.model import _CUT_OFF, _LISTED_AS_PROBLEMS, BrokerState, ReadFailure
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.aliases import method_aliases
@@ -146,13 +146,23 @@ class View(Vertical):
         self.show_faults()
         snapshot = self.state.snapshot
         can_elect = snapshot.authentication_fault is None and not snapshot.is_metadata_frozen
-        offers = self.all_commands(), self.priority_keys(), self._key_labels(), can_elect
+        offers = self.all_commands(), self.priority_keys(), self._key_labels(), can_elect, self._awaits_broker
         if offers != self._last_commands:
             self._last_commands = offers
             self.post_message(OffersChanged())
         if (objects := self._current_subject().chain) != self._last_objects:
             self._last_objects = objects
             self.post_message(_SubjectChanged())
+
+    @property
+    def _awaits_broker(self) -> bool:
+        """Return whether a broker with replicas must come back before an election can restore its leaders."""
+        snapshot = self.state.snapshot
+        return any(
+            each.id in snapshot.shares
+            for each in snapshot.brokers
+            if each.state is not BrokerState.UP or each.silent_since
+        )
 
     def tick(self) -> None:
         """Refresh the view. The application calls this once per second."""

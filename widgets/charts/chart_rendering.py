@@ -150,7 +150,7 @@ def _legend_entry(data: ChartData, number: int, name: str, glyphs: Glyphs) -> In
     series = data.series[number]
     newest = NO_SAMPLE_TEXT if series.newest is None else data.number(float(series.newest))
     if isinstance(series.newest, LowerBound):
-        newest = f"≥{newest}"
+        newest = f"≥{newest}" if series.newest else NO_SAMPLE_TEXT
     symbol = series_letter(number, len(data.series)) or LEGEND_SYMBOLS[glyphs]
     return f"{symbol} {name} {newest}", number
 

@@ -433,6 +433,10 @@ class Connection:
         self.muted_until = 0.0
         """The loop time until which a quota keeps the broker from reading this connection."""
 
+    def _call_when_lost(self, callback: Callable[[], None]) -> None:
+        """Arrange a call for when the peer closes or resets the connection, even while it is idle."""
+        self._transport._on_lost = callback
+
     def require_changes(self) -> None:
         """Close the connection and raise ConnectError if no change may be sent over it."""
         if not self.accepts_changes:

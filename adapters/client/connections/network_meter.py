@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import defaultdict, deque
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from math import inf
 from typing import Final
 
@@ -80,6 +80,12 @@ class NetworkMeter:
         self._setups: deque[float] = deque(maxlen=_SAMPLES)
         self._round_trips: deque[float] = deque(maxlen=_SAMPLES)
         self._logged_in_at = -inf
+        self._on_failure: Callable[[Address, bool], None] | None = None
+        """Called with an address, and whether it refused a connection rather than closed one."""
+
+    def _report_failure(self, address: Address, *, is_refused: bool) -> None:
+        if self._on_failure is not None:
+            self._on_failure(address, is_refused)
 
     def node(self, address: Address) -> NodeMeter:
         """Return the measurements of an address."""

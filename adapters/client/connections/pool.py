@@ -463,7 +463,10 @@ class BrokerPool:
                 connection.abort()
             if isinstance(error, ConnectError):
                 self._tried.add(address)
+                if error.is_refused:
+                    self.network._report_failure(address, is_refused=True)
             raise
+        connection._call_when_lost(partial(self.network._report_failure, address, is_refused=False))
         self._tried.add(address)
         self._opened.add(connection)
         return connection

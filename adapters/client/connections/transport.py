@@ -8,7 +8,7 @@ import socket
 import ssl
 import time
 import weakref
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Callable
 from functools import partial
 from math import inf
 from typing import Any, Final, Protocol
@@ -107,6 +107,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self.is_password_sent = False
         self._explained = partial(connector.openings.explain_error, address)
         self._ended_by: BaseException | None = None
+        self._on_lost: Callable[[], None] | None = None
         self._max_response_bytes = _MAX_HANDSHAKE_BYTES
         self._response_count = 0
         self._early_request: RawRequest | None = None
@@ -298,6 +299,8 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         if transport is not None:
             transport._ended_by = error
             transport.close(exc=error)
+            if transport._on_lost is not None:
+                transport._on_lost()
 
 
 class _StaticTokenProvider(AbstractTokenProvider):  # type: ignore[misc]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
+from math import inf
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
@@ -46,6 +47,8 @@ ESTABLISHED_AFTER_S: Final = 20.0
 
 No alert fires earlier. Each switch between the broker and a topic would restart the alert's pending period.
 """
+_FENCED_WITHIN_S: Final = 25.0
+"""How long a silent broker explains the ISRs that drop it. Kafka fences a dead one sooner, and alerts take longer."""
 _COMMON_END: Final = "check its network, inter-broker listener and load, and do not restart its peers"
 _IN_TRANSITION: Final = "it may be shutting down or starting"
 _EITHER_END: Final = "either broker, or the network between them, may be at fault"
@@ -80,6 +83,14 @@ class CatchUpProblems:
         """The brokers that are reported as catching up, each with the start time if it is known."""
         self._isolated: Mapping[int, Isolation] = {}
         self.progress = CatchUpProgress()
+        self._outages: Mapping[int, float | None] = {}
+        """The start of each broker's outage as of the last check. Catching up is part of the same incident."""
+        self._newly_silent: Mapping[int, float] = {}
+
+    @property
+    def expires_at(self) -> float:
+        """Return when the result of the last check changes even without a new snapshot."""
+        return min(self.progress.expires_at, min(self._newly_silent.values(), default=inf) + _FENCED_WITHIN_S)
 
     def check(self, snapshot: ClusterSnapshot, limits: ProblemLimits, now: float) -> Iterator[Problem]:
         """Yield a problem for each unhealthy topic, and one for each broker that explains several of them."""
@@ -90,7 +101,8 @@ class CatchUpProblems:
         self.progress.follow(snapshot, behind, (topic.problem.about for topic in lagging), now)
         lagging = [topic for topic in lagging if not limits.ignores(topic.problem)]
         self._isolated = self._without_recovering(_isolated_brokers(snapshot, followers, behind))
-        problems = {topic.problem.key: topic.problem for topic in topics}
+        self._newly_silent = _newly_silent_brokers(snapshot, now)
+        problems = {topic.problem.key: _with_silent_causes(topic, self._newly_silent) for topic in topics}
         problems |= {topic.problem.key: self._topic_problem(topic) for topic in lagging}
         for broker, isolation in self._isolated.items():
             own, lagging = _split_by_isolation(snapshot, lagging, broker, isolation)
@@ -102,7 +114,7 @@ class CatchUpProblems:
         before, self._running = self._running, {}
         for broker in sorted(suspects):
             if own := [topic for topic in explained if broker in topic.brokers]:
-                self._running[broker] = before[broker] if broker in before else _earliest_start(own)
+                self._running[broker] = before.get(broker, self._outages.get(broker) or _earliest_start(own))
                 problem = _broker_problem(snapshot, broker, own, self._running[broker])
                 if (
                     not snapshot.shares.get(broker, EMPTY_SHARE).in_sync
@@ -112,6 +124,7 @@ class CatchUpProblems:
                 yield self._with_advice(problem, {broker})
         for topic in explained:
             problems[topic.problem.key] = _with_causes(problems[topic.problem.key], topic.deficits, suspects)
+        self._outages = {broker.id: broker.outage_since for broker in snapshot.brokers}
         yield from problems.values()
 
     def _without_recovering(self, isolated: Mapping[int, Isolation]) -> Mapping[int, Isolation]:
@@ -150,6 +163,21 @@ class CatchUpProblems:
             if broker in self._running and now - first_seen_at >= ESTABLISHED_AFTER_S
         )
         return {broker for broker, count in counts.items() if count >= MIN_TOPICS}.union(established)
+
+
+def _newly_silent_brokers(snapshot: ClusterSnapshot, now: float) -> Mapping[int, float]:
+    """Return the brokers that responded until recently, each with the start of its silence."""
+    reached = (each for each in snapshot.brokers if each.state is BrokerState.UP and each.version)
+    return {each.id: at for each in reached if (at := each.silent_since) and now < at + _FENCED_WITHIN_S}
+
+
+def _with_silent_causes(topic: _LaggingTopic, silent: Mapping[int, float]) -> Problem:
+    """Blame a topic's new problem on the silent brokers that it lacks. ISRs can change before the broker list."""
+    problem = topic.problem
+    brokers = {broker for broker, since in silent.items() if since <= (problem.since or inf)}
+    if any(brokers.isdisjoint(deficit.out) for deficit in topic.deficits):
+        return problem
+    return _with_causes(problem, topic.deficits, brokers, ProblemKind.BROKER_NOT_RESPONDING)
 
 
 def _healthy_brokers(snapshot: ClusterSnapshot) -> set[int]:
@@ -267,12 +295,17 @@ def _broker_problem(
     )
 
 
-def _with_causes(problem: Problem, deficits: DeficitCounts, brokers: Collection[int]) -> Problem:
+def _with_causes(
+    problem: Problem,
+    deficits: DeficitCounts,
+    brokers: Collection[int],
+    kind: ProblemKind = ProblemKind.BROKER_CATCHING_UP,
+) -> Problem:
     """Return a topic's problem with its brokers as possible causes.
 
     If some partitions reject writes, only their brokers qualify, because a cause takes on that severity.
     """
     worst = [deficit for deficit in deficits if deficit.which in UNWRITABLE_CLASSES] or deficits
     causes = sorted({broker for deficit in worst for broker in deficit.out if broker in brokers})
-    keys = (problem_key(ProblemKind.BROKER_CATCHING_UP, ProblemSubject(broker=broker)) for broker in causes)
+    keys = (problem_key(kind, ProblemSubject(broker=broker)) for broker in causes)
     return replace(problem, reason=None, may_follow_from=(*problem.may_follow_from, *keys))

@@ -86,6 +86,7 @@ _REFUSING: Final = (
     "still registered, but refuses connections from this machine; unless it is starting or stopping, check "
     "advertised.listeners or use --via"
 )
+_NOT_FENCED: Final = "Kafka still lists it as active; it has stopped, or refuses only this machine"
 CLUSTER_UNREACHABLE_KEY: Final = problem_key(ProblemKind.CLUSTER_UNREACHABLE, ProblemSubject())
 
 
@@ -203,7 +204,7 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             DOWN_BROKER_KINDS[broker.state],
             ProblemSubject(broker=broker.id),
             severity,
-            broker.since,
+            broker.outage_since,
             effect,
             action,
             reason,
@@ -318,7 +319,7 @@ def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         fault.broker
         for fault in snapshot.faults
         if fault.what == VERSIONS and fault.kind is FailureKind.REFUSED
-    }
+    } | {broker.id for broker in snapshot.brokers if broker.is_refusing}
     for broker in snapshot.brokers:
         health = broker_health(snapshot, broker)
         if health.condition is NodeCondition.NOT_RESPONDING and health.since is not None:
@@ -329,7 +330,7 @@ def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
                 health.since,
                 ProblemImpact(may_stall=snapshot.shares.get(broker.id, EMPTY_SHARE).in_sync),
                 SuggestedAction.CHECK_BROKER,
-                _REFUSING if broker.id in refusing else _SILENT,
+                _SILENT if broker.id not in refusing else _NOT_FENCED if broker.version else _REFUSING,
                 (CLUSTER_UNREACHABLE_KEY,),
                 # Without a version, the broker has never responded, and may have hung before ktui connected.
                 is_at_least=broker.version is None,

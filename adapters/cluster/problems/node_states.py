@@ -98,7 +98,7 @@ class _BrokerStates:
         if broker.id in self._without_listener:
             return NodeHealth(NodeCondition.NO_LISTENER)
         if broker.state is not BrokerState.UP:
-            return NodeHealth(NodeCondition(broker.state), broker.since)
+            return NodeHealth(NodeCondition(broker.state), broker.outage_since or broker.since)
         health, controller = self._observed(broker), self._snapshot.controller
         if health.condition is NodeCondition.CUT_OFF and controller is not None:
             is_victim = broker.id in self._lost_peers.get(controller.id, ())
@@ -114,7 +114,7 @@ class _BrokerStates:
         if self._is_unreachable:
             return NodeHealth(NodeCondition.UNREACHABLE)
         if self._is_unanswered or broker.silent_since is not None:
-            return NodeHealth(NodeCondition.NOT_RESPONDING, broker.silent_since)
+            return NodeHealth(NodeCondition.NOT_RESPONDING, broker.outage_since)
         if (since := _cut_off_since(self._snapshot, broker.id)) is not None:
             return NodeHealth(NodeCondition.CUT_OFF, since)
         return NodeHealth(NodeCondition.UP, broker.since)
@@ -180,7 +180,7 @@ def probed_voter_health(snapshot: ClusterSnapshot, probe: ControllerProbe) -> No
         return health
     if probe.since is None and not _reaches_any(snapshot.controllers):
         return NodeHealth(NodeCondition.NOT_RESPONDING)
-    return NodeHealth(NodeCondition.DOWN, probe.since)
+    return NodeHealth(NodeCondition.DOWN, (broker.outage_since if broker else None) or probe.since)
 
 
 def has_running_controller(snapshot: ClusterSnapshot, broker: Broker) -> bool:

@@ -12,6 +12,7 @@ from weakref import WeakKeyDictionary
 from ktui.adapters.cluster.deletions import find_deletion_blockers
 from ktui.adapters.cluster.model import _SHARED_ADDRESS, BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import Column, column, joined_columns
+from ktui.adapters.cluster.problems._spare_replicas import fewest_replicas, topics_without_spare_replica
 from ktui.adapters.cluster.problems.brokers import DOWN_BROKER_KINDS, down_broker_keys
 from ktui.adapters.cluster.problems.partitions import MAX_LISTED_TOPICS
 from ktui.adapters.cluster.replica_sets import lookup_replicas, may_have_single_replica
@@ -28,6 +29,10 @@ from ktui.adapters.problems.model import (
 )
 
 _RELEASE: Final = re.compile(r"(\d+)\.(\d+)")
+_NO_SPARE: Final = (
+    "min.insync.replicas is {}, so acks=all writes need every replica; lower it, or raise the replication "
+    "factor to {}"
+)
 _note: Final = partial(Problem, severity=Severity.NOTE)
 _single_replica_cache: Final[WeakKeyDictionary[TopicChunk, tuple[str, ...]]] = WeakKeyDictionary()
 
@@ -35,23 +40,31 @@ _single_replica_cache: Final[WeakKeyDictionary[TopicChunk, tuple[str, ...]]] = W
 def check_single_replica_topics(
     snapshot: ClusterSnapshot, limits: ProblemLimits = NO_LIMITS
 ) -> Iterator[Problem]:
-    """Yield a note for each topic with a single-replica partition, if the cluster has more than one broker.
+    """Yield a note for each topic that cannot lose a broker, if the cluster has more than one.
 
-    Such a partition goes offline whenever its broker does. The outage then supersedes the note.
+    Such a topic has a single replica, or no more replicas than its min ISR. An outage supersedes the note.
     """
     if len(snapshot.brokers) < 2:
         return
-    found = [single_replica_topics(chunk) for chunk in snapshot.topics.chunks]
+    found = [topics_without_spare_replica(chunk) for chunk in snapshot.topics.chunks]
     if limits.ignores_selectively(ProblemKind.ONE_COPY):
         found = [_drop_ignored_topics(names, limits) for names in found]
     for name in islice(chain.from_iterable(found), MAX_LISTED_TOPICS):
         topic = snapshot.topics.get(name)
         assert topic is not None
-        if topic.health.offline:
+        min_isr = topic.settings.min_isr if fewest_replicas(topic) > 1 else None
+        if topic.health.offline or (min_isr and topic.health.under_min_isr):
             continue
         factor = safe_replication_factor(topic)
         action = SuggestedAction.REASSIGN if factor <= len(snapshot.brokers) else SuggestedAction.LOOK
-        yield _note(ProblemKind.ONE_COPY, ProblemSubject(topic=name), next=action, replication_factor=factor)
+        yield _note(
+            ProblemKind.ONE_COPY,
+            ProblemSubject(topic=name),
+            next=action,
+            reason=_NO_SPARE.format(min_isr, factor) if min_isr else None,
+            replication_factor=factor,
+            min_isr=min_isr,
+        )
     if (overflow := sum(map(len, found)) - MAX_LISTED_TOPICS) > 0:
         yield _note(
             ProblemKind.ONE_COPY,

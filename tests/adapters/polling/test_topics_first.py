@@ -56,5 +56,5 @@ async def test_broker_list_waits_for_topics_from_a_current_broker(
         pool.choice.avoid(frozenset({STALE}))
         switched.set()
         for _ in range(2):
-            await barrier.wait()
+            await barrier.wait(polled.up)
             assert senders == [CURRENT if is_connecting else STALE, CURRENT]

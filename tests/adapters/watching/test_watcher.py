@@ -58,7 +58,7 @@ def test_missing_broker_alert_escalates_to_critical_each_time_the_isr_drops_belo
         downgraded = watcher.show(without_broker_3(1, 2), 120)
         assert rows(watcher.show(without_broker_3(1), 40)) == ["firing red broker-missing:3"]
     assert rows(downgraded) == ["resolved red broker-missing:3"]
-    assert downgraded[0].annotations["summary"] == "broker 3 is missing (downgraded to a warning)"
+    assert downgraded[0].annotations["summary"] == "broker 3 is down (downgraded to a warning)"
 
 
 def test_critical_alert_is_not_downgraded_when_data_is_missing() -> None:

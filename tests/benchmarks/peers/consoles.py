@@ -56,7 +56,7 @@ class Console:
 CONSOLES: Final[Mapping[str, Console]] = {
     "ktui": Console(
         lambda cluster: (*cluster.connection_options, "--screen", "topics"),
-        r"{topic} +{rows} +3 +\S+ +(?:[a-z]|\d+ not responding)",
+        r"{topic} +{rows} +3 +\S+ +(?:[a-z]|\d+ (?:not responding|may stall))",
         r"{topic} .*(?:under|at min|out of sync|replica)",
     ),
     "kaskade": Console(

@@ -14,12 +14,12 @@ RESIDUAL_RATE: Final = 1.0
 RATE_TOLERANCE: Final = 0.15
 _STATE: Final = (
     "up|caught up|leader|responding|no leader|waiting"
-    "|not responding|no response|missing|down|fenced|(?i:lagging)|unreachable|isolated|stale"
+    "|not responding|no response|refusing|missing|down|fenced|(?i:lagging)|unreachable|isolated|stale"
 )
 _HEALTHY: Final = {"up", "caught up", "leader", "responding", "no leader", "waiting", "●", "◆"}
-_DOWN: Final = {"not responding", "no response", "missing", "down", "✕", "▲"}
+_DOWN: Final = {"not responding", "no response", "refusing", "down", "✕", "▲"}
 _WORKING: Final = ("ok", "under-replicated", "at min ISR")
-_BLOCKED: Final = ("offline", "under min ISR", "writes stalled", "not responding")
+_BLOCKED: Final = ("offline", "under min ISR", "writes stalled", "writes may stall")
 _BROKER_ROWS: Final = {
     "Overview": rf"│ [●▲✕▼] (\d) +(?:r\d +)?({_STATE}|)",
     "Brokers": rf"(?m)^\W+(\d) +\S+ +(?:r\d +)?({_STATE})",
@@ -28,7 +28,9 @@ _BROKER_ROWS: Final = {
 
 
 def _broker_states(name: str, screen: str) -> dict[int, str]:
-    return {int(node): state or "up" for node, state in re.findall(_BROKER_ROWS[name], screen)}
+    # Piped output keeps the words that scripts match, and they do not tell a refusal from silence.
+    words = {"": "up", "refusing": "not responding", **({"missing": "down"} if name == "status" else {})}
+    return {int(node): words.get(state, state) for node, state in re.findall(_BROKER_ROWS[name], screen)}
 
 
 def _quorum_states(screen: str) -> dict[int, str]:
@@ -71,7 +73,7 @@ def _blame(truth: ClusterTruth, screen: str) -> Iterator[str]:
     ids = r"(\d+(?:(?:, ?| and | or )\d+)*)"
     named = re.findall(rf"(?:needs|(?:needs|start|check|then) (?:broker|controller)s?) {ids}", screen)
     named += re.findall(
-        r"(?:[Bb]roker|controller) (\d+) is (?:missing|not responding|fenced|lagging|down)", screen
+        r"(?:[Bb]roker|controller) (\d+) (?:refuses|is (?:not responding|fenced|lagging|down))", screen
     )
     innocent = truth.running([*truth.brokers, *truth.voters]) - truth.suspects()
     if blamed := set(map(int, re.findall(r"\d+", " ".join(named)))) & innocent:
@@ -156,7 +158,9 @@ def problems(truth: ClusterTruth, screen: str) -> Iterator[str]:
         yield from _expect("all brokers are down", "no broker is responding" in screen, True)
         return
     for node in (truth.nodes[name] for name in truth.faults):
-        is_listed = re.search(rf"(?i)({node.role} {node.id}|{node.role}) is (missing|not responding)", screen)
+        is_listed = re.search(
+            rf"(?i)({node.role} {node.id}|{node.role}) (is down|is not responding|refuses)", screen
+        )
         if not is_listed and (node in truth.brokers or truth.has_majority()):
             yield f"{node.name} is not listed"
     catching_up = set(map(int, re.findall(r"broker (\d+) is (?:catching up|out of sync)", screen)))

@@ -22,7 +22,7 @@ PartitionCheck = Callable[[ClusterTruth, Partitions, str], Iterable[str]]
 _STATES: Final = {
     "being deleted": "deleting", "deletion queued": "deleting", "offline": "offline",
     "under min ISR": "under-min-isr", "writes stalled": "stalled", "stalled": "stalled", "at min ISR": "at-min-isr",
-    "under-replicated": "under-replicated", "reassigning": "reassigning", "ok": "ok", "RF 1": "ok",
+    "under-replicated": "under-replicated", "reassigning": "reassigning", "ok": "ok", "RF 1": "ok", "no spare": "ok",
 }  # fmt: skip
 _WORD: Final = "|".join(_STATES)
 _LOSSES: Final = ("offline", "under-min-isr", "at-min-isr", "under-replicated")
@@ -119,8 +119,12 @@ def header(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iterator
     state = next((state for state in _LOSSES[:2] if totals(partitions)[state]), None)
     if not truth.has_majority():
         return
+    if total := re.search(r"(\d+) (?:partitions? )?blocked", screen.partition("\n")[0]):
+        real = sum(totals(partitions)[each] for each in _LOSSES[:2])
+        yield from _expect("the header's count", {"blocked": int(total[1])}, {"blocked": real})
+        return
     shown = re.search(
-        r"(?:(\d+) partitions?|(\S+)) (?:is|are) (?:partly )?(offline|under min ISR)",
+        r"(?:(\d+) partitions?|(\S+)) (?:is |are )?(?:partly )?(offline|under min ISR)",
         screen.partition("\n")[0],
     )
     blocked = [each for each in partitions if each.health == state]
@@ -181,7 +185,7 @@ def partitions(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iter
 @_continuous
 def problems(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iterator[str]:
     """Check the counts in the details of the selected problem, if it is a broker that is down or catching up."""
-    for broker in re.findall(r"─ broker (\d) is (?:missing|catching up|out of sync)", screen):
+    for broker in re.findall(r"─ broker (\d) is (?:down|catching up|out of sync)", screen):
         yield from _expect("total", _loss_lines(screen), _losses(_lacking(partitions, int(broker))))
 
 
@@ -234,7 +238,7 @@ def status(truth: ClusterTruth, partitions: Partitions, output: str) -> Iterator
     rows = re.findall(r"(?m)^  ([a-z-]+) +(\S+-\d+)  leader", output)
     real = {each.name: each.health for each in partitions if each.health != "ok"}
     yield from _expect("class", {name: health for health, name in rows}, real)
-    for broker, impact in re.findall(r"broker (\d) is (?:missing|catching up|out of sync)(.*)", output):
+    for broker, impact in re.findall(r"broker (\d) is (?:down|catching up|out of sync)(.*)", output):
         counts = re.findall(rf"(\d+) (?:partitions? )?({_WORD})", impact)
         shown = {_STATES[word]: int(count) for count, word in counts}
         if partitions[0].min_isr is not None:

@@ -8,13 +8,13 @@ from tests.tui.builders import kraft, partition, topic, without_broker_2
 from tests.tui.harness import console
 
 
-async def test_header_truncates_a_long_topic_name_only_in_a_narrow_terminal() -> None:
+async def test_header_replaces_a_long_topic_name_with_a_count_only_in_a_narrow_terminal() -> None:
     name = "team-payments.settlement-events.reconciled.v2"
     snapshot = without_broker_2(kraft([topic(name, [partition(0, (2,))])]))
     async with console(snapshot, size=(160, 45)) as ui:
         assert f"{name} is offline" in ui.header
         await ui.pilot.resize_terminal(80, 24)
-        await ui.until(lambda: "…" in ui.header and "offline: " in ui.header)
+        await ui.until(lambda: "broker 2 down: 1 partition offline" in ui.header)
 
 
 async def test_long_problem_message_does_not_push_the_cluster_name_out_of_the_header() -> None:

@@ -12,7 +12,7 @@ from tests.adapters.rates.samples import Cluster, topic
 
 def test_partly_measured_rate_is_prefixed_with_a_greater_than_or_equal_sign() -> None:
     shown = [rate(LowerBound(value)) for value in (0.02, 3.4, 104, 1_500, 12_900, 250_000)]
-    assert shown == ["≥0", "≥3.4", "≥104", "≥1.5k", "≥12k", "≥250k"]
+    assert shown == ["?", "≥3.4", "≥104", "≥1.5k", "≥12k", "≥250k"]
 
 
 def test_last_write_is_shown_as_now_if_one_partition_has_traffic_and_another_is_unmeasured() -> None:

@@ -74,7 +74,7 @@ def test_byte_rate_is_labelled_as_an_estimate_only_if_derived_from_log_growth() 
 
 def test_topic_and_partition_rows_show_rates() -> None:
     row = topics.topic_row(topic("orders"), topics.TopicRowContext(rates=RENDERER))
-    assert [plain(cell) for cell in row.cells][5:7] == ["  3.9k     ▄▄▄▄", "390k est."]
+    assert [plain(cell) for cell in row.cells][5:7] == ["  3.9k     ▄▄▄▄", "390k"]
     gone = topics.deleted_topic_row("x")
     assert len(gone.cells) == len(row.cells) == len(topics.COLUMNS)
     one = partition_row(topic("orders"), partition(0, [1]), PartitionRowContext(rates=RateRenderer(busy())))

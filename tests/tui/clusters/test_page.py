@@ -98,12 +98,12 @@ def test_clusters_are_sorted_worst_first_and_healthy_last(size: tuple[int, int])
     rows = [" ".join(line[:48].split()) for line in lines[3:10] if line[1] != " "]
     assert rows == [
         "✕ staging group invoices is stuck (3h)",
-        "▲ eu broker 4 is missing (12m)",
+        "▲ eu broker 4 is down (12m)",
         "? test not responding since 11:30:00",
         "● dev healthy",
     ]
     assert "2 need attention   1 unknown" in lines[0]
-    assert lines[4].strip() == "lag 12; also broker 4 is missing"
+    assert lines[4].strip() == "lag 12; also broker 4 is down"
     assert any("Next: enter, then 5, then press W to diagnose" in line for line in lines)
 
 
@@ -181,12 +181,12 @@ def test_cluster_list_uses_ktui_watch_history_to_show_how_long_a_health_state_ha
         status_text(merge_watcher_history(own, day((456, 5, HealthState.WELL)), NOW)) == "healthy for 30m+"
     )  # The watcher has stopped.
     seen_late = responding("a", replace(MISSING, since=NOW - 5, is_at_least=True))
-    assert status_text(seen_late) == "broker 4 is missing"
+    assert status_text(seen_late) == "broker 4 is down"
     for before in ((2.001, 2, HealthState.WELL), (9, 2, HealthState.RED), (9, 2, HealthState.BLIND)):
         may_be_older = day(before, (2, 0, HealthState.AMBER), key=MISSING.key)
-        assert status_text(merge_watcher_history(seen_late, may_be_older, NOW)) == "broker 4 is missing (2h+)"
+        assert status_text(merge_watcher_history(seen_late, may_be_older, NOW)) == "broker 4 is down (2h+)"
     watcher = day((9, 2, HealthState.WELL), (2, 0, HealthState.AMBER), key=MISSING.key)
-    assert status_text(merge_watcher_history(seen_late, watcher, NOW)) == "broker 4 is missing (2h)"
+    assert status_text(merge_watcher_history(seen_late, watcher, NOW)) == "broker 4 is down (2h)"
 
 
 def test_healthy_duration_counts_from_the_last_problem_even_if_ktui_watch_missed_it() -> None:

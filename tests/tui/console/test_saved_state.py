@@ -73,7 +73,7 @@ async def test_restarted_console_lists_earlier_events_and_how_long_ktui_was_not_
     async with started(HOUR + 60) as running:
         await running.press("7")
         assert "1h" in running.line_with("ktui was not running")
-        assert "1 leader moved, 3 ISR shrinks" in running.line_with("broker 2 left")
+        assert "1 leader moved, 3 ISR shrinks" in running.line_with("broker 2 down")
         assert "ongoing" not in running.text
         assert "0 changes since" in running.line_with("5 earlier")
 
@@ -82,7 +82,7 @@ async def test_overview_does_not_spend_a_row_on_a_quick_restart():
     async with started(loses_broker=True):
         pass
     async with started(70) as running:
-        assert "broker 2 left" in running.text
+        assert "broker 2 down" in running.text
         assert "incomplete" not in running.text
         await running.press("7")
         assert "incomplete" in running.text
@@ -93,7 +93,7 @@ async def test_saved_events_are_separate_for_each_cluster():
         pass
     async with started(HOUR, snapshot=replace(small(), cluster_id="../other")) as running:
         await running.press("7")
-        assert "broker 2 left" not in running.text
+        assert "broker 2 down" not in running.text
     assert len({path.parent for path in saved_files()}) == 2
 
 
@@ -181,7 +181,7 @@ async def test_console_shows_no_error_if_its_state_directory_is_not_writable():
     (default_state_folder() / "consoles").touch()
     async with started(loses_broker=True) as running:
         await running.press("7")
-        assert "broker 2 left" in running.text
+        assert "broker 2 down" in running.text
         assert not running.app._notifications
     assert running.app.state._memory._saving.exception() is None
 

@@ -17,6 +17,6 @@ def test_single_replica_notice_uses_the_singular_for_one_topic_and_the_plural_fo
         for count in (1, 2)
     ]
     assert list(map(problem_title, others)) == [
-        "1 more topic has only one replica",
-        "2 more topics have only one replica",
+        "1 more topic cannot lose a broker",
+        "2 more topics cannot lose a broker",
     ]

@@ -223,7 +223,7 @@ def test_hung_broker_is_shown_as_not_responding_but_status_still_exits_0() -> No
     assert "not responding" in text(*quorum_rows.rows(replace(snapshot, quorum=builders.quorum()))[-1].cells)
     assert "2/3 brokers" in repr(header_segments(snapshot, HeaderContext("local")))
     assert sum("not responding" in line for line in status_lines(snapshot, limit=None)) == 1
-    assert (health(snapshot, "led-by-3"), health(snapshot, "unaffected")) == ("not responding", "ok")
+    assert (health(snapshot, "led-by-3"), health(snapshot, "unaffected")) == ("writes may stall", "ok")
     assert problems(snapshot).worst.key == "broker-not-responding:3"
     assert problems(snapshot).worst.is_at_least
     assert not problems(snapshot).has_red
@@ -297,7 +297,7 @@ def test_advice_is_to_start_zookeeper_first_even_if_its_outage_is_snoozed() -> N
 
 def test_partition_is_shown_as_offline_if_its_leader_is_dead_and_a_follower_hangs() -> None:
     snapshot = cluster(replace(up(1), silent_since=START), 2).reducer.snapshot
-    assert (health(snapshot, "led-by-3"), health(snapshot, "follows-3")) == ("offline", "not responding")
+    assert (health(snapshot, "led-by-3"), health(snapshot, "follows-3")) == ("offline", "writes may stall")
 
 
 def test_status_of_all_profiles_does_not_count_an_unresponsive_broker_as_up() -> None:

@@ -40,10 +40,10 @@ def verdict_from_problems(problems: Sequence[Problem], not_known: Sequence[str] 
         (kraft([topic("a", [partition(0, [1, 2, 3], [], leader=-1)])]), "✕ a is offline", Tone.BAD),
         (kraft([topic("a", [partition(0, [1, 2, 3], [1])])]), "✕ a is under min ISR", Tone.BAD),
         (kraft([topic("a", [partition(0, [1, 2, 3], [1, 2])])]), "▲ a is under-replicated", Tone.WARN),
-        (kraft([OK], brokers=GONE), "▲ broker 2 is missing", Tone.WARN),
+        (kraft([OK], brokers=GONE), "▲ broker 2 is down", Tone.WARN),
         (
             kraft([topic("a", [partition(0, [2], [2], leader=-1)])], brokers=GONE),
-            "✕ a is offline",
+            "✕ broker 2 is down: a is offline",
             Tone.BAD,
         ),
         (
@@ -89,10 +89,12 @@ def test_header_prioritizes_an_offline_topic_over_a_stuck_consumer_group() -> No
         effect=replace(several, topic="audit"),
     )
     stuck = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED)
-    assert verdict_from_problems([stuck, down]).run.text == "✕ audit is offline (+1 more)"
+    assert (
+        verdict_from_problems([stuck, down]).run.text == "✕ broker 3 is down: 5 partitions blocked (+1 more)"
+    )
     assert (
         verdict_from_problems([replace(down, effect=ProblemImpact(refuse_writes=4))]).words
-        == "4 partitions are under min ISR"
+        == "broker 3 is down: 4 partitions are under min ISR"
     )
     assert verdict_from_problems([stuck]).words == "group reports is stuck"
 
@@ -133,13 +135,14 @@ def test_the_header_counts_the_offline_partitions_of_all_missing_brokers():
         topic(name, [partition(0, [at], [at], leader=-1)]) for name, at in (("a", 2), ("b", 2), ("c", 3))
     ]
     header = verdict_for(kraft(topics, brokers=(*GONE, broker(3, BrokerState.MISSING))))
-    assert header.words.startswith("3 partitions")
+    assert "3 partitions" in header.words
 
 
 @pytest.mark.parametrize("state", [BrokerState.UP, BrokerState.MISSING])
 def test_header_says_partly_offline_if_another_partition_has_a_leader(state: BrokerState) -> None:
     audit = topic("audit", [partition(0, [2], [2], leader=-1), partition(1, [1, 3])])
     verdict = verdict_for(kraft([audit], brokers=(broker(1), broker(2, state), broker(3))))
-    assert verdict.words == "audit is partly offline"
+    assert verdict.words.endswith("audit is partly offline")
     assert verdict.shorten is not None
-    assert (verdict.shorten(21), verdict.shorten(18)) == ("partly offline: audit", "1 offline")
+    short = ("partly offline: audit", "1 offline") if state is BrokerState.UP else ("broker 2 is down",) * 2
+    assert (verdict.shorten(21), verdict.shorten(18)) == short

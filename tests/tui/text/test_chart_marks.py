@@ -15,7 +15,7 @@ HISTORY = _history(_topic_is_created, _controller_moves, _broker_2_dies)
 def test_chart_marks_broker_outages_and_controller_changes_but_not_new_topics() -> None:
     assert [(each.words, each.tone) for each in timeline_markers(HISTORY)] == [
         ("controller 101 → 102", Tone.MUTED),
-        ("broker 2 left", Tone.WARN),
+        ("broker 2 down", Tone.WARN),
     ]
 
 
@@ -29,7 +29,7 @@ def test_controller_that_wins_again_is_marked_as_re_elected() -> None:
 def test_chart_marks_both_ends_of_an_outage() -> None:
     mark, back = timeline_markers(_history(_broker_2_dies, _broker_2_returns))
     assert (back.words, back[0] > mark[0]) == ("broker 2 joined", True)
-    assert mark == (NOW - 780, "broker 2 left", Tone.MUTED)
+    assert mark == (NOW - 780, "broker 2 down", Tone.MUTED)
 
 
 def test_chart_shows_event_markers_only_for_events_within_its_time_range() -> None:

@@ -41,10 +41,10 @@ def healed() -> EventGroup:
 
 def test_a_broker_outage_is_summarized_in_one_line() -> None:
     (event_group,) = dead_broker().event_groups
-    assert event_group_title(event_group) == "broker 2 left"
+    assert event_group_title(event_group) == "broker 2 down"
     assert describe_consequences(event_group) == "2 leaders moved, 6 ISR shrinks"
     assert describe_outcome(event_group, event_group.started_at + 41) == "ongoing for 41s"
-    assert summarize_event_group(event_group) == "broker 2 left: 2 leaders moved, 6 ISR shrinks, ongoing"
+    assert summarize_event_group(event_group) == "broker 2 down: 2 leaders moved, 6 ISR shrinks, ongoing"
     assert event_group_tone(event_group) is Tone.WARN
 
 
@@ -52,7 +52,7 @@ def test_a_resolved_outage_summary_includes_its_duration() -> None:
     event_group = healed()
     assert (
         summarize_event_group(event_group)
-        == "broker 2 left: 2 leaders moved, 6 ISR shrinks, resolved after 41s"
+        == "broker 2 down: 2 leaders moved, 6 ISR shrinks, resolved after 41s"
     )
     assert event_group_tone(event_group) is Tone.NORMAL
 
@@ -92,7 +92,7 @@ def test_event_line_names_the_broker_or_partition_and_what_changed() -> None:
         for entry in map(event_group.entry, range(event_group.size))
     }
     assert {
-        "broker 2 left",
+        "broker 2 down",
         "broker 2 joined",
         "a-1 leader 2 → 1  epoch 1",
         "b-0 ISR 1,2,3 → 1,3",
@@ -184,7 +184,7 @@ def test_outage_shows_no_recovery_time_if_the_broker_returns_before_any_isr_chan
     scripted.apply(scripted.brokers(1, 2, 3))
     (event_group,) = scripted.event_groups
     assert (event_group_title(event_group), describe_outcome(event_group), short_outcome(event_group, 0)) == (
-        "broker 3 left",
+        "broker 3 down",
         "",
         "",
     )

@@ -55,14 +55,15 @@ def test_header_shows_the_status_and_size_of_a_healthy_cluster() -> None:
 def test_the_header_shows_a_dead_broker_and_its_impact() -> None:
     line = shown(without_broker_2(small()))
     assert "2/3 brokers" in line
-    assert "✕ orders is under min ISR" in line
+    assert "✕ broker 2 is down: orders is under min ISR" in line
 
 
 @pytest.mark.parametrize("width", range(60, 120, 3))
 def test_header_shows_the_worst_problem_and_the_broker_count_at_every_width(width: int) -> None:
     line = shown(without_broker_2(small()), width, environment="production")
-    for part in ("2/3 brokers", "under min ISR", "live"):
+    for part in ("2/3 brokers", "✕ broker 2", "live"):
         assert part in line
+    assert "under min ISR" in line or "blocked" in line or width < 66
 
 
 @pytest.mark.parametrize("naming", LONG_NAMINGS)
@@ -85,7 +86,8 @@ def test_header_keeps_the_cluster_the_badge_the_lock_and_the_fact_with_long_name
         name, badge, *_ = line.split()
         assert (name[:6], name[-6:], badge[:4].lower(), len(line)) == ("paymen", "y-blue", "prod", width)
         assert lock in line
-        assert "under min ISR" in line or width < 74
+        assert "broker 2" in line or width < 74
+        assert "under min ISR" in line or "blocked" in line or width < 96
 
 
 def test_narrow_header_drops_its_least_important_details_first() -> None:

@@ -151,13 +151,13 @@ async def test_paused_console_keeps_showing_the_old_cluster_state_until_resumed(
         await ui.press("p")
         await ui.publish(without_broker_2(small()))
         assert "● OK" in ui.header
-        assert "missing" not in ui.text
+        assert " down" not in ui.text
         await ui.pass_time(7)
         assert ui.header.endswith("PAUSED 7s")
         ui.feed.mark_response()
         await ui.press("p")
         assert "orders is under min ISR" in ui.header
-        assert "✕ 2 b missing" in " ".join(ui.text.split())
+        assert "✕ 2 b down" in " ".join(ui.text.split())
 
 
 async def test_console_shows_the_newest_cluster_state_after_a_burst_of_updates() -> None:

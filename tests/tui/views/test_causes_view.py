@@ -94,7 +94,7 @@ async def test_lag_diagnosis_can_be_opened_from_the_overview_during_a_broker_out
     late = replace(late, manned_at=late.read_at)
     async with console(small(), cluster=CLUSTER) as ui:
         ui.feed.publish(without_broker_2(small()), groups=view(listed("billing"), details={"billing": late}))
-        await ui.until(lambda: "Broker 2 left" in ui.text and "falling behind" in ui.text)
+        await ui.until(lambda: "Broker 2 down" in ui.text and "falling behind" in ui.text)
         await ui.press("W")
         await ui.until(lambda: "Why is billing lagging?" in ui.text)
 

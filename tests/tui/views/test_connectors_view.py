@@ -82,7 +82,8 @@ async def test_header_includes_connector_failures_in_its_problem_summary(
     stub.put("good", state="FAILED")
     await ui.until(lambda: "✕ connector good has failed (+1 more)" in ui.header)
     await ui.publish(without_broker_2(small()))
-    assert "✕ orders is under min ISR (+2 more)" in ui.header
+    assert "✕ broker 2" in ui.header
+    assert "(+2 more)" in ui.header
     await ui.publish(small())
     stub.put("good", "RUNNING")
     stub.put("bad", "PAUSED", state="PAUSED")

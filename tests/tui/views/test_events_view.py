@@ -49,21 +49,21 @@ async def test_pressing_enter_expands_or_collapses_a_group_of_events() -> None:
     async with console(small(), size=(100, 24)) as running:
         await show(running, scripted)
         await running.press("7")
-        line = running.line_with("broker 2 left")
+        line = running.line_with("broker 2 down")
         assert "▸" in line
         assert "1 leader moved, 3 ISR shrinks" in line
         assert "ongoing 4m" in line
         assert "leader 2 → 1  epoch 1" in running.line_with("orders-1")
         lines = running.lines
         await running.press("enter")
-        assert "▾" in running.line_with("broker 2 left")
+        assert "▾" in running.line_with("broker 2 down")
         assert "leader 2 → 1  epoch 1" in running.line_with("orders-1")
         await running.press("enter")
         assert running.lines == lines
         await running.press("enter", "down", "down", "enter")
         assert running.app.page_stack.here.subject == "orders"
         await running.press("escape")
-        assert "▾" in running.line_with("broker 2 left")
+        assert "▾" in running.line_with("broker 2 down")
 
 
 async def test_enter_on_a_broker_event_opens_that_brokers_page() -> None:
@@ -86,7 +86,7 @@ async def test_cursor_stays_on_the_selected_event_when_a_new_event_arrives() -> 
         await show(running, scripted)
         lines = running.lines
         first = next(index for index, text in enumerate(lines) if "topic created" in text)
-        assert "broker 2 left" in lines[first + 1]
+        assert "broker 2 down" in lines[first + 1]
         assert running.app.pages.view.table.cursor_index == 2  # type: ignore[attr-defined]
 
 
@@ -96,9 +96,9 @@ async def test_pausing_the_console_also_freezes_the_events_screen() -> None:
         await running.press("7", "p")
         fail_broker_2(scripted)
         await show(running, scripted)
-        assert "broker 2 left" not in running.text
+        assert "broker 2 down" not in running.text
         await running.press("p")
-        assert "broker 2 left" in running.text
+        assert "broker 2 down" in running.text
 
 
 async def test_events_can_be_filtered_from_the_command_bar() -> None:
@@ -111,7 +111,7 @@ async def test_events_can_be_filtered_from_the_command_bar() -> None:
         await running.press("colon")
         await running.type("events new")
         await running.press("enter")
-        assert "broker 2 left" not in running.text
+        assert "broker 2 down" not in running.text
         assert "topic created" in running.line_with("000 new  ")
 
 
@@ -127,7 +127,7 @@ async def test_exporting_events_writes_a_text_summary_and_a_jsonl_file(
         await running.until(lambda: len(list(tmp_path.iterdir())) == 2)
         await running.app.workers.wait_for_complete()
     folded = (tmp_path / "ktui-events-20261123-140000.txt").read_text()
-    assert folded == "≈2026-11-23 13:55:10 UTC  broker 2 left: 1 leader moved, 3 ISR shrinks, ongoing\n"
+    assert folded == "≈2026-11-23 13:55:10 UTC  broker 2 down: 1 leader moved, 3 ISR shrinks, ongoing\n"
     raw = (tmp_path / "ktui-events-20261123-140000.jsonl").read_text().splitlines()
     assert [json.loads(line)["seq"] for line in raw] == [1, 2, 3, 4, 5]
 
@@ -138,12 +138,12 @@ async def test_overview_shows_the_latest_events() -> None:
     async with console(small()) as running:
         await show(running, scripted)
         assert running.line_with("Events")
-        line = running.line_with("broker 2 left")
+        line = running.line_with("broker 2 down")
         assert line.split() == [
             "≈13:55:10",
             "broker",
             "2",
-            "left",
+            "down",
             "1",
             "leader",
             "moved,",
@@ -170,7 +170,7 @@ async def test_history_shortcut_opens_the_history_tab_of_a_topic() -> None:
         lines = [line for line in running.lines if "13:55:10" in line]
         assert len(lines) == 4
         assert "ISR 1,2,3 → 1,3" in lines[0]
-        assert "broker 2 left" in lines[0]
+        assert "broker 2 down" in lines[0]
         assert "topic created" not in running.text
         await running.press("enter")
         assert running.app.page_stack.here.subject == 2
@@ -194,7 +194,7 @@ async def test_broker_history_lists_only_that_brokers_events() -> None:
         await show(running, scripted)
         await running.press("2", "down", "h")
         assert running.line_with("Events for broker 2")
-        assert "broker 2 left" in running.text
+        assert "broker 2 down" in running.text
         assert "topic created" not in running.text
         await running.press("escape", "up", "h")
         assert "No events for broker 1" in running.text

@@ -112,7 +112,7 @@ async def test_facts_stay_visible_beside_long_names(monkeypatch: pytest.MonkeyPa
     async with filled_console(monkeypatch, tmp_path, dotted, SMALL) as ui:
         for screen, patterns in {
             "events": (r"invoices\S*  topic created", r"orders\S*-1 +leader 1 → 2"),
-            "problems": (r"broker 2 is missing +6 under min ISR", r"✕ under min ISR: \S*orders"),
+            "problems": (r"broker 2 is down +6 under min ISR", r"✕ broker 2 down: 6 "),
             "transactions": (r"PARTITION +prod\.commerce\.…", r"orders\S*-0 .* 1 group"),
         }.items():
             await ui.app.dispatch.go(Location(screen))

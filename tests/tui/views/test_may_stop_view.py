@@ -127,6 +127,7 @@ async def test_safe_to_stop_check_warns_that_a_single_replica_partition_would_go
         await ui.until(lambda: "─ Broker 1: causes outage" in ui.text)
         assert "audit-0 would be offline" in ui.line_with("▲ 1 ")
         assert "M add replica" in ui.keys
+        assert "replication factor to 3" in ui.text, "min ISR is 2"
         await ui.until(lambda: "▲ Next: broker 1, but audit-0 would be offline." in ui.text)
         view = ui.app.pages.view
         assert view.selection_for_command("move").topics == ("audit",)

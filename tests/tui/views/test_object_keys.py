@@ -23,7 +23,7 @@ async def test_the_map_reassigns_the_selected_topic(monkeypatch, tmp_path):
 
 async def test_the_key_bar_names_a_target_that_is_not_the_row(monkeypatch, tmp_path):
     async with filled_console(monkeypatch, tmp_path) as ui:
-        await ui.until(lambda: "E elect all" in ui.keys)
+        await ui.until(lambda: ui.app.pages.view._key_labels().get("elect") == "elect all")
         await ui.app.dispatch.go(Location("topic", "orders", "groups"))
         await ui.until(lambda: "^d delete topic" in ui.keys)
         assert (target(ui, "delete").topics, target(ui, "delete").resource) == (("orders",), None)
@@ -44,8 +44,8 @@ async def test_no_deletion_falls_through_to_a_parent(monkeypatch, tmp_path):
 async def test_a_key_picks_among_the_topics_of_a_problem_or_the_partitions_of_a_group(monkeypatch, tmp_path):
     async with filled_console(monkeypatch, tmp_path) as ui:
         for screen, text, typed, expected in (
-            ("problems", "missing", "", Location("tail", "orders")),
-            ("problems", "missing", "inv", Location("tail", "invoices")),
+            ("problems", "down", "", Location("tail", "orders")),
+            ("problems", "down", "inv", Location("tail", "invoices")),
             ("problems", "payments", None, Location("tail", "payments")),
             ("groups", "billing", "", Location("tail", "orders", "partition=0", "+900")),
         ):

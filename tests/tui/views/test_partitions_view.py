@@ -129,7 +129,7 @@ async def test_screen_of_200_000_partitions_builds_only_the_visible_rows() -> No
 async def test_broker_page_can_be_narrowed_to_leaders_or_to_out_of_sync_replicas() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("2", "enter")
-        assert ui.lines[2].startswith("Broker 2  10.0.0.12:9092  missing 41s  30 partitions")
+        assert ui.lines[2].startswith("Broker 2  10.0.0.12:9092  down 41s  30 partitions")
         await ui.press("l")
         assert "This broker leads no partitions." in ui.text
         await ui.press("o")

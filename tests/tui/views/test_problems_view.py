@@ -27,9 +27,9 @@ async def test_dead_broker_is_one_problem_that_can_be_broken_down_by_topic_and_p
         await ui.press("5")
         await ui.publish(without_broker_2(small()))
         assert ui.lines[2].startswith("1 problem")
-        assert ui.line_with("broker 2 is missing").split()[:2] == ["✕", "13:59:19"]
+        assert ui.line_with("broker 2 is down  ").split()[:2] == ["✕", "13:59:19"]
         assert "start broker 2" in ui.line_with("orders under min ISR, … ")
-        assert "─ broker 2 is missing  for 41s   10.0.0.12:9092, rack b ─" in ui.text
+        assert "─ broker 2 is down  for 41s   10.0.0.12:9092, rack b ─" in ui.text
         assert ui.line_with("acks=all writes are rejected").split()[:6] == [
             "under",
             "min",
@@ -52,7 +52,7 @@ async def test_dead_broker_is_one_problem_that_can_be_broken_down_by_topic_and_p
         await ui.press("tab")
         await ui.publish(small())
         assert "No problems found" in ui.text
-        assert "missing" not in ui.text
+        assert "broker 2 is down  " not in ui.text
 
 
 async def test_problems_screen_suggests_unregistering_a_dead_broker_that_holds_no_replicas() -> None:
@@ -107,7 +107,7 @@ async def test_enter_on_a_controller_or_broker_problem_opens_the_quorum_or_broke
     async with console(without_broker_2(lost)) as ui:
         ui.feed.publish(groups=view(listed("billing"), details={"billing": late}))
         await ui.press("5")
-        for title in ("broker 2 is missing", "no active controller"):
+        for title in ("broker 2 is down", "no active controller"):
             assert next(line for line in ui.lines[2:] if title in line).lstrip("▌ ")[0] == "✕"
         await ui.press("enter")
         assert ui.app.page_stack.here.screen == "quorum"
@@ -120,9 +120,9 @@ async def test_snooze_shortcut_toggles_whether_a_problem_is_shown_in_the_header(
         await ui.press("5", "x")
         assert "● OK, 1 snoozed" in ui.header
         assert ui.lines[2].startswith("No active problems")
-        assert "x unsnooze" in ui.line_with("broker 2 is missing")
+        assert "x unsnooze" in ui.line_with("broker 2 is down")
         await ui.press("1")
-        assert "No active problems. Snoozed: broker 2 is missing." in ui.text
+        assert "No active problems. Snoozed: broker 2 is down." in ui.text
         await ui.press("5")
         await ui.press("x")
         assert "orders is under min ISR" in ui.header
@@ -172,7 +172,7 @@ async def test_snoozed_problem_returns_to_the_header_after_the_given_duration() 
         ui.feed.clocks.passed += 7_200
         ui.feed.mark_response()
         await ui.pass_time(1)
-        assert "✕ orders is under min ISR" in ui.header
+        assert "orders is under min ISR" in ui.header
 
 
 async def test_selecting_a_broker_problem_makes_that_broker_the_target_of_commands() -> None:

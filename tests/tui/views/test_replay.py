@@ -58,13 +58,13 @@ async def test_header_shows_the_replay_time_and_playback_state(path: Path) -> No
 async def test_playback_position_can_be_moved_forward_and_back_from_the_keyboard(path: Path) -> None:
     async with replay(path) as console:
         await console.press("!")
-        await wait_for_header(console, "broker 2 is missing")
+        await wait_for_header(console, "broker 2 is down")
         await wait_for_header(console, "REPLAY 22:13:41Z PAUSED")
         await console.press("2")
-        assert "missing 0s" in console.line_with("host2")
+        assert "down 0s" in console.line_with("host2")
         await console.press("right", "right")
         await wait_for_header(console, "REPLAY 22:14:01Z PAUSED")
-        await console.until(lambda: "missing 20s" in console.text)
+        await console.until(lambda: "down 20s" in console.text)
         await console.press(".")
         await wait_for_header(console, "REPLAY 22:14:11Z PAUSED")
         assert "MISSING" not in console.header

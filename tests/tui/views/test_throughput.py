@@ -54,7 +54,9 @@ async def test_wider_terminal_shows_byte_rates_and_longer_sparklines() -> None:
         await ui.move(view)
         line = ui.line_with("payments")
         assert "▄" * 15 in line
-        assert "1.2M est." in line
+        assert "1.2M" in line
+        assert "est." not in line
+        assert "BYTES/S est." in ui.text
         assert ui.header.split()[-4:] == ["12.0k", "msg/s", "●", "live"]
 
 
@@ -112,11 +114,11 @@ async def test_topic_list_can_be_limited_to_topics_whose_traffic_recently_stoppe
     )
     async with console(small()) as ui:
         await ui.move(view)
-        assert ui.line_with("went idle").strip() == "13:59:55  invoices went idle  was 402 msg/s"
+        assert ui.line_with("stopped").strip() == "13:59:55  invoices stopped  was 402 msg/s"
         await ui.press("colon")
         await ui.type("stopped")
         await ui.press("enter")
-        assert ui.lines[2].startswith("Topics  1 went idle in the last 15 minutes, newest first")
+        assert ui.lines[2].startswith("Topics  1 stopped in the last 15 minutes, newest first")
         assert "sort:" not in ui.lines[2]
         assert names(ui) == ["invoices"]
         await ui.press("s")

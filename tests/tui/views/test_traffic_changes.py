@@ -53,7 +53,7 @@ async def test_late_small_stop_comes_before_many_large_starts() -> None:
         await ui.move(marked(STARTS | {"refunds": STOP}, 21), 11)
         await ui.until(lambda: "refunds" in ui.lines[4])
         await ui.press("1")
-        await ui.until(lambda: "▼ stop" in ui.text and "refunds went idle" in ui.text)
+        await ui.until(lambda: "▼ stop" in ui.text and "refunds stopped" in ui.text)
         await ui.press("7")
         await ui.until(lambda: ":stopped" in ui.text and ":topics" in ui.text)
 

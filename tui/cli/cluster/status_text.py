@@ -150,7 +150,7 @@ def _broker_table(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Ite
         (
             str(broker.id),
             _format_address(broker),
-            _broker_state_text(broker, snapshot, problems).replace("-", " "),
+            _broker_state_text(broker, snapshot, problems).replace("-", " ").replace("missing", "down"),
             *_broker_counts(broker, snapshot),
             safe(broker.rack or ""),
             str(broker.release or ""),

@@ -27,7 +27,7 @@ from ktui.tui.lists.partition_filters import (
 from ktui.tui.text.events import describe_consequences
 from ktui.tui.text.formats import size
 from ktui.tui.text.names import short_name
-from ktui.tui.text.node_states import node_label, node_symbol
+from ktui.tui.text.node_states import broker_label, node_symbol
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
 from ktui.tui.views.detailed_table import heading
@@ -153,7 +153,7 @@ def _heading_runs(broker: Broker, state: ConsoleState) -> Iterator[TextRun]:
         outage = describe_broker_outage(broker, state.times, state.now(), _faults=state.snapshot.faults)
         yield TextRun(f" {outage}", symbol.tone)
     elif not health.is_up:
-        yield TextRun(f" {node_label(health, state.now()).text}", symbol.tone)
+        yield TextRun(f" {broker_label(broker, health, state.now()).text}", symbol.tone)
     elif broker.registered_at is not None:
         yield TextRun(f" up since {state.times.short(broker.registered_at, state.now())}")
     if is_broker_cordoned(state.snapshot, broker.id):

@@ -32,7 +32,7 @@ from ktui.tui.cells.rates import RateRenderer, SparkWidths
 from ktui.tui.cells.values import size_cell, time_cell
 from ktui.tui.text.formats import DENIED, UNKNOWN, number, percent, rate, signed_percent
 from ktui.tui.text.labels import BROKER_STATE_LABELS, CONTROLLER_SYMBOL, CORDONED_LABEL
-from ktui.tui.text.node_states import node_label, node_symbol
+from ktui.tui.text.node_states import broker_label, node_label, node_symbol
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
@@ -93,7 +93,7 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
         ),
         ColumnSpec("free", "FREE", 8, Align.RIGHT, rank=4, unit="bytes"),
         rates.message_rate_column(spark_width),
-        rates.bytes_column(rank=2),
+        rates.bytes_column(rank=2, is_estimated=not has_counters),
         *(metric_columns if has_counters else ()),
         ColumnSpec("version", "VERSION", 10, min_width=7, rank=5),
     )
@@ -230,7 +230,7 @@ def _broker_row(
         TextRun(str(broker.id)),
         TextRun(broker_address(broker)),
         TextRun(safe(broker.rack) if broker.rack else "-", Tone.MUTED),
-        _state_cell(health, now, is_cordoned=is_broker_cordoned(snapshot, broker.id)),
+        _state_cell(broker, health, now, is_cordoned=is_broker_cordoned(snapshot, broker.id)),
         _since_cell(broker, times, now),
         *_partition_count_cells(snapshot, broker, leaders, leaders_bar_width(renderer.spark_width)),
         size_cell(_total_replica_bytes(snapshot, broker)),
@@ -274,34 +274,33 @@ def state_cell(
     health = broker_health(ClusterSnapshot(), broker)
     if is_unanswered and health.is_up:
         health = NodeHealth(NodeCondition.NOT_RESPONDING)
-    return _state_cell(health, now, is_cordoned=is_cordoned)
+    return _state_cell(broker, health, now, is_cordoned=is_cordoned)
 
 
-def _state_cell(health: NodeHealth, now: float, *, is_cordoned: bool | None = None) -> TextRun:
+def _state_cell(
+    broker: Broker, health: NodeHealth, now: float, *, is_cordoned: bool | None = None
+) -> TextRun:
     """Return the STATE cell. `not responding` fills the column, so its duration is only in the details."""
     if health.is_up and is_cordoned:
         return TextRun(CORDONED_LABEL, Tone.WARN)
-    return node_label(health, None if health.condition is NodeCondition.NOT_RESPONDING else now)
+    return broker_label(broker, health, None if health.condition is NodeCondition.NOT_RESPONDING else now)
 
 
 def describe_broker_outage(
     broker: Broker, times: TimeFormatter, now: float, *, _faults: Sequence[ReadFailure] = ()
 ) -> str:
-    """Describe a broker that is not up, such as `left at 18:39:44` or `has been fenced since 18:39:44`."""
-    is_missing = broker.state is BrokerState.MISSING
-    if is_missing and broker.id in hung_brokers(_faults):
-        return "is missing and may be hung"
-    verb = "left" if is_missing else f"has been {BROKER_STATE_LABELS[broker.state]}"
-    if broker.since is None:
-        return f"is {BROKER_STATE_LABELS[broker.state]}"
-    is_recent = now - broker.since < _DAY_S
-    when = times.clock(broker.since) if is_recent else times.short(broker.since, now)
-    return f"{verb} {('at' if is_recent else 'on') if is_missing else 'since'} {when}"
+    """Describe a broker that is not up, such as `down since 18:39:44`."""
+    state, since = BROKER_STATE_LABELS[broker.state], broker.outage_since or broker.since
+    is_hung = broker.state is BrokerState.MISSING and broker.id in hung_brokers(_faults)
+    if since is None:
+        return f"is {state}{' and may be hung' if is_hung else ''}"
+    when = times.clock(since) if now - since < _DAY_S else times.short(since, now)
+    return f"{state} since {when}{', possibly hung' if is_hung else ''}"
 
 
 def _since_cell(broker: Broker, times: TimeFormatter, now: float) -> TextRun:
     """Format the time at which a live broker registered, or at which any other broker entered its state."""
-    at = (broker.silent_since or broker.registered_at) if broker.state is BrokerState.UP else None
+    at = broker.outage_since or (broker.registered_at if broker.state is BrokerState.UP else None)
     at = broker.since if at is None else at
     return time_cell(UNKNOWN if at is None else times.short(at, now), at)
 
@@ -351,7 +350,12 @@ def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> tu
 
 def _rate_cells(broker: int, renderer: RateRenderer) -> tuple[Cell, ...]:
     """Return a broker's message and byte rate cells, plus outgoing rate and idle ratio if broker metrics exist."""
-    cells = (renderer.cell(broker), bytes_cell(renderer.rates.with_lower_bounds.bytes_per_s(broker)))
+    cells = (
+        renderer.cell(broker),
+        bytes_cell(
+            renderer.rates.with_lower_bounds.bytes_per_s(broker), marks_estimate=bool(renderer.rates.exact)
+        ),
+    )
     if not renderer.rates.exact:
         return cells
     out, idle = renderer.rates.bytes_out_per_s(broker), renderer.rates.handler_idle(broker)
@@ -363,7 +367,7 @@ def _rate_cells(broker: int, renderer: RateRenderer) -> tuple[Cell, ...]:
 
 
 def title(snapshot: ClusterSnapshot, problems: Sequence[Problem] = ()) -> Line:
-    """Return the title of the broker list, such as `Brokers  3 known, 1 missing`."""
+    """Return the title of the broker list, such as `Brokers  3 known, 1 down`."""
     if not snapshot.brokers_loaded:
         return line(TextRun("Brokers", Tone.TITLE), TextRun("  loading…", Tone.MUTED))
     parts = [f"{len(snapshot.brokers):,} known"]

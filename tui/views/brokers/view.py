@@ -64,7 +64,7 @@ class BrokersView(DetailedTableView):
             ("● ■ ·", "map: leader, leader that is not preferred, in sync"),
             ("! ✕ → ?", "map: out of sync, down, being added, unknown"),
             ("━━──", "map: leaders and followers, scaled to fit the column"),
-            ("missing", "has replicas or was seen earlier, but is not responding"),
+            ("down", "has replicas or was seen earlier, but is not responding"),
             ("fenced", "running, but not allowed to lead partitions"),
         ),
         (

@@ -33,7 +33,7 @@ def cursor_line(data: ChartData, start: int, step_s: int, times: TimeFormatter) 
     runs = [TextRun(times.full(start), Tone.KEY), TextRun(f" +{age(step_s)}", Tone.MUTED)]
     for number, series in enumerate(data.series):
         value = step_mean(series, start, step_s)
-        if value is not None:
+        if value is not None and (value or not isinstance(value, LowerBound)):
             sign = "~" if isinstance(value, PastEstimate) else "≥" if isinstance(value, LowerBound) else ""
             unit = "" if number else f" {data.unit}"
             runs += [

@@ -41,7 +41,7 @@ class ChartView(View):
         "Throughput over time.",
         (
             ("a b c", "each line is labelled with a letter; a gap means no data"),
-            ("┊", "a broker left or joined, or the controller changed"),
+            ("┊", "a broker went down or joined, or the controller changed"),
             ("Dotted line", "the past, from record timestamps; ░ is an estimate"),
             ("← →", "move the cursor; shift: ten steps; ↑: to the peak"),
         ),

@@ -38,8 +38,10 @@ TAIL_FILTERS: Final = (
 SYMBOL_LEGEND: Final = (
     ("1? 2✕ 3!", "replicas: 1 not responding, 2 down, 3 out of sync"),
     ("◆", "the active controller"),
-    ("✕ ▲ ▼", "a broker that is missing, fenced or shutting down"),
-    ("▁▂▅█", "messages per second, one cell per second; · means no data"),
+    ("✕ ▲ ▼", "a broker that is down, failing or shutting down"),
+    ("▁▂▅█", "messages per second over the span in the title; · is no data"),
+    ("⢀⢄⢔░", "in a chart: estimated or partly measured traffic"),
+    ("≥", "at least: a part could not be measured"),
     ("est.", "bytes per second, estimated from log growth on the leaders"),
     ("~", "the row has just changed"),
     ("▸ ▾", "a collapsed or expanded event group"),

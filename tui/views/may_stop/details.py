@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from itertools import chain, islice
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.problems.notes import safe_replication_factor
 from ktui.adapters.common.formats import counted
-from ktui.adapters.restarts.model import NodeRole, ReasonKind, StopVerdict
+from ktui.adapters.restarts.model import NodeRole, ReasonKind, StopVerdict, UnsafeReason
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.text.stop_reasons import describe_blocker, describe_stop_reason, format_nodes, unverified_list
@@ -49,14 +51,8 @@ def node_verdict_lines(
     if verdict.is_away:
         yield from bullet_lines("●", Tone.GOOD, "it is already down, so stopping it changes nothing", width)
         return
-    yield from _reason_lines(verdict, width)
-    if verdict.may_stop and any(reason.kind is ReasonKind.OFFLINE for reason in verdict.warnings):
-        yield from bullet_lines(
-            "",
-            Tone.MUTED,
-            f"to avoid downtime, press {move_key} and raise the replication factor to 2",
-            width,
-        )
+    advise = partial(_replication_advice, looked.snapshot, move_key) if verdict.may_stop else None
+    yield from _reason_lines(verdict, width, advise)
     for symbol, tone, text in _safe_stop_notes(verdict, looked.snapshot) if verdict.may_stop else ():
         yield from bullet_lines(symbol, tone, text, width)
 
@@ -99,7 +95,22 @@ def combined_verdict_lines(
         yield from bullet_lines("●", Tone.GOOD, "no partitions would be offline or under min ISR", width)
 
 
-def _reason_lines(verdict: StopVerdict, width: int) -> Iterator[Line]:
+def _replication_advice(snapshot: ClusterSnapshot, move_key: str, reason: UnsafeReason) -> str | None:
+    """Say how the topics of a warning could stay writable, or return None if more replicas would not help."""
+    topics = [topic for name, _ in reason.by_topic if (topic := snapshot.topics.get(name)) is not None]
+    if reason.kind not in _IMPACT_LABELS or not topics:
+        return None
+    factor, is_offline = max(map(safe_replication_factor, topics)), reason.kind is ReasonKind.OFFLINE
+    if factor > len(snapshot.brokers):
+        both = "add a replica and " if is_offline else ""
+        return f"to avoid downtime, {both}lower min.insync.replicas below the replica count"
+    key = f"press {move_key} and " if is_offline else ""
+    return f"to avoid downtime, {key}raise the replication factor to {factor}"
+
+
+def _reason_lines(
+    verdict: StopVerdict, width: int, advise: Callable[[UnsafeReason], str | None] | None = None
+) -> Iterator[Line]:
     """Yield a bullet point for each blocking reason, for unverified preconditions and for each warning."""
     for reason in verdict.blocks:
         symbol, tone = ("?", Tone.WARN) if reason.is_inconclusive else ("✕", Tone.BAD)
@@ -108,6 +119,8 @@ def _reason_lines(verdict: StopVerdict, width: int) -> Iterator[Line]:
         yield from bullet_lines("?", Tone.WARN, unverified, width)
     for reason in verdict.warnings:
         yield from bullet_lines("▲", Tone.WARN, describe_stop_reason(reason, is_warning=True), width)
+        if advise and (advice := advise(reason)):
+            yield from bullet_lines("", Tone.MUTED, advice, width)
 
 
 def _safe_stop_notes(verdict: StopVerdict, snapshot: ClusterSnapshot) -> Iterator[tuple[str, Tone, str]]:

@@ -22,7 +22,7 @@ from ktui.tui.cells._rate_sparklines import draw, span_label
 from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.formats import UNKNOWN, number, rate
 from ktui.tui.text.labels import CONTROLLER_SYMBOL, CORDONED_LABEL, MODE_LABELS, release_label
-from ktui.tui.text.node_states import node_label, node_symbol
+from ktui.tui.text.node_states import broker_label, node_label, node_symbol
 from ktui.tui.text.quorum_lag import describe_replica_lag, lagging_voters, majority_status
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
@@ -139,7 +139,9 @@ def _broker_line(
         TextRun(fit(safe(broker.rack or ""), widths.rack - 1) + " " if widths.rack else "", Tone.MUTED),
     )
     state = (
-        _healthy_state(snapshot, broker, widths.state) if health.is_up else (node_label(health, facts.now),)
+        _healthy_state(snapshot, broker, widths.state)
+        if health.is_up
+        else (broker_label(broker, health, facts.now),)
     )
     if (
         broker.state is not BrokerState.UP

@@ -52,6 +52,7 @@ class OverviewFacts:
     keymap: Mapping[str, str] = field(default_factory=dict)
     glyphs: Glyphs = Glyphs.BLOCKS
     has_common_scale: bool = False
+    is_stale: bool = False
 
     def key(self, command: str) -> str:
         """Return the display text of the key that is bound to a command."""

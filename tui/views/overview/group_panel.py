@@ -117,9 +117,9 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         )
     lagging = _urgent_groups(groups, facts.problems)
     shown = _panel_rows(_ranked_rows(facts, rows), len(groups.listed), len(lagging), width, rows)
-    has_columns = bool(shown)
+    has_columns = any(row.key != RowLink(GROUPS) for row in shown)
     if not shown:
-        text = f"{counted(len(groups.listed), 'group')}, {_no_lag_reason(groups)}"
+        text = f"{counted(len(groups.listed), 'group')}, {_no_lag_reason(facts)}"
         shown = [PanelRow((TextRun(text, Tone.MUTED),), RowLink(GROUPS))]
     count = number(len(groups.listed))
     counts: Line = (TextRun(f"  {count}", Tone.MUTED),)
@@ -135,6 +135,13 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         )
     headings = TextRun(f"lag{fit('time', _TIME_LAG_WIDTH + 1, Align.RIGHT)}", Tone.MUTED)
     return Panel((title, *counts), (headings,) if has_columns else (), tuple(shown))
+
+
+def folded_group_rows(facts: OverviewFacts, limit: int) -> int:
+    """Return the rows that the panel needs, up to `limit`, if the groups that need no attention share one."""
+    lagging = len(_urgent_groups(facts.groups, facts.problems))
+    doubtful = sum(row.status.tone in (Tone.WARN, Tone.BAD) for row in _ranked_rows(facts, limit)[lagging:])
+    return max(1, min(limit, lagging + doubtful + 1, len(facts.groups.listed)))
 
 
 def _ranked_rows(facts: OverviewFacts, limit: int) -> list[_GroupRow]:
@@ -174,8 +181,8 @@ def _panel_rows(
     """Format the groups that fit. The last row counts the others, unless a lagging group needs it."""
     if not ranked or rows < 1:
         return []
-    listed = ranked[: rows if total <= rows or max(1, lagging) >= rows else rows - 1]
-    lines = _group_lines(listed, tuple(sorted(row.name for row in ranked)), width)
+    listed = ranked[: rows if total <= rows or lagging >= rows else rows - 1]
+    lines = _group_lines(listed, tuple(sorted(row.name for row in ranked)), width) if listed else ()
     shown = [
         PanelRow(line, RowLink(Location(ScreenName.GROUP, row.name)))
         for row, line in zip(listed, lines, strict=True)
@@ -186,7 +193,10 @@ def _panel_rows(
         if others and (unread := total - len(listed) - others.total()):
             others[TextRun("other", Tone.MUTED)] = unread
         states = (TextRun(f"  {count} {status.text}", status.tone) for status, count in others.items())
-        more = TextRun(f"and {number(total - len(listed))} more{':' if others else ''}", Tone.MUTED)
+        count = f"and {number(total - len(listed))} more" if listed else counted(total, "group")
+        if len(others) == 1:
+            states = (TextRun(f" {status.text}", status.tone) for status in others)
+        more = TextRun(f"{count}{':' if others else ''}", Tone.MUTED)
         shown.append(PanelRow((more, *states), RowLink(GROUPS)))
     return shown
 
@@ -228,13 +238,14 @@ def _no_groups_message(facts: OverviewFacts) -> str:
     return "No groups are visible to you."
 
 
-def _no_lag_reason(groups: GroupsSnapshot) -> str:
+def _no_lag_reason(facts: OverviewFacts) -> str:
     """Return the reason why no group can be shown as either lagging or keeping up."""
+    groups, are_all_up = facts.groups, count_brokers_up(facts.snapshot) == len(facts.snapshot.brokers)
     if any(map(groups.is_stale, groups.listed[:MAX_POLLED_GROUPS])):
         return "lag unknown: coordinator unavailable"
     details = [groups.details.get(group.name) for group in groups.listed[:MAX_POLLED_GROUPS]]
     if any(detail is None or (detail.parts is None and detail.reason is None) for detail in details):
-        return "loading…"
+        return "loading…" if are_all_up else "lag unknown"
     if any(detail is not None and detail.is_partial for detail in details):
         return "lag unknown: requires Describe on Topic"
     if any(detail is not None and detail.parts is None for detail in details):
@@ -246,7 +257,7 @@ def _no_lag_reason(groups: GroupsSnapshot) -> str:
         return NO_MEMBERS
     if has_committed and any(detail.uncommitted for detail in details if detail):
         return "lag unknown: missing offsets"
-    return "loading…" if has_committed else "no committed offsets"
+    return "waiting for end offsets" if has_committed else "no committed offsets"
 
 
 def _is_known_to_keep_up(detail: GroupDetail | None) -> bool:

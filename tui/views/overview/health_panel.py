@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import groupby
+from operator import itemgetter
 from typing import Final
 
 from ktui.adapters.cluster.model import Broker
@@ -63,6 +65,8 @@ def health_panel(facts: OverviewFacts, width: int) -> Panel:
     )
     if broker is not None:
         title = (*title, TextRun(f"  {address_and_rack(broker)}".rstrip(), Tone.MUTED))
+    elif worst.kind is ProblemKind.BROKER_NOT_RESPONDING and worst.since and not worst.is_at_least:
+        title = (*title, TextRun(f"  since {facts.times.short(worst.since, facts.now)}", Tone.MUTED))
     rows, listed = _essential_rows(facts, worst, width)
     others = [problem for problem in facts.problems.counted_problems[1:] if problem not in listed]
     rows += tuple(_other_problem_rows(facts, others, width))
@@ -140,12 +144,17 @@ def _impact_rows(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[P
     If it affects partitions, the rows name the topics that are unavailable or one failure away from it.
     """
     is_partial_view = worst.next is SuggestedAction.ADD_LISTENER
-    if worst.kind is ProblemKind.CLUSTER_UNREACHABLE or is_partial_view or not worst.effect.partitions:
+    has_left_isrs = worst.kind is ProblemKind.BROKER_NOT_RESPONDING and any(
+        each.explained_by == worst.key and each.effect.partitions for each in facts.problems.problems
+    )
+    has_losses = worst.effect.partitions or has_left_isrs
+    if worst.kind is ProblemKind.CLUSTER_UNREACHABLE or is_partial_view or not has_losses:
         for index, line in enumerate(impact_lines(worst, facts.snapshot, facts.times, width)):
             yield PanelRow(line, RowLink(problem_location(worst), index))
         return
-    for level, line in _loss_lines(facts.damage, width):
-        yield PanelRow(line, RowLink(PROBLEMS, level))
+    for level, lines in groupby(_loss_lines(facts.damage, width), itemgetter(0)):
+        for index, (_, line) in enumerate(lines):
+            yield PanelRow(line, None if index else RowLink(PROBLEMS, level))
     if stalls := describe_effect(ProblemImpact(may_stall=worst.effect.may_stall)):
         yield PanelRow((TextRun(stalls, Tone.WARN),), RowLink(PROBLEMS, "stalls"))
 
@@ -166,7 +175,8 @@ def _no_problems_panel(facts: OverviewFacts) -> Panel:
     if not snapshot.is_loaded or not snapshot.brokers_loaded:
         return Panel((TextRun("Loading…", Tone.MUTED),))
     message = TextRun(
-        no_problems_message(snapshot, facts.problems, elect_key=facts.hint("elect")), Tone.TITLE
+        no_problems_message(snapshot, facts.problems, elect_key=facts.hint("elect"), is_stale=facts.is_stale),
+        Tone.TITLE,
     )
-    is_clear = facts.problems.is_healthy and not stopped_groups_notice(facts.problems)
+    is_clear = facts.problems.is_healthy and not (facts.is_stale or stopped_groups_notice(facts.problems))
     return Panel((TextRun(f"{OK_SYMBOL} ", Tone.GOOD), message) if is_clear else (message,))

@@ -16,7 +16,7 @@ from ktui.tui.text._traffic_changes import notable_changes
 from ktui.tui.views.overview.broker_panel import broker_panel, preferred_broker_rows
 from ktui.tui.views.overview.event_panel import event_panel
 from ktui.tui.views.overview.facts import OverviewFacts
-from ktui.tui.views.overview.group_panel import group_panel
+from ktui.tui.views.overview.group_panel import folded_group_rows, group_panel
 from ktui.tui.views.overview.health_panel import essential_row_count, health_panel
 from ktui.tui.views.overview.traffic import busiest_topics_panel, chart_panel, largest_topics_panel
 from ktui.widgets.panels.panel import Panel, PlacedPanel, inner_width
@@ -106,11 +106,11 @@ def _wide_bands(facts: OverviewFacts, width: int) -> Iterator[PanelBand]:
 
 def _narrow_bands(facts: OverviewFacts, size: Size) -> Sequence[PanelBand]:
     """Return the bands for a narrow terminal, with one panel per band. Changed topics get the first spare rows."""
-    health = _health_band(facts, size.width)
+    health, group_rows = _health_band(facts, size.width), folded_group_rows(facts, 3)
     above = [
         PanelBand([(1.0, chart_panel)], 3, 4, 2),
         PanelBand([(1.0, broker_panel)], min(3, max(1, len(facts.snapshot.brokers))), 4, 1),
-        PanelBand([(1.0, group_panel)], 2, 3, 3),
+        PanelBand([(1.0, group_panel)], min(2, group_rows), group_rows, 3),
     ]
     events = PanelBand([(1.0, event_panel)], 1, 3, 5)
     room = size.height - health.wanted - 2 - sum(band.least + 1 for band in (*above, events))

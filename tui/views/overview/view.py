@@ -57,8 +57,10 @@ class OverviewView(View):
             ("Top panel", "the worst problem, its impact and the next step"),
             ("+26 internal", "messages per second on Kafka's own topics"),
             ("⡇ past", "traffic before ktui started, from record timestamps"),
+            ("⢀⢄⢔░", "estimated or partly measured traffic; · is no data"),
+            ("? ≥ ≈ est.", "unknown, at least, approximate time, estimated"),
             ("Bright blue", "the newest part of a curve"),
-            ("Brokers", "ID and rack; ● up, ▲ fenced, ▼ shutting down, ✕ missing"),
+            ("Brokers", "● up, ▲ failing, ▼ shutting down, ✕ down, ◆ controller"),
             ("Busiest topics", "1-minute average; ▲ ▼ traffic changed, and when"),
             ("Groups", "groups with problems first, with their lag and time lag"),
         ),
@@ -89,6 +91,7 @@ class OverviewView(View):
         self._sizes_revision = -1
         self._busiest: tuple[BusyTopic, ...] = ()
         self._curve: Points = ()
+        self._shown_problems = state.problems
         self._rebuild: IncrementalRebuilder[None] = IncrementalRebuilder(
             self, self._compute_panel_data, self._show_panels
         )
@@ -121,6 +124,8 @@ class OverviewView(View):
     def update_view(self) -> None:
         super().update_view()
         self._rebuild.request()
+        if self._shown_problems is not self.state.problems:  # The header does not wait for the rebuild.
+            self._show_panels(None)
 
     def _compute_panel_data(self) -> Steps[None]:
         """Incrementally recompute the affected partitions, the largest and busiest topics, and the rate history."""
@@ -139,7 +144,7 @@ class OverviewView(View):
 
     def _show_panels(self, _: None) -> None:
         """Lay out and draw the panels, unless the board has no size yet."""
-        size = self._board.size
+        size, self._shown_problems = self._board.size, self.state.problems
         if size.width and size.height:
             self._board.show(lay_out_panels(self._collect_facts(), size))
 
@@ -162,6 +167,7 @@ class OverviewView(View):
             keymap=state.settings.keymap,
             glyphs=state.glyphs,
             has_common_scale=state.has_common_scale,
+            is_stale=state._stale_s is not None,
         )
 
     @on(PanelBoard.Opened)

@@ -11,6 +11,7 @@ from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
+from ktui.tui.cells._at_risk import muted
 from ktui.tui.cells._names import listed_topic_names
 from ktui.tui.cells.partition_cells import (
     BrokerStates,
@@ -27,8 +28,9 @@ from ktui.tui.lists.selection import PartitionIndex
 from ktui.tui.text._partition_states import partition_state_text
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables._names import NamedRows, NameParts
+from ktui.widgets.tables._reused_rows import ReusableRows
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone, as_line
 
 SIZE: Final = "size"
 
@@ -79,16 +81,17 @@ class PartitionRowContext:
     sizes: DiskSizes = field(default_factory=DiskSizes)
     broker: int | None = None
     """The broker whose replica sizes are shown, or None to show the size on each leader."""
+    mutes_risks: bool = False
 
 
-class PartitionRows(NamedRows):
+class PartitionRows(NamedRows, ReusableRows):
     """A table model that builds partition rows on demand from a partition index."""
 
     def __init__(
         self, index: PartitionIndex, look: PartitionRowContext, *, is_reversed: bool = False
     ) -> None:
         self.index = index
-        self._context = look
+        self._context: PartitionRowContext = look
         self._is_reversed = is_reversed
 
     @property
@@ -102,6 +105,9 @@ class PartitionRows(NamedRows):
     def row(self, index: int) -> Row:
         topic, number = self.at(index)
         return partition_row(topic, partition_at(topic.table, number), self._context)
+
+    def _item_at(self, index: int) -> Hashable:
+        return self.at(index)
 
     def column_names(self, key: str) -> NameParts:
         return listed_topic_names(self.index) if key == "topic" else ()
@@ -119,17 +125,20 @@ def partition_row(topic: Topic, partition: Partition, look: PartitionRowContext)
     changed = look.changes.for_partition(topic.name, partition.index)
     broker_id = partition.leader if look.broker is None else look.broker
     size_bytes = look.sizes.of_replica(broker_id, topic.name, partition.index)
-    cells = (
+    state = partition_state_text(topic, partition, look.states.stalls)
+    cells: tuple[Cell, ...] = (
         TextRun(str(partition.index)),
         leader_column_cell(partition, changed),
         replicas_cell(partition, look.states, topic),
-        isr_cell(partition, changed, topic),
+        isr_cell(partition, changed, topic, look.states),
         min_isr_cell(topic),
         epoch_cell(partition),
         look.rates.cell((topic.name, partition.index)),
         size_cell(size_bytes, Tone.NORMAL if size_bytes else Tone.MUTED),
-        partition_state_text(topic, partition, look.states.stalls),
+        state,
     )
+    if look.mutes_risks and state.tone is Tone.WARN and not topic.is_deleting:
+        cells = tuple(tuple(map(muted, as_line(cell))) for cell in cells)
     symbol = CHANGED_SIGN if changed else ""
     if not look.with_topic:
         return Row(partition.index, cells, sign=symbol, marked=partition.index in look.marks)

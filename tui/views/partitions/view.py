@@ -19,16 +19,24 @@ from ktui.aliases import method_aliases
 from ktui.tui._subject import Kind, Subject, partition_subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection, group_by_topic
+from ktui.tui.cells._at_risk import is_outage
 from ktui.tui.cells._rate_sparklines import with_span
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rates import OF_PARTITIONS, RATE
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists import partition_filters
 from ktui.tui.lists._partition_name import named_partition
+from ktui.tui.lists._worst_first import WorstFirst
 from ktui.tui.lists.cached_order import CachedOrder
 from ktui.tui.lists.ordering import LIMIT
 from ktui.tui.lists.partition_filters import BrokerPartitionFilter
-from ktui.tui.lists.selection import AllPartitions, PartitionIndex, PartitionSelector, TopicSelector
+from ktui.tui.lists.selection import (
+    AllPartitions,
+    PartitionIndex,
+    PartitionSelector,
+    SelectedPartitions,
+    TopicSelector,
+)
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import number
 from ktui.tui.text.verdict import NO_TOPICS
@@ -83,6 +91,22 @@ class PartitionTableView(TableView):
         self._selector_key: Hashable = None
         self._partition_matcher = self._matcher()
         self._order: CachedOrder[OrderedPartitions] = CachedOrder(state.monotonic)
+        self._worst_first = WorstFirst()
+        self._has_user_sort = False
+
+    @property
+    def _lists_worst_first(self) -> bool:
+        """Return whether unhealthy partitions come first, which they do until the user chooses an order."""
+        snapshot = self.state.snapshot
+        is_default = not self._has_user_sort and self.sort == ("topic", False)
+        return is_default and bool(snapshot.topics.health.troubled or lasting_stalls(snapshot))
+
+    def set_sort(self, column: str, is_descending: bool) -> None:
+        self._has_user_sort = True
+        super().set_sort(column, is_descending)
+
+    def sort_remark(self) -> Line:
+        return (TextRun("worst first", Tone.MUTED),) if self._lists_worst_first else super().sort_remark()
 
     def filter_key(self) -> Hashable:
         """Return a comparable value that identifies the current partition filter, or None to list all partitions."""
@@ -125,7 +149,9 @@ class PartitionTableView(TableView):
                 self._selector, self._selector_key = self._selector_for(named), (filter_key, narrowing)
             index = yield from self._selector.select(topics)
         column, is_descending = self.sort
-        if column != "topic":
+        if self._lists_worst_first and isinstance(index, AllPartitions | SelectedPartitions):
+            index = yield from self._worst_first.order(index, lasting_stalls(snapshot))
+        elif column != "topic":
             sort = partial(sort_partitions, index, topics, self._sort_key(column), is_reversed=is_descending)
             # Including the count forces an immediate re-sort when the set of partitions changes.
             criteria = (self.sort, self.name_filter.text, filter_key, index.count)
@@ -143,6 +169,7 @@ class PartitionTableView(TableView):
             rates=self.state.rate_renderer(self.spark_width, self._visible_keys),
             sizes=snapshot.sizes,
             broker=self.size_broker,
+            mutes_risks=is_outage(snapshot),
         )
         return partitions.PartitionRows(index, context, is_reversed=is_descending)
 

@@ -326,6 +326,8 @@ class ProblemsView(DetailedTableView):
         if not count:
             all_clear = "No active problems" if snoozed_root_problems(view) else "No problems found"
             text = stopped_groups_notice(view) or (f"{all_clear} so far" if view.not_known else all_clear)
+            if self.state._stale_s is not None:
+                text = "Health unknown"
         order = self._order_note if count > 1 else ""
         missing = f"  unknown: {format_unknown_areas(view)}" if view.not_known else ""
         return (TextRun(text, Tone.TITLE), TextRun(order), TextRun(missing, Tone.MUTED))
@@ -347,7 +349,12 @@ class ProblemsView(DetailedTableView):
         ):
             others = counted(len(self.state.problems.counted_problems), "other problem")
             return f"No partitions have problems. Press {self.state.key('problems')} to see {others}."
-        return no_problems_message(snapshot, self.state.problems, elect_key=self.state.hint("elect"))
+        return no_problems_message(
+            snapshot,
+            self.state.problems,
+            elect_key=self.state.hint("elect"),
+            is_stale=self.state._stale_s is not None,
+        )
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels. A diagnosis comes first only for a lagging group or a slow broker."""

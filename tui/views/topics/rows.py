@@ -9,6 +9,7 @@ from typing import Final, NamedTuple, Protocol
 
 from ktui.adapters.cluster._partition_states import are_all_ok
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.problems._spare_replicas import has_no_spare_replica
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.problems.model import ProblemKind, ProblemSubject, problem_key
@@ -18,6 +19,7 @@ from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
+from ktui.tui.cells._at_risk import muted
 from ktui.tui.cells._names import topic_names
 from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.rates import RateRenderer
@@ -36,6 +38,7 @@ from ktui.tui.views.topic.deletion_status import BEING_DELETED, describe_deletio
 from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.tui.views.topics.last_write_times import NO_LAST_WRITES, LastWrites
 from ktui.widgets.tables._names import NamedRows, NameParts
+from ktui.widgets.tables._reused_rows import ReusableRows
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
@@ -44,8 +47,8 @@ SINGLE_REPLICA_LABEL: Final = "RF 1"
 LAST_WRITE_COLUMN: Final = "written"
 """The key of the last write column. Last writes are requested for all visible rows only while it is shown."""
 _OK: Final = TextRun("ok", Tone.MUTED)
-_UNWRITABLE_PRIORITY: Final = 1 << 60
-_OTHER_SINGLE_REPLICA_KEY: Final = problem_key(ProblemKind.ONE_COPY, ProblemSubject(place="others"))
+_URGENCY_STEP: Final = 1 << 60
+_OTHER_SINGLE_REPLICA_KEY: Final = problem_key(ProblemKind.ONE_COPY, ProblemSubject(place="*"))
 
 
 @method_aliases(by="from_snapshot")
@@ -69,7 +72,9 @@ class TopicColumnWidths(NamedTuple):
 DEFAULT_WIDTHS: Final = TopicColumnWidths()
 
 
-def columns(spark_width: int, held: TopicColumnWidths = DEFAULT_WIDTHS) -> tuple[ColumnSpec, ...]:
+def columns(
+    spark_width: int, held: TopicColumnWidths = DEFAULT_WIDTHS, *, has_counters: bool = False
+) -> tuple[ColumnSpec, ...]:
     """Return the columns of the topic table, each no wider than its contents need."""
     return (
         ColumnSpec("name", "NAME", held.name, min_width=min(MIN_NAME_WIDTH, held.name), holds_names=True),
@@ -78,7 +83,7 @@ def columns(spark_width: int, held: TopicColumnWidths = DEFAULT_WIDTHS) -> tuple
         ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=4, label="min isr"),
         ColumnSpec("health", " HEALTH", held.health + 1),
         rates.message_rate_column(spark_width),
-        rates.bytes_column(rank=3),
+        rates.bytes_column(rank=3, is_estimated=not has_counters),
         ColumnSpec("size", "SIZE", held.size, Align.RIGHT, unit="bytes", yields_to_names=True),
         ColumnSpec("day", "GROWTH/DAY", 10, Align.RIGHT, rank=6, leaves=14, unit="bytes"),
         ColumnSpec("kept", "RETENTION", 11, min_width=9, rank=2, unit="ms"),
@@ -115,6 +120,7 @@ class TopicRowContext:
     has_more_brokers: bool = False
     """Whether the cluster has several brokers, so that a topic could have more than one replica."""
     stalls: Stalls | None = None
+    mutes_risks: bool = False
 
     @staticmethod
     def from_snapshot(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> TopicRowContext:
@@ -129,7 +135,7 @@ class TopicRowContext:
         )
 
     def has_single_replica_warning(self, name: str) -> bool:
-        """Return whether the problem list warns that the topic has a single replica.
+        """Return whether the problem list warns that the topic cannot lose a broker.
 
         If there are many such topics, the list names only some, and one problem covers the rest.
         """
@@ -187,12 +193,12 @@ class TopicsByName:
         return self._apply_direction(self._order.row(position))
 
 
-class TopicRows(NamedRows):
+class TopicRows(NamedRows, ReusableRows):
     """A table model that builds topic rows on demand from a topic index."""
 
     def __init__(self, index: TopicIndex, look: TopicRowContext) -> None:
         self.index = index
-        self._context = look
+        self._context: TopicRowContext = look
 
     @property
     def count(self) -> int:
@@ -203,6 +209,9 @@ class TopicRows(NamedRows):
         if topic is None:
             return deleted_topic_row(self.index.name_at(index))
         return topic_row(topic, self._context)
+
+    def _item_at(self, index: int) -> Hashable:
+        return self.index.at(index) or self.index.name_at(index)
 
     def column_names(self, key: str) -> NameParts:
         if key == "name" and isinstance(self.index, TopicsByName | OrderedTopics):
@@ -223,9 +232,12 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
     partitions, replication_factor, min_isr, retention_cell = _fixed_cells(topic)
     health = topic_state_text(topic, look.stalls)
     warning = TextRun("")
-    if topic.replication_factor == 1 and look.has_more_brokers:
+    if look.mutes_risks and health.tone is Tone.WARN and not topic.is_deleting:
+        health = muted(health)
+    if look.has_more_brokers and has_no_spare_replica(topic):
+        label = SINGLE_REPLICA_LABEL if topic.replication_factor == 1 else "no spare"
         warning = TextRun(" ▲", Tone.WARN) if look.has_single_replica_warning(topic.name) else warning
-        health = TextRun(SINGLE_REPLICA_LABEL) if health == _OK else health
+        health = TextRun(label) if health == _OK else health
     cells = (
         line(TextRun(safe(topic.name), value=topic.name), *_name_suffixes(topic, look)),
         partitions,
@@ -233,7 +245,7 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
         min_isr,
         TextRun(f" {health.text}", health.tone),  # The space separates it from the previous column's number.
         look.rates.cell(topic.name),
-        bytes_cell(bytes_in),
+        bytes_cell(bytes_in, marks_estimate=bool(look.rates.rates.exact)),
         TextRun(look.size_unknown, value=None) if bytes_on_disk is None else size_cell(bytes_on_disk),
         _daily_growth_cell(bytes_per_day(shown_rates, topic.name)),
         retention_cell,
@@ -308,6 +320,8 @@ def sort_key(
     written: LastWrites = NO_LAST_WRITES,
     consumers: ConsumerIndex = UNKNOWN_CONSUMERS,
     rate_rank: Callable[[RatesSnapshot, str], int] = rates.rate_sort_key,
+    is_worst_first: bool = True,
+    stalls: Stalls | None = None,
 ) -> SortKey:
     """Return the ascending sort key for a column. `of_now` holds the current message rates."""
 
@@ -318,6 +332,10 @@ def sort_key(
     def by_growth(topic: Topic) -> int | None:
         per_day = bytes_per_day(of_now, topic.name)
         return None if per_day is None else -round(per_day)
+
+    def by_rate(topic: Topic) -> int:
+        urgency = _urgency(topic, stalls) if is_worst_first else 0
+        return 2 * rate_rank(of_now, topic.name) + topic.belongs_to_kafka - urgency * _URGENCY_STEP
 
     orders: dict[str, SortKey] = {
         "partitions": lambda topic: -topic.partition_count,
@@ -332,7 +350,7 @@ def sort_key(
             topic.name, of_now.with_lower_bounds.per_s(topic.name)
         ),
         "readers": consumers.worst_first_rank,
-        rates.RATE: lambda topic: _busiest_first_key(topic, rate_rank(of_now, topic.name)),
+        rates.RATE: by_rate,
     }
     return orders[column]
 
@@ -373,13 +391,11 @@ def _is_unwritable(topic: Topic) -> bool:
     return bool(health.offline or health.under_min_isr)
 
 
-def _busiest_first_key(topic: Topic, rate_rank: int) -> int:
-    """Return a sort key that puts the busiest topics first, and internal topics last among equals.
-
-    Unwritable topics go to the very top. Their rate would put them last, but users look for them first.
-    """
-    order = 2 * rate_rank + topic.belongs_to_kafka
-    return order - (_UNWRITABLE_PRIORITY if _is_unwritable(topic) else 0)
+def _urgency(topic: Topic, stalls: Stalls | None) -> int:
+    """Return 2 for a topic that cannot be written, 1 for one that is at risk, and otherwise 0."""
+    if _is_unwritable(topic) or (stalls and stalls.count_in(topic.name)):
+        return 2
+    return 1 if topic.health.troubled else 0
 
 
 SORTS: Final = (rates.RATE, *(column.key for column in COLUMNS if column.key != rates.RATE))

@@ -21,6 +21,7 @@ from ktui.aliases import method_aliases
 from ktui.tui._subject import Kind, Subject, subject_of
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
+from ktui.tui.cells._at_risk import is_outage
 from ktui.tui.cells._rate_sparklines import past_start, span_s, with_span
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rates import RATE, SHARED_SCALE_TOPICS
@@ -57,7 +58,7 @@ _MARGINS: Final = 4
 BUSIEST: Final = "busiest"
 STOPPED: Final = "stopped"
 ACTIVITY_FILTERS: Final = {
-    STOPPED: "went idle in the last 15 minutes",
+    STOPPED: "stopped in the last 15 minutes",
     "began": "became active in the last 15 minutes",
 }
 """The title text for each location aspect that lists only topics whose activity changed recently."""
@@ -73,7 +74,7 @@ class TopicsView(DetailedTableView):
             ("HEALTH", "the worst partition state and its partition count"),
             ("MSG/S", "messages per second; = toggles a shared sparkline scale"),
             ("▲ ▼", "traffic changed: a surge, drop, stop or new traffic"),
-            ("RF", "replication factor; ▲ warns of a single replica"),
+            ("RF", "replication factor; ▲ the topic cannot lose a broker"),
             ("GROUPS", "consumer groups, worst first (not standalone consumers)"),
             ("RETENTION", "retention time; compact keeps each key's latest record"),
             ("BYTES/S", "est. means estimated from the growth of the leaders' logs"),
@@ -101,6 +102,7 @@ class TopicsView(DetailedTableView):
     _SEARCHED = "topic names"
     _APPLIES_QUALIFIERS = True
     _HAS_PROBLEM_TOGGLE = True
+    _DETAILS_IGNORE_FILTER = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -158,7 +160,13 @@ class TopicsView(DetailedTableView):
         elif column == "size":
             context = replace(context, sizes=self._ordered_by[1])
         rates = replace(rates, mark_width=self._mark_width())
-        context = replace(context, rates=rates, readers=readers, written=self._last_writes.last_writes)
+        context = replace(
+            context,
+            rates=rates,
+            readers=readers,
+            written=self._last_writes.last_writes,
+            mutes_risks=is_outage(snapshot),
+        )
         return rows.TopicRows(index, context)
 
     def default_sort_column(self, topics: TopicMap) -> str:
@@ -292,6 +300,8 @@ class TopicsView(DetailedTableView):
             written=written,
             consumers=consumers,
             rate_rank=self._rate_ranks.rank,
+            is_worst_first=not self._has_user_sort,
+            stalls=lasting_stalls(snapshot),
         )
         if is_complete:
             return (yield from sort_topics(topics, key, is_reversed=is_descending, limit=None))
@@ -323,8 +333,10 @@ class TopicsView(DetailedTableView):
         if column == RATE and self.is_untouched and self._has_late_rate():
             self._late_rates += 1
         has_rates = (rates.revision > 0, self._has_seen_traffic, self._late_rates)
+        health = self.state.snapshot.topics.health
         return (
             self.sort,
+            None if self._has_user_sort else (health.offline, health.under_min_isr),
             self._has_user_sort,
             self._selector_key,
             has_rates,
@@ -386,10 +398,15 @@ class TopicsView(DetailedTableView):
             return ()
         if self._has_user_sort or self.sort[0] != RATE:
             return super().sort_remark()
-        health = self.state.snapshot.topics.health
         usual = "changed first" if self._changes_first(self.state.rates) else "busiest first"
-        order = "unwritable first" if health.offline or health.under_min_isr else usual
+        order = "worst first" if self._lists_worst_first else usual
         return (TextRun(self._past_note() + order, Tone.MUTED),) if self.state.rates.revision else ()
+
+    @property
+    def _lists_worst_first(self) -> bool:
+        snapshot = self.state.snapshot
+        is_default = not (self._has_user_sort or self._activity_filter) and self.sort[0] == RATE
+        return is_default and bool(snapshot.topics.health.troubled or lasting_stalls(snapshot))
 
     def _past_note(self) -> str:
         """Say where the sparklines' past comes from, for as long as they show it."""
@@ -405,7 +422,8 @@ class TopicsView(DetailedTableView):
         )
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        specs = rows.columns(spark_width, rows.TopicColumnWidths.from_snapshot(self.state.snapshot))
+        held = rows.TopicColumnWidths.from_snapshot(self.state.snapshot)
+        specs = rows.columns(spark_width, held, has_counters=bool(self.state.rates.exact))
         mark = self._mark_width()
         return [
             replace(spec, width=spec.width + mark, spark_width=spark_width + mark)

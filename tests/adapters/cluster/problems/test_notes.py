@@ -38,7 +38,7 @@ def test_single_replica_topic_gets_a_notice_unless_the_cluster_has_only_one_brok
 def test_first_fifty_single_replica_topics_are_named_and_the_rest_are_grouped() -> None:
     reported = notes(kraft([topic(f"t{number:03}", [partition(0, (2,))]) for number in range(600)]))
     assert [problem.about.topic for problem in reported[:50]] == [f"t{number:03}" for number in range(50)]
-    assert [problem_title(problem) for problem in reported[50:]] == ["550 more topics have only one replica"]
+    assert [problem_title(problem) for problem in reported[50:]] == ["550 more topics cannot lose a broker"]
 
 
 def test_mixed_broker_versions_are_informational() -> None:

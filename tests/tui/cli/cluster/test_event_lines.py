@@ -86,6 +86,6 @@ async def test_group_of_related_events_is_printed_when_it_starts_and_when_it_res
     scripted.apply(scripted.topics(topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))))
     await write_until(lines.write, output, 2)
     assert [line.split("≈ ")[1] for line in output.lines] == [
-        "broker 2 left: 1 leader moved, 3 ISR shrinks, ongoing",
-        "broker 2 left: 1 leader moved, 3 ISR shrinks, resolved after 21s",
+        "broker 2 down: 1 leader moved, 3 ISR shrinks, ongoing",
+        "broker 2 down: 1 leader moved, 3 ISR shrinks, resolved after 21s",
     ]

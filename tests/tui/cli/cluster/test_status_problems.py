@@ -41,7 +41,7 @@ def test_status_shows_the_duration_impact_and_next_step_of_each_problem() -> Non
     ]
     assert re.split(" {2,}", row)[1:] == [
         "critical",
-        "broker 2 is missing",
+        "broker 2 is down",
         "41s",
         "6 partitions under min ISR, 24 at min ISR, 30 under-replicated",
         "start broker 2",

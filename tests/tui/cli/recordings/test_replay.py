@@ -55,7 +55,7 @@ def test_replay_without_a_terminal_prints_the_last_recorded_status_with_utc_time
         "Recording   2023-11-14T22:13:21+00:00 to 2023-11-14T22:16:40+00:00, showing 2023-11-14T22:16:40+00:00\n"
     )
     assert "\n\n1 problem\n" in done.stdout
-    assert "  broker 2 is missing  1m   " in done.stdout
+    assert "  broker 2 is down  1m   " in done.stdout
     assert "2 of 3 up" in done.stdout
     assert "Controller  101" in done.stdout
 

@@ -39,7 +39,7 @@ async def test_brokers_screen_selects_the_missing_broker_when_first_opened_after
         assert selected(shown) == "1"  # The cursor stays put while the screen is open.
         await shown.press("1", "2")
         assert selected(shown) == "2"
-        await shown.until(lambda: "✕ Broker 2 left at 13:59:19" in shown.text)
+        await shown.until(lambda: "✕ Broker 2 down since 13:59:19" in shown.text)
         assert "under min ISR" in shown.text
         assert "orders ×6" in shown.text
         await shown.press("up", "1", "2")

@@ -173,13 +173,13 @@ def test_shortened_placement_map_legend_keeps_the_failure_symbols() -> None:
 @pytest.mark.parametrize("count", [3, 6, 12])
 async def test_small_terminal_shows_either_the_outage_impact_or_the_placement_map(count: int) -> None:
     async with console(without(racked(count), {2}), first_screen="brokers") as ui:
-        await ui.until(lambda: "Broker 2 left" in ui.text)
+        await ui.until(lambda: "Broker 2 down" in ui.text)
         assert "of 354 partitions" in ui.line_with("under-replicated")
         assert not map_cells(ui)
         await ui.press("tab")
         await ui.until(lambda: "All topics on broker 2" in ui.text and "LEADERS" not in ui.text)
         await ui.press("tab")
-        await ui.until(lambda: "Broker 2 left" in ui.text and not map_cells(ui))
+        await ui.until(lambda: "Broker 2 down" in ui.text and not map_cells(ui))
 
 
 async def test_tab_key_focuses_the_placement_map_even_before_it_is_drawn() -> None:

@@ -40,7 +40,7 @@ def test_row_of_a_running_broker_shows_its_address_and_statistics() -> None:
 def test_missing_broker_row_shows_its_downtime_and_unknown_disk_usage() -> None:
     row = broker_cells(without_broker_2(small()), 2)
     assert row["sign"] == "✕"
-    assert row["state"] == "missing 41s"
+    assert row["state"] == "down 41s"
     assert row["since"] == "13:59:19"
     assert (row["leaders"], row["replicas"], row["out"], row["skew"]) == ("0", "30", "30", "-")
     assert row["disk"] == "?"
@@ -77,7 +77,7 @@ def test_broker_disk_column_shows_denied_if_describing_log_dirs_is_denied() -> N
 def test_missing_broker_with_an_unknown_address_shows_a_question_mark_as_its_host() -> None:
     unseen = Broker(9, None, None, None, BrokerState.MISSING)
     row = broker_cells(kraft([], brokers=(unseen,)), 9)
-    assert (row["host"], row["rack"], row["version"], row["state"]) == ("?", "-", "?", "missing")
+    assert (row["host"], row["rack"], row["version"], row["state"]) == ("?", "-", "?", "down")
 
 
 def test_row_of_a_running_broker_shows_when_the_broker_registered() -> None:
@@ -115,7 +115,7 @@ def test_brokers_are_sorted_by_the_chosen_column(sort: tuple[str, bool], order: 
 
 def test_brokers_screen_heading_shows_the_broker_count_and_the_quorum_leader() -> None:
     assert plain(brokers.title(small())) == "Brokers  3 known"
-    assert plain(brokers.title(without_broker_2(small()))) == "Brokers  3 known, 1 missing"
+    assert plain(brokers.title(without_broker_2(small()))) == "Brokers  3 known, 1 down"
     assert plain(brokers.title(kraft([], brokers_loaded=False))) == "Brokers  loading…"
     assert plain(brokers.controllers_line(small())) == (
         "Controllers  101 ◆ leader (epoch 7)  102 caught up  103 caught up"

@@ -70,7 +70,7 @@ def test_event_groups_are_listed_newest_first_on_one_line_each() -> None:
         "new-2|topic created  3 partitions, RF 3",
         "new-1|topic created  3 partitions, RF 3",
         "broker 2|joined",
-        "broker 2 left|2 leaders moved, 6 ISR shrinks",
+        "broker 2 down|2 leaders moved, 6 ISR shrinks",
     ]
 
 
@@ -79,7 +79,7 @@ def test_expanded_event_group_lists_its_entries_with_the_cause_first() -> None:
     model = rows(view, opened={view.stories[0].id})
     assert texts(model)[:4] == [
         "broker 2|joined",
-        "broker 2 left|2 leaders moved, 6 ISR shrinks|ongoing 1h",
+        "broker 2 down|2 leaders moved, 6 ISR shrinks|ongoing 1h",
         "broker 2|left",
         "a-1|leader 2 → 1  epoch 1",
     ]
@@ -121,7 +121,7 @@ def test_event_filter_keeps_only_the_events_that_match_the_topic_or_broker_name(
         "b-2",
     ]
     assert texts(rows(view, "nothing")) == []
-    assert [line.split("|")[0] for line in texts(rows(view, "!new"))] == ["broker 2", "broker 2 left"]
+    assert [line.split("|")[0] for line in texts(rows(view, "!new"))] == ["broker 2", "broker 2 down"]
     assert len(texts(rows(view, "broker 2", {storm}))) == 2 + view.stories[0].size
 
 
@@ -158,5 +158,5 @@ def test_events_table_shows_the_full_event_text_at_eighty_columns() -> None:
     model = rows(cluster_with_events(1).reducer.timeline.view)
     text = plain(model.row(1).cells[1])
     _, event, _ = lay_out(COLUMNS, 76)
-    assert text == "broker 2 left  2 leaders moved, 6 ISR shrinks"
+    assert text == "broker 2 down  2 leaders moved, 6 ISR shrinks"
     assert event.width >= len(text)

@@ -134,11 +134,11 @@ def test_health_panel_of_a_healthy_cluster_is_one_line() -> None:
 
 def test_health_panel_shows_a_dead_brokers_impact_by_topic_and_the_next_step() -> None:
     panel = health_panel(facts(without_broker_2(small())), 150)
-    assert plain(panel.title) == "✕ Broker 2 left at 13:59:19Z  10.0.0.12:9092, rack b"
+    assert plain(panel.title) == "✕ Broker 2 down since 13:59:19Z  10.0.0.12:9092, rack b"
     assert plain(panel.notes) == "ongoing for 41s"
     assert lines(panel) == [
-        "under-replicated 30 of 30 partitions",
         "under min ISR 6 orders ×6 acks=all writes are rejected",
+        "under-replicated 30 of 30 partitions",
         "at min ISR 24 payments ×12 invoices ×6 __consumer_offsets ×3 audit.log ×3"
         " one more failure blocks acks=all writes",
         "Next: start broker 2, then press E to elect 12 preferred leaders. Replicas catch up automatically.",
@@ -216,7 +216,7 @@ def test_broker_panel_says_no_brokers_yet_if_the_cluster_has_none() -> None:
 def test_broker_panel_shows_leader_counts_and_disk_usage() -> None:
     assert lines(broker_panel(facts(without_broker_2(small())), 60, 5)) == [
         "● 1 a up 14 ? 41%",
-        "✕ 2 b missing 41s 30 out of sync",
+        "✕ 2 b down 41s 30 out of sync",
         "● 3 c up 16 ? 43%",
         "Controllers ◆ 101 leader ● 102 ● 103",
         "quorum 3/3",
@@ -226,7 +226,7 @@ def test_broker_panel_shows_leader_counts_and_disk_usage() -> None:
 
 def test_narrow_broker_panel_fits_its_width_without_truncating_status_text() -> None:
     shown = broker_panel(facts(without_broker_2(small())), 36, 5).rows
-    assert "missing 41s   30 out of sync" in plain(shown[1].line)
+    assert "down 41s   30 out of sync" in plain(shown[1].line)
     assert plain(shown[3].line) == "Controllers ◆ 101 leader ● 102 ● 103"
     assert all(cell_width(row.line) <= 36 for row in shown)
 
@@ -450,7 +450,7 @@ def test_event_panel_lists_topics_that_went_idle_or_became_active() -> None:
     )
     assert lines(event_panel(facts(small(), rates=changed), 70, 6)) == [
         "13:59:55 payments became active",
-        "13:59:30 orders went idle was 402 msg/s",
+        "13:59:30 orders stopped was 402 msg/s",
     ]
 
 
@@ -460,7 +460,7 @@ def test_health_panel_omits_the_address_and_rack_of_a_missing_broker_if_they_are
         replace(each, host=None, port=None, rack=None) if each.id == 2 else each for each in snapshot.brokers
     ]
     panel = health_panel(facts(replace(snapshot, brokers=tuple(unknown))), 150)
-    assert plain(panel.title) == "✕ Broker 2 left at 13:59:19Z"
+    assert plain(panel.title) == "✕ Broker 2 down since 13:59:19Z"
 
 
 def test_group_panel_explains_why_it_cannot_show_any_lag() -> None:
@@ -474,22 +474,22 @@ def test_group_panel_explains_why_it_cannot_show_any_lag() -> None:
     assert label(new, detail("secret", part(0, None, 5))) == "2 groups, no committed offsets"
     unread = replace(detail("secret"), parts=None, reason="no answer")
     assert label(new, unread) == "2 groups, offsets could not be read"
-    assert label(new, detail("secret", part(0, 5, None))) == "2 groups, loading…"
+    assert label(new, detail("secret", part(0, 5, None))) == "2 groups, waiting for end offsets"
 
 
 def test_health_panel_names_a_missing_broker_even_if_its_id_is_zero() -> None:
     gone = broker(0, BrokerState.MISSING, since=NOW - 41)
     held = topic("a", 3, brokers=(0, 1, 2))
     panel = health_panel(facts(kraft([held], brokers=(gone, broker(1), broker(2)))), 150)
-    assert plain(panel.title).startswith("✕ Broker 0 left at 13:59:19Z") or plain(panel.title).startswith(
-        "▲ Broker 0 left at 13:59:19Z"
+    assert plain(panel.title).startswith("✕ Broker 0 down since 13:59:19Z") or plain(panel.title).startswith(
+        "▲ Broker 0 down since 13:59:19Z"
     )
 
 
 def test_broker_panel_omits_the_out_of_sync_replica_count_until_topics_are_loaded() -> None:
     brokers = (broker(1), broker(2, BrokerState.MISSING, since=NOW - 41))
     shown = lines(broker_panel(facts(kraft([], brokers=brokers, is_loaded=False)), 60, 5))
-    assert "✕ 2 b missing 41s" in shown
+    assert "✕ 2 b down 41s" in shown
 
 
 def test_group_panel_shows_unknown_if_a_broker_failed_to_list_its_groups() -> None:
@@ -572,4 +572,4 @@ def test_a_handful_of_records_is_not_a_surge() -> None:
 
 def test_health_panel_does_not_say_that_a_hung_broker_left() -> None:
     snapshot = replace(without_broker_2(small()), faults=(ReadFailure(HUNG, "broker 2", "silent", 0),))
-    assert "missing and may be hung" in plain(health_panel(facts(snapshot), 76).title)
+    assert "possibly hung" in plain(health_panel(facts(snapshot), 76).title)

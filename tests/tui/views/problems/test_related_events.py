@@ -41,7 +41,7 @@ def event_texts(scripted: ScriptedCluster, problem: Problem) -> list[str]:
 def test_events_of_a_broker_failure_are_summarized_as_counts_of_leader_moves_and_isr_shrinks() -> None:
     assert event_texts(after_broker_failure(), BROKER_2) == [
         "─ Events",
-        "≈00:16:40.000 broker 2 left",
+        "≈00:16:40.000 broker 2 down",
         "≈00:16:40.000 2 leaders moved 2 to broker 1",
         "≈00:16:40.000 6 ISR shrinks",
     ]
@@ -66,7 +66,7 @@ def test_event_totals_include_events_that_were_discarded_to_save_memory() -> Non
     scripted.load(large)
     scripted.apply(scripted.brokers(1, 3), scripted.topics(without(large, 2)))
     assert event_texts(scripted, BROKER_2)[1:] == [
-        "≈00:16:40.000 broker 2 left",
+        "≈00:16:40.000 broker 2 down",
         "4,000 leaders moved",
         "4,000 ISR shrinks",
     ]
@@ -85,7 +85,7 @@ def test_problem_is_shown_with_the_events_that_happened_just_before_it_began() -
     shown = event_texts(scripted, stuck(1_010.0))
     assert shown == [
         "─ Events around that time",
-        "≈00:16:40.000 broker 2 left 2 leaders moved, 6 ISR shrinks",
+        "≈00:16:40.000 broker 2 down 2 leaders moved, 6 ISR shrinks",
     ]
 
 

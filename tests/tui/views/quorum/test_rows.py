@@ -55,9 +55,9 @@ def test_quorum_rows_list_voters_then_observers_with_their_lag() -> None:
     ]  # fmt: skip
 
 
-def test_missing_quorum_observer_is_shown_as_missing_rather_than_lagging() -> None:
+def test_missing_quorum_observer_is_shown_as_down_rather_than_lagging() -> None:
     rows = quorum.rows(without_broker_2(small()))
-    assert [plain(row.cells[2]) for row in rows if row.key in (1, 2)] == ["caught up", "missing"]
+    assert [plain(row.cells[2]) for row in rows if row.key in (1, 2)] == ["caught up", "down"]
 
 
 def test_kraft_summary_shows_the_state_of_the_quorum_and_the_metadata_version() -> None:
@@ -118,9 +118,7 @@ def test_quorum_summary_advises_starting_a_voter_that_is_unreachable() -> None:
     )
     seen = replace(seen, controllers=probes)
     assert [plain(row.cells[2]) for row in quorum.rows(seen, UTC, NOW)][2] == "down for 24s"
-    message = (
-        "▲ controller 103 is missing (24s): one more failure loses the quorum.  Next: start controller 103"
-    )
+    message = "▲ controller 103 is down (24s): one more failure loses the quorum.  Next: start controller 103"
     assert message in texts(quorum.summary_lines(seen, UTC, NOW))
 
 
@@ -165,7 +163,7 @@ def test_quorum_table_shows_unreachable_observers_as_not_responding_or_missing()
     observers = [row for row in quorum.rows(seen, UTC, NOW) if plain(row.cells[1]) == "observer"]
     assert {(plain(row.cells[2]), plain(row.cells[5])) for row in observers} == {
         ("not responding", "?"),
-        ("missing", "?"),
+        ("down", "?"),
     }
 
 

@@ -39,8 +39,8 @@ def test_topic_history_shows_the_cause_of_each_isr_change_when_broker_outages_ov
         ("ISR empty → 3", "unclean election"),
         ("ISR 2 → empty", "unclean election"),
         ("UNCLEAN leader none → 3  epoch 3", ""),
-        ("leader 2 → none  epoch 2", "broker 2 left"),
-        ("ISR 2,3 → 2", "broker 3 left"),
+        ("leader 2 → none  epoch 2", "broker 2 down"),
+        ("ISR 2,3 → 2", "broker 3 down"),
     ]
 
 

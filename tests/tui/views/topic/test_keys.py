@@ -244,7 +244,7 @@ async def test_partition_details_show_the_most_frequent_key_after_keys_are_sampl
         await ui.press("tab")
         await ui.until(lambda: "customer-1, 60" in ui.text)
         await ui.publish(without_broker_2(small()))
-        await ui.until(lambda: "2 (b) ✕ missing" in ui.text)
+        await ui.until(lambda: "2 (b) ✕ down" in ui.text)
         locations = visited(ui, monkeypatch)
         await ui.press("enter")
         assert locations == [Location(ScreenName.TAIL, "orders", "partition=3")]
