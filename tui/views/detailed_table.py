@@ -68,9 +68,7 @@ class DetailedTableView(TableView):
         """Display new rows and resize the table and the detail panel to fit them."""
         is_new_filter = self._displayed_filter != self.name_filter.text
         super().show_model(model)
-        state, key = self._detailed
-        is_same = state is self.cluster_state and key == self.table.cursor_key
-        if self._DETAILS_IGNORE_FILTER and is_new_filter and is_same:
+        if is_new_filter and self._has_current_details:
             self._divide_height()
         else:
             self._update_layout()
@@ -82,7 +80,13 @@ class DetailedTableView(TableView):
     @on(BigTable.Highlighted)
     def _handle_row_highlighted(self) -> None:
         """Refresh the detail panel when the cursor moves to another row."""
-        self._refresh_details()
+        if not self._has_current_details:
+            self._refresh_details()
+
+    @property
+    def _has_current_details(self) -> bool:
+        state, key = self._detailed
+        return self._DETAILS_IGNORE_FILTER and state is self.cluster_state and key == self.table.cursor_key
 
     @property
     def _keeps_details(self) -> bool:

@@ -100,10 +100,6 @@ class CommandBar(PromptBar):
         self._completions: list[str] = []
         self._completion_index = -1
 
-    def make_input(self) -> LineInput:
-        """Create an input that suggests the first completion inline."""
-        return LineInput(suggester=FirstCompletionSuggester(self._suggest))
-
     def _make_note(self) -> Note:
         return _Completions(id="note")
 
@@ -152,6 +148,10 @@ class CommandBar(PromptBar):
         """Compute the completions of `text` and list the first few beside the input."""
         self._completions = self._suggest(text)
         self._completion_index = -1
+        # A suggester would compute the completions again, in a worker, and cost a second frame.
+        self._input._suggestion = next(
+            (each for each in self._completions if text and each.startswith(text)), ""
+        )
         shown = self._completions[:MAX_LISTED_COMPLETIONS]
         more = " …" if len(self._completions) > len(shown) else ""
         self.set_note(line(TextRun("  ".join(shown) + more, Tone.MUTED)) if shown else ())

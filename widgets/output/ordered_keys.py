@@ -52,6 +52,7 @@ class OrderedKeysApp(App[Result]):
         self._pointer = PointerGuard(self.CLICK_CHAIN_TIME_THRESHOLD)
         self._drain_task: asyncio.Task[None] | None = None
         self._key_queued = asyncio.Event()
+        self._was_text = False
         self.inputs = 0
         """The number of keys, pastes and clicks received."""
 
@@ -112,9 +113,11 @@ class OrderedKeysApp(App[Result]):
 
     async def _check_bindings(self, key: str, priority: bool = False) -> bool:
         """Skip the bindings for text that an input takes. Textual would copy and filter them all to find none."""
-        focused = self.focused
-        is_text = focused is not None and focused.check_consume_key(key, key_to_character(key))
-        return not (priority and is_text) and await super()._check_bindings(key, priority)
+        return not (priority and self._is_text(key)) and await super()._check_bindings(key, priority)
+
+    def _is_text(self, key: str) -> bool:
+        focused = self.focused if self.screen_stack else None
+        return focused is not None and focused.check_consume_key(key, key_to_character(key))
 
     def _queue_drag(self, move: AimedEvent) -> None:
         """Queue a drag behind its press. Only the newest position is kept, so that dragging builds no backlog."""
@@ -139,6 +142,7 @@ class OrderedKeysApp(App[Result]):
 
     async def _dispatch_input(self, event: InputEvent | AimedEvent) -> None:
         """Pass input to Textual's normal event handling, unless it is a mouse event whose target has closed."""
+        self._was_text = isinstance(event, events.Key) and self._is_text(event.key)
         if not isinstance(event, AimedEvent):
             await super().on_event(event)
         elif self.screen_stack and self._pointer.admits(event, self.screen):
@@ -191,7 +195,8 @@ class OrderedKeysApp(App[Result]):
     async def _settle(self) -> None:
         """Wait until no messages are in flight between the focused or clicked widget and the app."""
         await _wait_for_queue(self)
-        quiet, before = 0, self._input_ancestry()
+        # Text opens nothing, so one idle pass is enough once the user has paused.
+        quiet, before = int(self._was_text and not self._keys), self._input_ancestry()
         for _ in range(MAX_ROUNDS):
             if quiet == QUIET_ROUNDS or not self.is_running:
                 return
@@ -215,10 +220,15 @@ def _should_queue(event: InputEvent) -> bool:
     return not (event.is_forwarded or (isinstance(event, events.Key) and event.key in IMMEDIATE_KEYS))
 
 
+def _set_event(event: asyncio.Event) -> None:
+    """Set an event. Textual remembers a function's signature, but inspects a bound method's on every call."""
+    event.set()
+
+
 async def _wait_for_queue(pump: MessagePump) -> None:
     """Wait until a message pump has handled the messages now in its queue, or has stopped."""
     done = asyncio.Event()
-    if not pump.call_later(done.set):
+    if not pump.call_later(_set_event, done):
         return
     while pump.is_running and not done.is_set():
         with contextlib.suppress(TimeoutError):
