@@ -53,6 +53,8 @@ MAX_FALLBACK_BROKERS: Final = 8
 """The number of brokers that are queried in parallel after the usual one failed to respond."""
 PROBE_TIMEOUT_S: Final = 0.8
 """The time within which a fenced broker must respond, or else it counts as missing."""
+_FAILOVER_S: Final = 10.0
+"""How long a quorum that may have its majority gets to elect a leader, which then fences dead brokers itself."""
 FENCED_WITHIN_S: Final = 30.0
 """A restored quorum fences a dead broker within this time (`broker.session.timeout.ms` is 9 s by default)."""
 
@@ -189,7 +191,8 @@ class BrokersPoller(Poller):
         """
         state = self.state
         if state.mode is Mode.KRAFT:
-            return state.has_no_quorum
+            is_recent = time.monotonic() - state._leader_seen_at < _FAILOVER_S
+            return state.has_no_quorum and (state.has_majority is False or not is_recent)
         is_unverified = state.target.zookeeper is None and self.where in state.fault_locations(MIN_ISR)
         snapshot = self._snapshot()
         is_unverified |= bool(state.fault_locations(DISCOVERED_ZOOKEEPER))

@@ -437,7 +437,7 @@ class ControllerPoller(Poller):
         self.state.has_majority = self._leaderless_since = None
         self.state.quorum_epoch = response.quorum.leader_epoch
         self._on_quorum(response)
-        self._responded_at = time.monotonic()
+        self._responded_at = self.state._leader_seen_at = time.monotonic()
         self._errors.clear()
         self._cancel_pending()
         endpoints = {

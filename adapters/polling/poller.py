@@ -8,7 +8,7 @@ import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
-from math import ceil
+from math import ceil, inf
 from time import monotonic
 from typing import Final
 
@@ -109,6 +109,8 @@ class PollState:
     """Whether all brokers would let a KRaft controller take over. They do not report whether one has."""
     _is_claimed_by_kraft: bool | None = None
     """Whether a KRaft controller then holds `/controller`, or None if ZooKeeper has not been read."""
+    _leader_seen_at: float = -inf
+    """The monotonic time at which the quorum last had a leader."""
     _probe_failures: dict[int, FailureKind] = field(default_factory=dict)
     """How each broker's last failed liveness probe ended."""
 

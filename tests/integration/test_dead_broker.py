@@ -73,4 +73,6 @@ def test_dead_broker_is_flagged_before_it_is_fenced_and_no_state_contradicts_ano
             for broker in BROKERS:
                 assert not outages.run(FaultAction.KILL, broker)
                 assert outages.first.snapshot.broker(broker).is_refusing
+                if mode is SandboxMode.KRAFT:  # Fencing moves the leaders in the same step.
+                    assert not any(state.snapshot.topics.health.offline for _, state in outages.seen)
             assert not outages.run(FaultAction.HANG, live.snapshot.controller.id)

@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from typing import Any
 from unittest.mock import AsyncMock
 
@@ -246,5 +247,28 @@ async def test_broker_that_refuses_connections_is_missing_during_a_suspected_zoo
     shared.silent = {2: 1.0}
     if failed_at is not None:
         shared.set_fault(MIN_ISR, failed_at, "not read")
+    await BrokersPoller(shared, lambda were_known: None).poll()
+    assert shared.up == up
+
+
+@pytest.mark.parametrize(
+    ("leaderless_s", "has_majority", "up"),
+    [(2, True, [1, 2, 3]), (2, None, [1, 2, 3]), (2, False, [1, 3]), (20, True, [1, 3])],
+)
+async def test_refusing_broker_is_left_for_the_next_controller_to_fence_during_a_failover(
+    monkeypatch: pytest.MonkeyPatch, leaderless_s: int, has_majority: bool | None, up: list[int]
+) -> None:
+    async def describe(_: UnconnectedLink) -> ClusterDescription:
+        return ClusterDescription("c", THREE, tells_fenced=True)
+
+    async def versions(link: UnconnectedLink) -> None:
+        if link.node == 2:
+            raise ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused")
+
+    monkeypatch.setattr(module, "describe_cluster", describe)
+    monkeypatch.setattr(module, "api_versions", versions)
+    shared, _ = state()
+    shared.has_no_quorum, shared.has_majority = True, has_majority
+    shared._leader_seen_at = time.monotonic() - leaderless_s
     await BrokersPoller(shared, lambda were_known: None).poll()
     assert shared.up == up

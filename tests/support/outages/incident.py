@@ -32,6 +32,8 @@ def contradictions(states: Sequence[ClusterState], restarted: int, broker: int) 
         starts |= {each.since for each in problems.counted_problems if each.about.broker == broker}
         if not is_shown_up(state, broker):
             starts |= {each.started_at for each in state.timeline if each.broker == broker and each.is_open}
+            if snapshot.has_no_controller:
+                continue  # An election blocks more than the broker does.
             if f"broker {broker}" not in header or "more)" in header or f"roker {broker}" not in panel:
                 yield f"the broker is not the only cause in {header!r} and {panel!r}"
     if len(starts) != 1:
