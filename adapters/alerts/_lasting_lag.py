@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from ktui.adapters.groups._consumed import consumed_partitions
+from ktui.adapters.groups._verdict import has_finished_run
 from ktui.adapters.groups.health import FAR_BEHIND_S, has_members, is_still_committed
 from ktui.adapters.groups.model import NORMAL_TIME_LAG_S, GroupDetail
 from ktui.adapters.problems.limits import LAG_KINDS, ProblemLimits
@@ -11,7 +12,7 @@ from ktui.adapters.problems.model import ProblemKind
 
 def is_still_lagging(kind: str, detail: GroupDetail | None, limits: ProblemLimits) -> bool:
     """Return whether a consumed partition is too far behind for the group's alert of this kind to resolve."""
-    if detail is None or kind not in LAG_KINDS:
+    if detail is None or kind not in LAG_KINDS or has_finished_run(detail):
         return False
     # An allowance never lowers the threshold.
     allowed_s = max(FAR_BEHIND_S, limits._allowance_s(detail.name))

@@ -22,6 +22,7 @@ from ktui.adapters.cluster.problems import _flapping
 from ktui.adapters.cluster.problems._quorum_replicas import is_fetching
 from ktui.adapters.groups._activity.progress import COMMIT_GRACE_S
 from ktui.adapters.groups._consumed import as_consumed
+from ktui.adapters.groups._verdict import has_finished_run
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.health import DEFAULT_STALL_TIMEOUT_S, FAR_BEHIND_S, has_age
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
@@ -369,7 +370,7 @@ def _has_group_recovered(name: str, groups: GroupsSnapshot, watched_s: float) ->
         return groups.is_listed and not groups.stale_coordinators and watched_s >= _MARGIN_S
     if detail is None or detail.parts is None or groups.is_stale(listed):
         return False
-    if detail.standby_of is not None:
+    if detail.standby_of is not None or has_finished_run(detail):
         return True
     detail = as_consumed(detail)
     has_watched = watched_s >= DEFAULT_STALL_TIMEOUT_S + _MARGIN_S

@@ -120,6 +120,19 @@ def is_expected_back(detail: GroupDetail) -> bool:
     )
 
 
+def has_finished_run(detail: GroupDetail) -> bool:
+    """Return whether a job has just caught up and left, going by the produce rate instead of record timestamps."""
+    if has_members(detail) or detail.manned_at is None or (absent_s(detail) or 0.0) >= FAR_BEHIND_S:
+        return False
+    parts, activity = as_consumed(detail).parts, detail._activity
+    if not parts or detail.is_partial or activity.stuck or activity.restarted:
+        return False
+    return all(
+        part.lost == 0 and part.lag is not None and part.pace and part.lag <= FAR_BEHIND_S * part.pace.written
+        for part in parts
+    )
+
+
 def _has_stopped(part: GroupPartition, detail: GroupDetail) -> bool:
     is_first_sample = part.standing is None and detail.manned_at is None
     has_waited = part.status is LagStatus.STOPPED and unread_s(part) >= FAR_BEHIND_S

@@ -111,6 +111,7 @@ class GroupStore:
         self._uncommitted_ranges = 0
         """The number of ranges that the last pruning kept beyond the cached partitions."""
         self._lists = GroupLists()
+        self._listed_at: dict[int, float] = {}
         self._failures: dict[tuple[str, str], ReadFailure] = {}
         self._clock_offset_s = _clock_offset_s()
 
@@ -172,6 +173,11 @@ class GroupStore:
         """Store the groups that one broker listed, incrementally. See `take_list`."""
         asked_at = time.monotonic() if asked_at is None else asked_at
         has_changed = yield from self._lists.take(broker, groups, expected, asked_at)
+        view = self.view
+        if has_changed and view.is_listed and not view.stale_coordinators and broker in self._listed_at:
+            for name in self._lists.by_name.keys() - view.by_name.keys() - self._ledger.records.keys():
+                self._ledger.of(name).created_after = self._listed_at[broker]
+        self._listed_at[broker] = asked_at
         self._publish_lists(expected, is_new=has_changed)
         self._ledger.drop_deleted(self.view, self._is_offline, time.time())
 
@@ -402,10 +408,13 @@ class GroupStore:
     def commit_patterns_in_steps(self, name: str, habits: GroupCommitPatterns) -> Steps[None]:
         """Store how the group committed before monitoring began, as read from `__consumer_offsets`."""
         series, clock_offset_s = self._series.get(name, {}), _clock_offset_s()
+        record = self._ledger.of(name)
         for key in habits.of.keys() & series.keys():
             offset, moved_at, paused_s = habits.of[key]
-            series[key].set_commit_pattern(offset, moved_at - clock_offset_s, paused_s)
-        record = self._ledger.of(name)
+            # The broker's clock may be behind.
+            series[key].set_commit_pattern(
+                offset, max(moved_at - clock_offset_s, record.created_after), paused_s
+            )
         record.behind_since = habits.behind_since or record.behind_since
         for at in () if record.interruptions.returns else habits.returns:
             # The broker's clock may be ahead.

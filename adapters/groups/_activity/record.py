@@ -56,6 +56,8 @@ class GroupRecord:
     """When the group fell behind, according to its commit log."""
     stopped: LastActive | None = None
     """The last activity in the commit log, if the group was never seen with members."""
+    created_after: float = -inf
+    """The monotonic time of the last complete list without the group."""
     is_slow: bool = False
     """Whether the group was losing ground when its commits last showed its speed."""
     unstarted: Unstarted = field(default_factory=Unstarted)
@@ -126,7 +128,7 @@ class GroupRecord:
                 key = part.topic, part.index
                 if not part.standing or (progress := waiting.get(key) or self.progress.get(key)) is None:
                     continue
-                if self.interruptions.returns_after(progress.stalled_since(part.behind_s)):
+                if self.interruptions.returns_after(progress.waiting_since):
                     restarted.add(key)
                 if progress.stuck_since is None and _is_unexplained(
                     part, detail, progress, moves.get(part.topic, ())

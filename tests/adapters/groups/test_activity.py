@@ -161,3 +161,13 @@ def test_broker_clock_that_is_ahead_does_not_hide_a_stall_after_a_return(monkeyp
     run_steps_sync(group._book.commit_patterns_in_steps("g", log))
 
     assert [problem.key for problem in group.status(5, watched_s=120)[0]] == ["group-stuck:g"]
+
+
+def test_broker_clock_that_is_behind_cannot_date_a_stall_before_the_group_existed(monkeypatch) -> None:
+    group = WatchedGroup(monkeypatch, lambda at: end_at(0), ahead_s=-420)
+    group._book.take_list(1, (), [1])
+    group.status(10, watched_s=0)
+    log = GroupCommitPatterns({KEY: CommitPattern(end_at(0), group.clock.now - 430, 60)})
+    run_steps_sync(group._book.commit_patterns_in_steps("g", log))
+
+    assert [problems for _, problems in group.watch(60, first=20) if problems] == []

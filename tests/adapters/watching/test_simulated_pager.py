@@ -77,3 +77,21 @@ def test_crash_loop_that_commits_a_little_in_each_run_alerts_once(tmp_path: Path
     world = World({group.name: group}, runs=[WatcherRun(0, 1_800, 10, True)])
 
     assert [page.key for page in simulate(world, tmp_path, uses_sockets=False)] == ["group-behind:billing"]
+
+
+def test_alert_of_a_job_resolves_after_its_run_even_if_the_watcher_restarts(tmp_path: Path) -> None:
+    group = Group(
+        "export", 1, partitions=1, per_s=10, commit_s=5, timestamp_shift_s=-15 * MINUTE, allowance_s=900
+    )
+    group.reset(-2 * HOUR, 0)
+    group.run(-HOUR)
+    group.stop(100)
+    group.run(1_800, 20)
+    group.stop(1_920)
+    world = World(
+        {group.name: group}, runs=[WatcherRun(0, 1_900, 60, False), WatcherRun(1_930, 2_500, 60, False)]
+    )
+
+    (page,) = simulate(world, tmp_path, uses_sockets=False)
+
+    assert 1_920 < page.resolved_at < 2_200
