@@ -134,6 +134,7 @@ def report_dry_run(
 ) -> int:
     """Report the plans of `--dry-run` through `tells`, and return the exit code."""
     for plan in plans:
+        current_report().planned(plan)  # The command may have added warnings.
         for line in (f"Would send {plan.request}", *fit_facts(plan.facts)):
             tells(safe(line))
         _print_objections(plan)
