@@ -11,6 +11,7 @@ from ktui.adapters.changes._dry_run import NO_VALIDATION, validate_if_possible
 from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes.change import Change, ConfirmKind, SubjectKind
 from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.optional_reads import optional_reads_timeout
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, OutcomeState
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.topic_spec import CreateTopic
@@ -68,7 +69,8 @@ async def _note_differences(cluster: OpenCluster, change: CreateTopic, error: Re
     if not is_existing_topic_error(error):
         return
     reads_configs = bool(change.configs) and await cluster._reads_configs_safely()
-    differences = await find_differences(cluster.operator.admin, change, reads_configs=reads_configs)
+    with optional_reads_timeout(cluster.operator.timeout_s):
+        differences = await find_differences(cluster.operator.admin, change, reads_configs=reads_configs)
     current_report().differences = [one._asdict() for one in differences]
     for setting, requested, actual in differences:
         if actual is None:
