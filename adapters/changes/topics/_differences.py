@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from typing import NamedTuple
+from collections.abc import Awaitable, Callable, Iterator, Mapping
+from typing import NamedTuple, TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.topic_spec import CreateTopic, format_assignment
 from ktui.adapters.changes.topics.configs import mask_secret_config, normalize_config_value
 from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.client.retries import may_repeat_read
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import AdapterError
+
+T = TypeVar("T")
 
 
 class Difference(NamedTuple):
@@ -24,11 +28,23 @@ async def find_differences(
     admin: AdminClient, change: CreateTopic, *, reads_configs: bool
 ) -> list[Difference]:
     """Return the requested settings that the topic is not known to have."""
-    topic = unknown_to_none(await best_effort(admin.topic(change.name)))
-    configs = (
-        unknown_to_none(await best_effort(admin.client.topic_configs(change.name))) if reads_configs else None
-    )
+    topic = await _read(lambda: admin.topic(change.name))
+    configs = await _read(lambda: admin.client.topic_configs(change.name)) if reads_configs else None
     return [*_layout_differences(change, topic), *_config_differences(change, configs or {})]
+
+
+async def _read(request: Callable[[], Awaitable[T]]) -> T | None:
+    """Return the response, or None. The failed plan has cancelled its reads, which can close a shared connection."""
+
+    async def with_one_retry() -> T:
+        try:
+            return await request()
+        except AdapterError as error:
+            if not may_repeat_read(error):
+                raise
+            return await request()
+
+    return unknown_to_none(await best_effort(with_one_retry()))
 
 
 def _layout_differences(change: CreateTopic, topic: TopicDescription | None) -> Iterator[Difference]:

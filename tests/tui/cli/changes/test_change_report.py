@@ -145,3 +145,9 @@ def test_dry_run_does_not_trust_a_compatible_server_to_only_validate(report, adm
     identity = replace(asyncio.run(admin.identity()), release=KAFKA_COMPATIBLE)
     admin.identity, admin.create = AsyncMock(return_value=identity), AsyncMock()
     assert (report("topic create new --dry-run").validated, admin.create.called) == (False, False)
+
+
+def test_comparison_survives_a_closed_connection(report, admin):
+    topic = admin.topics["orders"]
+    admin.topic = AsyncMock(side_effect=[topic, ConnectionLostError("closed"), topic])
+    assert report("topic create orders --if-not-exists --partitions 2").differences == []
