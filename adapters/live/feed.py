@@ -16,7 +16,6 @@ from math import inf
 from typing import TypeVar
 
 from ktui.adapters.changes.lock import WriteLock
-from ktui.adapters.client.connections._guarded_profiles import with_masks
 from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
@@ -184,7 +183,10 @@ class Feed:
 
     def _publish(self, state: ClusterState) -> None:
         """Pass a new cluster state to `witness` and to the subscriber."""
-        self.cluster.target = with_masks(self.cluster.target, state.snapshot.cluster_id)
+        if self.cluster.target._guarded_profiles:
+            from ktui.adapters.client.connections._guarded_profiles import with_masks
+
+            self.cluster.target = with_masks(self.cluster.target, state.snapshot.cluster_id)
         self.witness(state)
         self._on_state(state)
 

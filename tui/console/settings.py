@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import field, replace
+from typing import TYPE_CHECKING
 
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.changes.lock import WriteLock
-from ktui.adapters.client.connections._guarded_profiles import recognize, with_safeguards
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common._guarded_profile import GuardedProfile
 from ktui.adapters.common.data_formats import DecoderCommand
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.schema_file import SchemaFile
@@ -20,6 +19,9 @@ from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_WORD
 from ktui.tui.resources.topics import topic_location
 from ktui.tui.tty.charset import Charset
+
+if TYPE_CHECKING:
+    from ktui.adapters.common._guarded_profile import GuardedProfile
 
 
 @frozen
@@ -88,6 +90,8 @@ class ConsoleSettings:
         """Return the settings with the safeguards that profiles enforce on this cluster, and engage their lock."""
         if self._target is None or not self._target._guarded_profiles:
             return self
+        from ktui.adapters.client.connections._guarded_profiles import recognize, with_safeguards
+
         target = with_safeguards(self._target, cluster_id)
         if target.is_locked:
             self.lock._engage()

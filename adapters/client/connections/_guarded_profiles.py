@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common._guarded_profile import GuardedProfile
+
+if TYPE_CHECKING:
+    from ktui.adapters.common._guarded_profile import GuardedProfile
 
 
 def recognize(target: ConnectionConfig, cluster_id: str | None) -> tuple[GuardedProfile, ...]:
