@@ -54,7 +54,7 @@ OTHER_CHECKS = tuple(
 HELP_MODULES = 120
 # Each of ktui's modules costs about 0.6 ms and 30 kB.
 FIRST_ROW_MODULES = 514
-PRELOADED_MODULES = 928
+PRELOADED_MODULES = 930
 
 
 def count_own(loaded: Iterable[str]) -> int:

@@ -20,7 +20,7 @@ TARGETS: Final = {
     ),
     "executor": "changes/executor.py changes/evidence.py changes/operation.py changes/_preconditions.py",
     "destructive operations": (
-        "changes/operations/delete_*.py changes/backups.py changes/bulk_deletion.py"
+        "changes/operations/delete_*.py changes/backups.py changes/bulk_deletion.py changes/_disputes.py"
         " changes/operations/elect_unclean.py changes/operations/abort_transaction.py"
         " changes/operations/reset_offsets.py changes/operations/cancel_reassignment.py"
         " changes/_offsets_at_time.py changes/groups/offsets_operation.py"

@@ -44,7 +44,8 @@ TIERED = "remote.storage.enable"
 async def test_plan_warns_if_a_high_risk_config_is_set_to_a_dangerous_value_or_deleted(
     admin: FakeAdmin, operator_of: Make, owner: ConfigOwner, key: str, old: str, risky: str, harmless: str
 ) -> None:
-    with_orders(admin)
+    if owner == TOPIC:  # An inheriting topic would get the warning in place of the broker.
+        with_orders(admin)
     InMemoryCluster(
         admin, topics={"orders": {"cleanup.policy": "compact,delete", key: old}}, brokers={"1": {key: old}}
     )
@@ -54,7 +55,7 @@ async def test_plan_warns_if_a_high_risk_config_is_set_to_a_dangerous_value_or_d
         AlterConfig(owner, {key: harmless}),
     )
     plans = [await operator_of().plan(change) for change in changes]
-    assert [sum(not text.startswith("orders") for text in plan.warnings) for plan in plans] == [1, 1, 0]
+    assert [len(plan.warnings) for plan in plans] == [1, 1, 0]
 
 
 @pytest.mark.parametrize("topics", [["orders"], ["others", "orders"]])
