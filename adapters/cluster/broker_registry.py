@@ -11,6 +11,8 @@ from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.aliases import method_aliases
 
 _DOWN_STATES: Final = {BrokerState.MISSING, BrokerState.FENCED}
+_STARTING_S: Final = 2.0
+"""A ZooKeeper-mode broker registers before it listens, so a refusal this soon continues its last outage."""
 
 
 def merge_polled_brokers(logged: Sequence[Broker], polled: Sequence[Broker] | None) -> tuple[Broker, ...]:
@@ -50,6 +52,7 @@ class BrokerRegistry:
     _has_updated: bool = False
     _knows_registrations: bool = False
     """Whether `_members` also has the registered brokers that are down."""
+    _last_outages: dict[int, float | None] = field(default_factory=dict)
 
     def update(
         self, registered: Sequence[Broker] | None, shares: Mapping[int, BrokerShare], now: float
@@ -114,12 +117,15 @@ class BrokerRegistry:
         # A broker that was fenced at startup is reported as missing until it has been queried directly.
         was_down = seen.since is None and {seen.state, broker.state} == _DOWN_STATES
         since = (seen.since or broker.since) if was_down or seen.state is broker.state else now
-        return _with_outage_start(replace(broker, version=version, since=since), seen)
+        return self._with_outage_start(replace(broker, version=version, since=since), seen)
 
-
-def _with_outage_start(broker: Broker, before: Broker) -> Broker:
-    """Carry the start of an outage over to the broker's next state."""
-    if before.state is BrokerState.UP and before.version is None:
-        return broker  # ktui has never reached it, so its silence does not date the failure.
-    earlier, own = before.outage_since, broker.outage_since
-    return replace(broker, first_failed_at=earlier) if earlier and own and earlier < own else broker
+    def _with_outage_start(self, broker: Broker, before: Broker) -> Broker:
+        """Carry the start of an outage over to the broker's next state."""
+        if before.state is BrokerState.UP and before.version is None:
+            return broker  # ktui has never reached it, so its silence does not date the failure.
+        earlier, own = before.outage_since, broker.outage_since
+        if before.state in _DOWN_STATES:
+            self._last_outages[broker.id] = earlier
+        elif broker.state is BrokerState.UP and own and own < (broker.since or 0.0) + _STARTING_S:
+            earlier = earlier or self._last_outages.get(broker.id)
+        return replace(broker, first_failed_at=earlier) if earlier and own and earlier < own else broker

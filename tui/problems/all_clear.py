@@ -36,6 +36,13 @@ def no_problems_message(
     health = snapshot.topics.health
     if health.not_loaded:
         return f"No problems found so far: {counted(health.not_loaded, 'partition')} not loaded yet."
+    return _loaded_cluster_message(snapshot, problems, elect_key)
+
+
+def _loaded_cluster_message(
+    snapshot: ClusterSnapshot, problems: ProblemsSnapshot, elect_key: str | None
+) -> str:
+    health = snapshot.topics.health
     topics = counted(len(snapshot.topics), "topic")
     partitions = counted(snapshot.topics.partition_count, "partition")
     replication = (

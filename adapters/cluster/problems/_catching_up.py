@@ -172,9 +172,11 @@ def _newly_silent_brokers(snapshot: ClusterSnapshot, now: float) -> Mapping[int,
 
 
 def _with_silent_causes(topic: _LaggingTopic, silent: Mapping[int, float]) -> Problem:
-    """Blame a topic's new problem on the silent brokers that it lacks. ISRs can change before the broker list."""
+    """Blame a topic's problem on the silent brokers that it lacks. ISRs can change before the broker list."""
     problem = topic.problem
-    brokers = {broker for broker, since in silent.items() if since <= (problem.since or inf)}
+    # An older critical problem may be about to alert.
+    began_at = (problem.since or inf) if problem.severity is Severity.RED else inf
+    brokers = {broker for broker, since in silent.items() if since <= began_at}
     if any(brokers.isdisjoint(deficit.out) for deficit in topic.deficits):
         return problem
     return _with_causes(problem, topic.deficits, brokers, ProblemKind.BROKER_NOT_RESPONDING)

@@ -150,6 +150,9 @@ def test_every_state_of_an_outage_has_one_cause_and_one_start(
         await asyncio.sleep(10)
         assert cluster.header == f"broker {broker} is down"
         restarted = len(cluster.states)
+        if broker == 1:  # As in ZooKeeper mode, it is listed before it listens.
+            cluster.fenced.clear()
+            await asyncio.sleep(3)
         for fault in (cluster.held, cluster.dial_errors, cluster.fenced, cluster.out_of_sync):
             fault.clear()
             await asyncio.sleep(4)

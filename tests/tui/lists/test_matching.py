@@ -46,12 +46,13 @@ async def test_a_problem_matches_what_it_affects_and_nothing_else():
         "!ledger",
         "broker:2",
     )
-    hidden = ("safe", "ledger-0", "topic:refunds is:offline", "!eu.", "!missing", "broker:1", "group:other")
+    hidden = ("safe", "ledger-0", "topic:refunds is:offline", "!eu.", "!down", "broker:1", "group:other")
     async with console(OUTAGE) as ui:
         ui.feed.publish(OUTAGE, groups=readers({"books": "eu.ledger", "other": "eu.safe"}))
         await ui.settle()
         results = {text: "broker-missing:2" in await listed(ui, "problems", text) for text in found + hidden}
         assert results == dict.fromkeys(found, True) | dict.fromkeys(hidden, False)
+        await listed(ui, "problems", "topic:refunds is:offline")
         await ui.until(lambda: "hides 1 problem" in ui.text)
 
 

@@ -392,9 +392,9 @@ def _is_unwritable(topic: Topic) -> bool:
 
 
 def _urgency(topic: Topic, stalls: Stalls | None) -> int:
-    """Return 2 for a topic that cannot be written, 1 for one that is at risk, and otherwise 0."""
+    """Return 3 for an offline topic, 2 for one that cannot be written, 1 for one that is at risk, and otherwise 0."""
     if _is_unwritable(topic) or (stalls and stalls.count_in(topic.name)):
-        return 2
+        return 3 if topic.health.offline else 2
     return 1 if topic.health.troubled else 0
 
 

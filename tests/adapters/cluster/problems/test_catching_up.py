@@ -88,7 +88,7 @@ def test_reassignment_is_not_reported_as_a_broker_catching_up() -> None:
 
 
 def test_topics_under_min_isr_are_reported_individually_if_the_lagging_broker_is_unresponsive() -> None:
-    brokers = (replace(broker(1), silent_since=NOW - 9), broker(2), broker(3))
+    brokers = (replace(broker(1), silent_since=NOW - 26), broker(2), broker(3))
     rejecting = [with_isr(name, (2, 3), min_isr=3) for name in ("a", "b")]
 
     assert counted(check(cluster(*rejecting, brokers=brokers)))[:2] == [

@@ -28,7 +28,7 @@ def after_broker_failure() -> ScriptedCluster:
 def test_event_group_details_list_the_cause_before_its_effects() -> None:
     shown = lines(after_broker_failure(), 20)
     assert shown[0] == "─ broker 2 down  1 leader moved, 3 ISR shrinks, ongoing for 41s"
-    assert shown[1] == "   ≈00:16:40.000  broker 2        left"
+    assert shown[1] == "   ≈00:16:40.000  broker 2        down"
     assert shown[2] == "   ≈00:16:40.000  orders-1        leader 2 → 1  epoch 1"
     assert len(shown) == 6
 

@@ -80,7 +80,7 @@ def test_expanded_event_group_lists_its_entries_with_the_cause_first() -> None:
     assert texts(model)[:4] == [
         "broker 2|joined",
         "broker 2 down|2 leaders moved, 6 ISR shrinks|ongoing 1h",
-        "broker 2|left",
+        "broker 2|down",
         "a-1|leader 2 → 1  epoch 1",
     ]
     assert model.count == 2 + view.stories[0].size
