@@ -95,10 +95,14 @@ def has_age(detail: GroupDetail) -> bool:
 def needs_record_timestamps(detail: GroupDetail) -> bool:
     """Return whether the group's first unread records should be fetched.
 
-    They may predate monitoring, in which case only their timestamps show their age.
+    They may predate monitoring, in which case only their timestamps show their age. And a group that seems to
+    have just stopped may have only transaction markers left.
     """
     if has_age(detail):
-        return is_far_behind(detail)
+        parts = (detail.parts or ()) if detail.status is LagStatus.STOPPED else ()
+        return is_far_behind(detail) or any(
+            is_overdue(part) and unread_s(part) < INACTIVE_S for part in parts
+        )
     return not appears_healthy(detail) or (is_recently_active(detail) and detail.status is LagStatus.OK)
 
 

@@ -40,7 +40,10 @@ class ProblemLimits:
         ]
 
     def ignores(self, problem: Problem) -> bool:
-        """Return whether an ignore pattern matches the problem's kind or key."""
+        """Return whether an ignore pattern matches the problem's kind or key, or that kind for its whole group."""
+        group = problem.about.group
+        if group is not None and self.ignores_key(f"{problem.kind}:{group}"):
+            return True
         return self.ignores_key(str(problem.kind)) or self.ignores_key(problem.key)
 
     def ignores_key(self, key: str) -> bool:

@@ -48,6 +48,6 @@ def wait_for_title(terminal: Terminal, title: str, since: float | None = None) -
 def is_titled(lines: list[str], title: str) -> bool:
     """Return whether the screen has this title. Tables show it below the tabs, and the overview in a panel's border."""
     if title == WRONG:
-        return WRONG in lines[2] and not lines[2].startswith("─")
+        return (WRONG in lines[2] or "may have stopped" in lines[2]) and not lines[2].startswith("─")
     frames = ("─▌", "─ ") if title == TRAFFIC else ("─▌",)
     return lines[2].startswith(title) or any(frame + title in line for frame in frames for line in lines)

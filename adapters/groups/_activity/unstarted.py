@@ -12,7 +12,8 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, step_chunks
 from ktui.adapters.groups._activity.progress import Interruptions, Progress
 from ktui.adapters.groups._activity_summary import FirstCommitWait
-from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.groups.health import FAR_BEHIND_S
+from ktui.adapters.groups.model import GroupDetail, GroupPartition
 
 
 @dataclass(slots=True)
@@ -35,10 +36,8 @@ class Unstarted:
     ) -> Steps[None]:
         """Record a sample. `keys` also has the empty partitions, which `detail.uncommitted` omits."""
         is_described = detail.seen is not None and detail.seen._is_assigned
-        owned, filled = set[TopicPartition](), set(detail.uncommitted)
-        for parts in step_chunks((detail.parts or ()) if keys else ()):
-            owned.update((part.topic, part.index) for part in parts if part.committed is None and part.member)
-            yield
+        filled = set(detail.uncommitted)
+        owned, busy = yield from _find_owners((detail.parts or ()) if keys else ())
         before, waited = self.ends, self.waiting
         self.ends, self.waiting, self.needs_members = {}, {}, False
         for chunk in step_chunks(keys):
@@ -50,8 +49,10 @@ class Unstarted:
                 if end is not None:
                     self.ends[key] = end, is_assigned
                 if is_assigned and key in filled and (key in waited or (has_grown and was_assigned)):
-                    self.waiting[key] = waited.get(key) or Progress(group, -1, now, is_whole=True)
-                    self.waiting[key].sampled_at = now
+                    progress = self.waiting[key] = waited.get(key) or Progress(group, -1, now, is_whole=True)
+                    progress.sampled_at = now
+                    if owned.get(key) in busy and progress.stuck_since is None:
+                        progress.restart(now)
             yield
 
     def wait_of(self, key: TopicPartition, pause_s: float | None) -> FirstCommitWait:
@@ -60,3 +61,19 @@ class Unstarted:
         progress.pause_s = progress.pause_s if pause_s is None else pause_s
         stall = progress.stall(None)
         return FirstCommitWait(key, stall.for_s if stall else 0.0, progress.pause_s)
+
+
+def _find_owners(parts: Sequence[GroupPartition]) -> Steps[tuple[dict[TopicPartition, str], set[str]]]:
+    """Return the member that owes each first commit, and the members that are working through another backlog."""
+    owners, busy, has_offsets = dict[TopicPartition, str](), set[str](), False
+    for chunk in step_chunks(parts):
+        for part in chunk:
+            if part.member and part.committed is None:
+                owners[part.topic, part.index] = part.member.id
+            elif part.member:
+                has_offsets = True
+                if part.standing is None and (part.behind_s or 0.0) >= FAR_BEHIND_S:
+                    busy.add(part.member.id)
+        yield
+    # Members without any offset may keep their positions outside Kafka.
+    return owners if has_offsets else {}, busy

@@ -43,7 +43,7 @@ def test_only_uncommitted_partitions_that_may_hold_records_qualify_the_lag(seed:
     detail = store.view.details["g"]
     expected = tuple(key for key, kind in states.items() if kind in ("unread", "offline"))
     assert detail.uncommitted == decode_group(encode_group(detail)).uncommitted == expected
-    assert (lag_cell(detail).text, detail.status) == ("≥0" if expected else "0", LagStatus.OK)
+    assert (lag_cell(detail).text, detail.status) == ("?" if expected else "0", LagStatus.OK)
     assert ProblemDetector().check(SNAPSHOT, store.view, now=time.time()).counted_problems == ()
 
 
