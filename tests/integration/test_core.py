@@ -55,7 +55,7 @@ def test_busy_topic_shows_its_rate_with_a_sparkline(console: Terminal, witness: 
         shown = find(console, row)
         return bool(shown) and float(shown[0]) == pytest.approx(witness.rate(CLICKS), rel=0.15)
 
-    sparkline = "[▁-█·]{7,}[▂-█]"
+    sparkline = "[ ▁-█·]{7,}[▂-█]"  # The past stays blank if the brokers are too busy for a backfill.
     console.press("1")
     eventually(console, lambda: is_right(rf"{CLICKS.name} +(\d+) +{sparkline}"))
     console.press("3", "home")

@@ -127,7 +127,7 @@ def test_jumping_past_the_last_problem_in_a_replay_says_there_are_no_more_proble
         watched.until(lambda: not watched.feed.playing.is_searching)
         if watched.messages:
             break
-    assert watched.messages == ["There are no more problems."]
+    assert set(watched.messages) == {"There are no more problems."}  # The last jump may be sent twice.
     assert watched.feed.playing.is_at_end
 
 
