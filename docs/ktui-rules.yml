@@ -27,3 +27,8 @@ groups:
         for: 5m
         labels: {severity: amber}
         annotations: {summary: "ktui watch cannot write its {{ $labels.what }}"}
+      # This fires for an hour after the switch, so that a large cluster does not alert permanently.
+      - alert: KtuiMetricsAggregated
+        expr: ktui_aggregated == 1 unless max_over_time(ktui_aggregated[1d] offset 1h) == 1
+        labels: {severity: amber}
+        annotations: {summary: "The metrics of {{ $labels.what }} have no partition label; check your dashboards, or use --per-partition"}

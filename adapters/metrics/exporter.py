@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import threading
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Final
 
@@ -32,9 +32,13 @@ from ktui.adapters.metrics.text import (
 from ktui.adapters.metrics.topics import write_brokers, write_topics
 
 MAX_EXPORTED_PARTITIONS: Final = 10_000
-"""The partition count, of all topics or of all groups, above which metrics are aggregated per topic."""
+"""The partition count, of all topics or of all groups, above which their metrics are aggregated per topic."""
 SUMS_ONLY: Final = MetricFamily(
-    "ktui_sums_only", "1 if metrics are reported per topic instead of per partition."
+    "ktui_sums_only", "1 if any metrics are reported per topic instead of per partition."
+)
+_AGGREGATED: Final = MetricFamily(
+    "ktui_aggregated",
+    "1 if the metrics of topics or of groups have one sample per topic instead of per partition.",
 )
 GROUP_PARTITIONS_PER_S: Final = 2_000
 """The polling budget for groups. With more than 10,000 partitions in total, groups are polled less often."""
@@ -55,16 +59,16 @@ class MetricsExporter:
         each_partition: bool = False,
         interval_s: float = GROUPS_INTERVAL_S,
         is_alone: bool = False,
+        _log: Callable[[str], None] = lambda _: None,
     ) -> None:
+        self._log = _log
         self._is_alone = is_alone
         self._interval_s = interval_s
         self._cluster = cluster
         self._name = name
         self._each_partition = each_partition
-        self._was_large = False
-        """Whether the cluster has ever exceeded the limit. It is never reset, or the series of a borderline
-        cluster would flap.
-        """
+        self._aggregated: set[str] = set()
+        """Which of topics and groups have ever exceeded the limit. Near it, the series would otherwise flap."""
         self._offsets = OffsetRangePoller(
             cluster.pool, lambda: cluster.pictures.snapshot().topics, interval_s=interval_s
         )
@@ -123,11 +127,10 @@ class MetricsExporter:
         """Render a page on a worker thread after each change, pausing in proportion to the time that it takes."""
         while True:
             state, offsets = self._cluster.pictures.picture, self._offsets.answers
-            count = max(state.snapshot.topics.partition_count, _count_group_partitions(state.groups))
-            self._was_large |= count > MAX_EXPORTED_PARTITIONS
+            self._aggregate_if_large("topics", state.snapshot.topics.partition_count)
+            self._aggregate_if_large("groups", _count_group_partitions(state.groups))
             read_after = time.time() - 2 * self._interval_s * self._cluster.groups.pace - STALE_GRACE_S
-            per_partition = self._each_partition or not self._was_large
-            work = partial(self._render_page, state, offsets, read_after, each_partition=per_partition)
+            work = partial(self._render_page, state, offsets, read_after)
             if isinstance(took_s := await daemon_thread.start(work, "ktui-metrics"), Exception):
                 # otherwise the last page would be served as current for as long as the error lasts
                 self.page = {}
@@ -135,17 +138,20 @@ class MetricsExporter:
             await asyncio.sleep(max(MIN_PAUSE_S, PAUSE_FACTOR * took_s))
             await self._wait_for_changes(state, offsets)
 
+    def _aggregate_if_large(self, what: str, partitions: int) -> None:
+        if partitions > MAX_EXPORTED_PARTITIONS and not self._each_partition and what not in self._aggregated:
+            self._aggregated.add(what)
+            self._log(
+                f"the {what} have over {MAX_EXPORTED_PARTITIONS:,} partitions in total, so their metrics are now "
+                "aggregated per topic. To keep the partition label, restart with --per-partition"
+            )
+
     def _render_page(
-        self,
-        state: ClusterState,
-        responses: Sequence[LeaderRanges],
-        read_after: float,
-        *,
-        each_partition: bool,
+        self, state: ClusterState, responses: Sequence[LeaderRanges], read_after: float
     ) -> float:
         """Render, compress and store one metrics page, and return the CPU time that it took."""
         started_at = time.thread_time()
-        page = build_metrics_page(state, merge_ranges(responses), read_after, each_partition=each_partition)
+        page = _build_page(state, merge_ranges(responses), read_after, self._aggregated)
         packed = compress_page(page, self._name, is_alone=self._is_alone)
         with self._lock:
             self.page, self._topics, self._groups = packed, state.snapshot.topics, state.groups.by_name
@@ -177,12 +183,21 @@ def build_metrics_page(
     """Build the broker, topic and group metrics for a cluster state. Groups last read before `read_after` are
     omitted.
     """
-    writer, snapshot = PageWriter(each_partition=each_partition), picture.snapshot
-    writer.add(SUMS_ONLY, "", int(not each_partition))
+    return _build_page(picture, ranges, read_after, set() if each_partition else {"topics", "groups"})
+
+
+def _build_page(
+    state: ClusterState, ranges: LeaderRanges, read_after: float, aggregated: set[str]
+) -> MetricsPage:
+    writer, snapshot = PageWriter(each_partition="topics" not in aggregated), state.snapshot
+    writer.add(SUMS_ONLY, "", int(bool(aggregated)))
+    for what in "topics", "groups":
+        writer.add(_AGGREGATED, f'what="{what}"', int(what in aggregated))
     write_brokers(writer, snapshot)
     write_topics(writer, snapshot, ranges)
-    write_groups(writer, picture.groups, snapshot.topics, ranges.starts, read_after)
-    write_flows(writer, picture.flows)
+    writer.each_partition = "groups" not in aggregated
+    write_groups(writer, state.groups, snapshot.topics, ranges.starts, read_after)
+    write_flows(writer, state.flows)
     return writer.page()
 
 

@@ -199,6 +199,7 @@ class ClusterWatcher:
             each_partition=self.orders.each_partition,
             interval_s=self.orders.interval_s,
             is_alone=self.orders.is_alone,
+            _log=self.orders.say,
         )
         cluster.groups._use_ledger(self._active_groups._ledger)
         async with asyncio.TaskGroup() as tasks:

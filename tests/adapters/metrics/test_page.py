@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import asyncio
 import errno
 import gzip
 import http.client
+import math
 import random
 import socket
 import zlib
 from collections.abc import Iterator, Mapping
 from contextlib import closing, suppress
 from dataclasses import replace
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -211,7 +214,7 @@ async def test_old_metrics_page_is_discarded_if_rendering_a_new_one_fails(
 ) -> None:
     exporter = MetricsExporter(make_cluster(ConnectionConfig(bootstrap_servers=(Address(HOST, 1),))), "c")
     exporter.page = compress_page(page(), "c")
-    monkeypatch.setattr("ktui.adapters.metrics.exporter.build_metrics_page", lambda *_, **__: 1 / 0)
+    monkeypatch.setattr("ktui.adapters.metrics.exporter._build_page", lambda *_, **__: 1 / 0)
     with pytest.raises(ExceptionGroup):
         await exporter.run()
     assert not exporter.page
@@ -225,8 +228,8 @@ async def test_deleted_topics_and_groups_are_filtered_out_of_the_cached_metrics_
     cluster = make_cluster(ConnectionConfig(bootstrap_servers=(Address(HOST, 1),)))
     exporter, details = MetricsExporter(cluster, "c"), {name: replace(BILLING, name=name) for name in "abx"}
     state = ClusterState(CLUSTER, groups=view(*map(listed, "abx"), details=details))
-    exporter._render_page(state, [RANGES], NOW - 1, each_partition=True)
-    monkeypatch.delattr("ktui.adapters.metrics.exporter.build_metrics_page")
+    exporter._render_page(state, [RANGES], NOW - 1)
+    monkeypatch.delattr("ktui.adapters.metrics.exporter._build_page")
 
     def served(snapshot: ClusterSnapshot, groups: str) -> list[str]:
         """Return the lines served for the cluster alone and alongside another cluster."""
@@ -289,3 +292,23 @@ def test_metrics_server_listens_on_ipv4_if_ipv6_is_unavailable(monkeypatch: pyte
 def test_broker_metrics_are_omitted_until_the_brokers_are_loaded() -> None:
     assert "kafka_broker" not in text_of(c=page(of=ClusterSnapshot()))
     assert "kafka_broker" in text_of(c=page())
+
+
+@pytest.mark.parametrize(("large", "partitions", "groups"), [("groups", 2, 3), ("topics", 5, 1)])
+async def test_topics_and_groups_are_aggregated_separately_and_the_switch_is_logged_once(
+    large: str, partitions: int, groups: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("ktui.adapters.metrics.exporter.MAX_EXPORTED_PARTITIONS", 4)
+    details = {name: replace(BILLING, name=name, read_at=math.inf) for name in "abc"[:groups]}
+    snapshot = kraft([topic("orders", [partition(index, (1, 2, 3)) for index in range(partitions)])])
+    state, log = ClusterState(snapshot, groups=view(*map(listed, details), details=details)), []
+    poller = SimpleNamespace(pace=1, view=state.groups, is_mid_cycle=False)
+    cluster = SimpleNamespace(pool=None, pictures=SimpleNamespace(picture=state), groups=poller)
+    exporter = MetricsExporter(cluster, "c", interval_s=0.1, _log=log.append)
+    with suppress(TimeoutError):
+        await asyncio.wait_for(exporter._render_pages(), 3)
+    found = samples(b"".join(piece.text() for piece in response_pieces([exporter.page])).decode())
+    for what, name in ("topics", "kafka_topic_partition_replicas{"), ("groups", "kafka_consumergroup_lag{"):
+        assert {"partition=" in series for series in found if series.startswith(name)} == {what != large}
+        assert found[f'ktui_aggregated{{what="{what}"}}'] == (what == large)
+    assert (found["ktui_sums_only"], [large in line for line in log]) == (1, [True])
