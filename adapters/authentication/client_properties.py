@@ -5,17 +5,19 @@
 
 from __future__ import annotations
 
+import re
 import urllib.parse
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
 from importlib.util import find_spec
+from itertools import permutations
 from pathlib import Path
 from typing import Final
 
 from ktui.adapters.authentication.jaas import LoginModule, format_jaas, parse_jaas
 from ktui.adapters.authentication.jaas_file import LOGIN_CONFIG, kafka_opts_jaas_file, read_login_module
-from ktui.adapters.authentication.property_aliases import with_java_names
+from ktui.adapters.authentication.property_aliases import JAVA_NAMES, with_java_names
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.authentication.security import (
     AwsLogin,
@@ -58,6 +60,15 @@ _MODULES: Final = {
     Mechanism.OAUTHBEARER: "OAuthBearerLoginModule",
     Mechanism.GSSAPI: "Krb5LoginModule",
 }
+_LIBRDKAFKA_ONLY: Final = {
+    "enable.sasl.oauthbearer.unsecure.jwt": ("true|t|1", "unsecured tokens"),
+    "sasl.oauthbearer.metadata.authentication.type": (
+        "(?!none).+",
+        "tokens from an instance metadata service",
+    ),
+    "sasl.oauthbearer.method": ("default", "tokens from an application's callback"),
+}
+"""The OAuth properties that select a source of tokens that ktui lacks, each with its values and that source."""
 _EXTENSION_PREFIX: Final = "extension_"
 _SERVICE: Final = "sasl.kerberos.service.name"
 _AWS_MECHANISM: Final = "AWS_MSK_IAM"
@@ -171,6 +182,7 @@ def parse_sasl_login(properties: PropertyValues) -> PasswordLogin | OAuthLogin |
     if properties.text(_JAAS) is None and not (
         uses_ticket or (mechanism is Mechanism.OAUTHBEARER and has_id)
     ):
+        _reject_incomplete_librdkafka_login(properties, mechanism)
         reason = (
             f"required for {mechanism}. Set this property, or use -c with a JAAS file in "
             f"KAFKA_OPTS (-D{LOGIN_CONFIG}=FILE)"
@@ -190,6 +202,21 @@ def parse_sasl_login(properties: PropertyValues) -> PasswordLogin | OAuthLogin |
         username=_required_option(properties, options, "username"),
         password=Secret(_required_option(properties, options, "password")),
     )
+
+
+def _reject_incomplete_librdkafka_login(properties: PropertyValues, mechanism: Mechanism) -> None:
+    """Raise ConfigError in librdkafka's terms if settings without credentials are evidently librdkafka's."""
+    is_oauth = mechanism is Mechanism.OAUTHBEARER
+    for key, (pattern, feature) in _LIBRDKAFKA_ONLY.items() if is_oauth else ():
+        if re.fullmatch(pattern, properties.text(key) or "", re.IGNORECASE):
+            raise properties._advised_error(
+                key, f"librdkafka supports {feature}, but ktui does not", "; use an OIDC client ID and secret"
+            )
+    if properties._written_name(_MECHANISM) != _MECHANISM and mechanism is not Mechanism.GSSAPI:
+        needed = (
+            "sasl.oauthbearer.client.id and its secret" if is_oauth else "sasl.username and sasl.password"
+        )
+        raise properties.error(_MECHANISM, f"{mechanism} requires {needed}")
 
 
 def _parse_mechanism(properties: PropertyValues) -> Mechanism:
@@ -286,6 +313,9 @@ def _parse_oauth_login(properties: PropertyValues, options: Mapping[str, str]) -
     assertion = properties.text(_ASSERTION)
     if scheme != "file" and not assertion and not (client_id and secret):
         _reject_unsupported_oauth(properties, options)
+        for given, missing in permutations(("sasl.oauthbearer.client.id", "sasl.oauthbearer.client.secret")):
+            if properties._written_name(JAVA_NAMES[given]) == given and properties.text(JAVA_NAMES[given]):
+                raise properties.error(missing, f"required when {given} is set")
         raise properties.error(_JAAS, "the options clientId and clientSecret are missing")
     extensions = [
         (name.removeprefix(_EXTENSION_PREFIX), value)

@@ -5,6 +5,7 @@ PEM, JKS and PKCS12 are read directly. For other formats, the error explains how
 
 from __future__ import annotations
 
+import os
 import re
 import shlex
 import ssl
@@ -31,6 +32,7 @@ _CONVERSION_COMMANDS: Final = {
     "CMS": "openssl pkcs7 -print_certs -in {path} -out {pem}",
 }
 """The conversion command for each kind of PEM certificate block that the ssl module cannot read."""
+_HASHED_NAME: Final = "[0-9a-f]" * 8 + ".[0-9]*"
 _JKS_MAGIC: Final = b"\xfe\xed\xfe\xed"
 _JCEKS_MAGIC: Final = b"\xce\xce\xce\xce"
 _PKCS12_HEADER: Final = re.compile(
@@ -96,6 +98,8 @@ def read_store(
 
     Raises ConfigError, with conversion instructions if the format is unsupported.
     """
+    if role is StorePurpose.TRUST and os.path.isdir(directory := os.path.expanduser(path)):  # noqa: PTH111, PTH112
+        return _read_ca_directory(Path(directory), what, options)
     try:
         data = read_bytes(path, largest=_MAX_STORE_BYTES)
         is_java = data.startswith(_JKS_MAGIC) or _PKCS12_HEADER.match(data) is not None
@@ -112,6 +116,24 @@ def read_store(
         return LoadedStore(Secret(ssl.DER_cert_to_PEM_cert(data)))
     raise ConfigError(
         f"{what}: {path} {conversion_advice(kind, path, given_type, has_key=role is StorePurpose.IDENTITY)}"
+    )
+
+
+def _read_ca_directory(directory: Path, what: str, options: StoreOptions) -> LoadedStore:
+    """Read the CAs that OpenSSL would trust in a directory: the readable files that are named after their hash."""
+    certificates, errors = [], []
+    for file in sorted(directory.glob(_HASHED_NAME)):
+        try:
+            certificates.append(read_store(str(file), what, StorePurpose.TRUST, options).pem.reveal())
+        except ConfigError as error:
+            errors.append(error)
+    if certificates:
+        return LoadedStore(Secret("".join(dict.fromkeys(certificates))))
+    if errors:
+        raise errors[0]
+    raise ConfigError(
+        f"{what}: the directory {directory} has no readable certificates with hashed names. "
+        f"Run `openssl rehash {shlex.quote(str(directory))}`, or name a PEM file"
     )
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.authentication.config_providers import ConfigProviders
@@ -36,6 +37,8 @@ apply to clients.
 """
 _PLAINTEXT_VALUE: Final = re.compile(r"\W*PLAINTEXT\W*", re.IGNORECASE)
 _CA_LOCATION: Final = "ssl.ca.location"
+SYSTEM_CAS: Final = (_CA_LOCATION, "probe")
+"""The property and value with which librdkafka uses the system's CAs."""
 _CREDENTIAL_KEYS: Final = ("sasl.username", "sasl.password")
 KEYTAB: Final = "sasl.kerberos.keytab"
 _PRINCIPAL: Final = "sasl.kerberos.principal"
@@ -68,7 +71,7 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
                 raise bad(name, str(error)) from None
         if (java_name := JAVA_NAMES.get(name) or FILE_PROPERTIES.get(name)) is not None:
             del java[name]
-            java.setdefault(java_name, entry)
+            java.setdefault(java_name, replace(entry, _name=name))
     if _CA_LOCATION in normalized:
         java.setdefault("ssl.truststore.type", PropertyEntry("PEM", normalized[_CA_LOCATION].line))
     if HOST_CHECK in java and java[HOST_CHECK].value.lower() == "none":
@@ -124,7 +127,9 @@ def merge_sasl_credentials(entries: dict[str, PropertyEntry], bad: Callable[[str
         except ConfigError as error:
             raise bad(f"sasl.{name}", str(error)) from None
     login = LoginModule(f"org.apache.kafka.common.security.{module}", options)
-    entries["sasl.jaas.config"] = PropertyEntry(format_jaas(login), password.line)
+    entries["sasl.jaas.config"] = PropertyEntry(
+        format_jaas(login), password.line, _name=" and ".join(_CREDENTIAL_KEYS)
+    )
 
 
 def _merge_kerberos_settings(entries: dict[str, PropertyEntry]) -> None:
@@ -141,5 +146,7 @@ def _merge_kerberos_settings(entries: dict[str, PropertyEntry]) -> None:
         options["principal"] = principal.value
     entries.setdefault(_SERVICE, PropertyEntry("kafka", 0))
     entries["sasl.jaas.config"] = PropertyEntry(
-        format_jaas(LoginModule("Krb5LoginModule", options)), given.line
+        format_jaas(LoginModule("Krb5LoginModule", options)),
+        given.line,
+        _name=KEYTAB if keytab else _PRINCIPAL,
     )

@@ -77,8 +77,13 @@ class PropertyValues:
 
     def where(self, key: str) -> str:
         """Return `FILE: line 3: key` as a prefix for error messages, without the line if it is unknown."""
+        entry, name = self._entries.get(key), self._written_name(key)
+        return f"{self.what}: line {entry.line}: {name}" if entry and entry.line else f"{self.what}: {name}"
+
+    def _written_name(self, key: str) -> str:
+        """Return the name under which the user set a property."""
         entry = self._entries.get(key)
-        return f"{self.what}: line {entry.line}: {key}" if entry and entry.line else f"{self.what}: {key}"
+        return (entry._name if entry else "") or key
 
     def error(self, key: str, reason: str) -> ConfigError:
         """Build a ConfigError that names the file, line and key."""

@@ -14,6 +14,7 @@ from ktui.adapters.authentication.key_stores import (
     read_store,
     validate_pem,
 )
+from ktui.adapters.authentication.property_aliases import SYSTEM_CAS
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.common.secret import Secret
@@ -21,6 +22,13 @@ from ktui.adapters.common.secret import Secret
 _HOST_CHECK: Final = "ssl.endpoint.identification.algorithm"
 _CHAIN: Final = "ssl.keystore.certificate.chain"
 _KEY: Final = "ssl.keystore.key"
+_TRUSTSTORE: Final = "ssl.truststore.location"
+_PAIRS: Final = (
+    (_CHAIN, _KEY),
+    ("ssl.certificate.location", "ssl.key.location"),
+    ("ssl.certificate.pem", "ssl.key.pem"),
+)
+"""The names of a certificate and its key, in Java and in librdkafka."""
 
 
 def parse_tls_settings(properties: PropertyValues) -> TlsSettings:
@@ -63,6 +71,8 @@ def _load_trusted_certificates(properties: PropertyValues) -> str | None:
     inline = properties.text("ssl.truststore.certificates")
     if inline is not None:
         return validate_pem(inline, properties.where("ssl.truststore.certificates"), StorePurpose.TRUST)
+    if (properties._written_name(_TRUSTSTORE), properties.text(_TRUSTSTORE)) == SYSTEM_CAS:
+        return None
     options = StoreOptions("ssl.truststore", partial(_password, properties, "ssl.truststore.password"))
     store = _read_store(properties, StorePurpose.TRUST, options)
     return store.pem.reveal() if store else None
@@ -81,7 +91,8 @@ def _load_client_identity(properties: PropertyValues, trusted: str | None) -> Lo
         )
         return _read_store(properties, StorePurpose.IDENTITY, options)
     if chain is None or key is None:
-        missing, given = (_CHAIN, _KEY) if chain is None else (_KEY, _CHAIN)
+        given = properties._written_name(_KEY if chain is None else _CHAIN)
+        missing = next(name for pair in _PAIRS if given in pair for name in pair if name != given)
         raise properties.error(missing, f"required when {given} is set")
     key_pem = normalize_pem(key, properties.where(_KEY))
     return LoadedStore(Secret(key_pem + validate_pem(chain, properties.where(_CHAIN), StorePurpose.TRUST)))

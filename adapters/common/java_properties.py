@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import field
 from pathlib import Path
 from typing import Final
 
@@ -41,6 +42,8 @@ class PropertyEntry:
     """The 1-based number of the line on which the entry begins."""
     path: str | None = None
     """The file that the value was read from, if the property named a file."""
+    _name: str = field(default="", kw_only=True, compare=False, repr=False)
+    """The name under which the user set the property, if it was translated to Java's."""
 
 
 def normalize_key(key: str) -> str:

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
+from ktui.adapters.authentication.property_aliases import SYSTEM_CAS
 from ktui.adapters.authentication.security import Mechanism, TlsSettings
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
@@ -163,7 +164,7 @@ def _tls_properties(values: Mapping[str, str]) -> dict[str, str]:
         ("certificate", "ssl.keystore.location"),
         ("crl", "ssl.crl.location"),
     ):
-        if file := values.get(key, "").strip():
+        if (file := values.get(key, "").strip()) and (setting, file) != SYSTEM_CAS:
             # In a profile, a relative path would be resolved against the configuration file's directory.
             settings[setting] = str(_as_config_table({}).resolve_path(file).absolute())
     for key, setting in (

@@ -13,6 +13,7 @@ from ktui.adapters.authentication.property_aliases import (
     HOST_CHECK,
     JAVA_NAMES,
     KEYTAB,
+    SYSTEM_CAS,
     merge_sasl_credentials,
 )
 from ktui.adapters.authentication.property_values import PropertyValues
@@ -53,7 +54,7 @@ def parse_client_security(
             str(table.resolve_path(written)) if name in FILE_PROPERTIES and isinstance(written, str) else None
         )
         entries[java_name] = as_written[name] = PropertyEntry(
-            value, find_setting_line(table.text, (*table.path, name)) or 0, path
+            value, find_setting_line(table.text, (*table.path, name)) or 0, path, _name=name
         )
         if name == "ssl.ca.location":
             entries["ssl.truststore.type"] = PropertyEntry("PEM", entries[java_name].line)
@@ -111,7 +112,7 @@ def _resolve_value(table: ConfigTable, name: str, can_prompt: bool) -> str:
     normalize = _NORMALIZERS.get(name)
     if normalize is not None:
         return normalize(text)
-    if name.endswith(".location") or name == KEYTAB:
+    if (name.endswith(".location") and (name, text) != SYSTEM_CAS) or name == KEYTAB:
         return str(table.resolve_path(text))
     return text
 

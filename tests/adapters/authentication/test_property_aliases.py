@@ -74,3 +74,41 @@ def test_protocol_defaults_to_plaintext_if_a_server_config_has_no_client_securit
     text: str,
 ) -> None:
     assert parse_security(text, "server.properties") == PLAINTEXT
+
+
+def test_ca_directory_is_trusted_as_openssl_trusts_it(tmp_path: Path) -> None:
+    text = f"security.protocol=ssl\nssl.ca.location={tmp_path}"
+    (tmp_path / "unhashed.pem").symlink_to(CERTIFICATES / "elsewhere.pem")
+    with pytest.raises(ConfigError, match=r"line 2: ssl\.ca\.location: .* `openssl rehash "):
+        parse_security(text, "x")
+    (tmp_path / "0123abcd.0").symlink_to(tmp_path / "removed.pem")
+    (tmp_path / "0123abcd.1").symlink_to(CERTIFICATES / "authority.pem")
+    assert parse_security(text, "x").tls.trusted == (CERTIFICATES / "authority.pem").read_text()
+
+
+def test_probe_selects_the_systems_cas_only_under_librdkafkas_name() -> None:
+    assert parse_security("security.protocol=ssl\nssl.ca.location=probe", "x").tls.trusted is None
+    with pytest.raises(ConfigError, match=r"ssl\.truststore\.location"):
+        parse_security("security.protocol=ssl\nssl.truststore.location=probe", "x")
+
+
+@pytest.mark.parametrize(
+    ("settings", "expected"),
+    [
+        ("ssl ssl.ca.location=/missing", "line 2: ssl.ca.location:"),
+        ("ssl ssl.ca.pem=text", "line 2: ssl.ca.pem:"),
+        ("ssl ssl.key.pem=text", "ssl.certificate.pem: required when ssl.key.pem"),
+        ("sasl_ssl sasl.mechanisms=NTLM", "line 2: sasl.mechanisms:"),
+        ("sasl_ssl sasl.mechanisms=PLAIN", "requires sasl.username and sasl.password"),
+        ("sasl_ssl sasl.mechanisms=OAUTHBEARER sasl.oauthbearer.method=default", "librdkafka supports"),
+        (
+            "sasl_ssl sasl.mechanisms=OAUTHBEARER sasl.oauthbearer.client.id=a "
+            "sasl.oauthbearer.token.endpoint.url=http://127.0.0.1",
+            "sasl.oauthbearer.client.secret: required",
+        ),
+    ],
+)
+def test_error_names_properties_as_the_file_does(settings: str, expected: str) -> None:
+    with pytest.raises(ConfigError) as caught:
+        parse_security("security.protocol=" + settings.replace(" ", "\n"), "x")
+    assert expected in str(caught.value)
