@@ -15,6 +15,7 @@ from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration.single_node import SingleNode, single_node
+from tests.support.clients.independent import Librdkafka
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.tui.cli.ktui_runner import ktui
 
@@ -37,6 +38,12 @@ def test_status_fails_when_the_advertised_port_is_closed(node: SingleNode) -> No
 
 
 @pytest.mark.parametrize("command", ["status", "doctor"])
+def test_topic_list_reports_a_closed_advertised_port_once(node: SingleNode) -> None:
+    Librdkafka(node.inner).create("listed")
+    done = ktui("topic", "list", "-b", f"{HOST}:{node.outer_port}", "--timeout", "30")
+    assert sum(node.outer in line for line in done.stderr.splitlines()) == 1, done.stderr
+
+
 def test_address_override_suggested_by_ktui_works_around_a_wrong_advertised_port(
     node: SingleNode, command: str, tmp_path: Path
 ) -> None:

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from ktui.adapters.cluster.model import _CUT_OFF, _LISTED_AS_PROBLEMS, CERTIFICATE, ReadFailure
 from ktui.tui.cli._fitting.width import fit_text, output_width
 from ktui.tui.cli.exits import SignalError, print_error, print_note
+from ktui.tui.text._advertised import merge_unreachable
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import unsupported_names, unsupported_note
 
@@ -78,7 +79,7 @@ def print_read_failures(faults: Iterable[ReadFailure]) -> None:
 
     Failures that differ only in their location share a line.
     """
-    faults = list(faults)
+    faults = merge_unreachable(faults)
     if unsupported := unsupported_names(faults):
         print_note(unsupported_note(unsupported))
     locations: dict[tuple[str, str], list[str]] = {}

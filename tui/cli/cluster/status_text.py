@@ -38,6 +38,7 @@ from ktui.tui.cli.cluster.status_json import (
 )
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text._advertised import merge_unreachable
 from ktui.tui.text.labels import CORDONED_LABEL
 from ktui.tui.text.migration import describe_broker_modes, dual_write_status
 from ktui.tui.text.sanitise import safe
@@ -84,7 +85,7 @@ def status_lines(
         *lines,
         *_fault_section("Certificate warnings", warnings),
         *_fault_section("Leftover throttles", throttles),
-        *_fault_section("Could not read", not_read),
+        *_fault_section("Could not read", merge_unreachable(not_read)),
     ]
 
 
