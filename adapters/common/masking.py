@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import lru_cache
 from typing import Any, Final
@@ -23,6 +23,7 @@ from ktui.frozen import frozen
 
 MASK: Final = "***"
 _WORD_SEPARATORS: Final = re.compile("[_-]")
+_FLATTENED_NAME: Final = re.compile(r"[^.[\]]+")
 _ELEMENTS: Final = re.compile(r"\[\*?\]")
 _SPECIAL_CHARACTERS: Final = re.compile(r"""[][*?()"'\\|=<>{}!&%^~+,;]""")
 """The characters that a field name can contain only if it is quoted."""
@@ -57,6 +58,10 @@ class Masks:
     A field rule masks the whole value if it is not JSON or could not be decoded with its schema, because the
     field may be in it.
     """
+
+    _is_for_visitor = False
+    _source_headers: frozenset[str] = frozenset()
+    """The names of the headers that give a record the masks of another topic."""
 
     def __init__(self, rules: Sequence[MaskRule] = ()) -> None:
         self.rules = tuple(rules)
@@ -256,19 +261,49 @@ def _mask_path(content: Any, steps: Sequence[PathStep]) -> bool:
     if isinstance(content, dict) and not isinstance(first, str) and rest:
         # The rule expects a list, but some producers write a single object instead.
         is_changed |= _mask_path(content, rest)
-    if isinstance(first, str) and rest and isinstance(rest[0], str):
-        is_changed |= _mask_path(content, (f"{first}.{rest[0]}", *rest[1:]))  # Loggers write dotted keys.
     for key in _matching_keys(content, first):
         # A wildcard over an object also visits the fields that the rule is not about.
         is_bystander = isinstance(content, dict) and not isinstance(first, str)
-        if rest and (
-            _can_enter(content[key], rest[0]) or (is_bystander and not _is_embedded_json(content[key]))
-        ):
-            is_changed |= _mask_path(content[key], rest)
-        else:
-            content[key] = MASK
-            is_changed = True
+        is_changed |= _mask_field(content, key, rest, is_bystander=is_bystander)
+    for key in content if isinstance(content, dict) else ():
+        if "." in key or "[" in key:  # Loggers and Connect's Flatten write a whole path as one name.
+            for remaining in set(_steps_after(_FLATTENED_NAME.findall(key), _split_names(tuple(steps)))):
+                is_changed |= _mask_field(content, key, remaining)
     return is_changed
+
+
+def _mask_field(content: Any, key: Any, rest: Sequence[PathStep], *, is_bystander: bool = False) -> bool:
+    """Mask the rest of a path inside a field, or else the whole field, and return whether anything was masked."""
+    if rest and (_can_enter(content[key], rest[0]) or (is_bystander and not _is_embedded_json(content[key]))):
+        return _mask_path(content[key], rest)
+    content[key] = MASK
+    return True
+
+
+@lru_cache(maxsize=1024)
+def _split_names(steps: tuple[PathStep, ...]) -> tuple[PathStep, ...]:
+    """Return a path in which each quoted name with dots has become several steps."""
+    split: list[PathStep] = []
+    for step in steps:
+        split += (isinstance(step, str) and _FLATTENED_NAME.findall(step)) or [step]
+    return tuple(split)
+
+
+def _steps_after(names: Sequence[str], steps: tuple[PathStep, ...]) -> Iterator[tuple[PathStep, ...]]:
+    """Yield what remains of a path for each way in which it matches the parts of a flattened name."""
+    if not names:
+        return
+    first, rest = steps[0], steps[1:]
+    if isinstance(first, RecursiveStep) or names[0].isdecimal():
+        yield from _steps_after(names[1:], steps)
+    name = first.name if isinstance(first, RecursiveStep) else first
+    if not isinstance(name, str) and rest:
+        yield from _steps_after(names, rest)
+    if not isinstance(name, str) or _normalize_cached(name) == _normalize_cached(names[0]):
+        if not rest or isinstance(rest[0], RecursiveStep) or all(map(str.isdecimal, names[1:])):
+            yield rest
+        if rest:
+            yield from _steps_after(names[1:], rest)
 
 
 def _can_enter(value: Any, step: PathStep) -> bool:

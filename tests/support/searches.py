@@ -50,15 +50,19 @@ async def search_with(
 ) -> TailContext:
     run = TailContext(spec, RecordBuffer(1 << 26, None))
     run.spec = replace(spec, filter=make_filter_adapter(registry, run, target)(spec.filter))
+    await scan_records(run, records)
+    return run
+
+
+async def scan_records(run: TailContext, records: Sequence[Record], topic: str = "t") -> None:
     made = [SampleRecord(each.offset, 1, each.key, each.value, list(each.headers)) for each in records]
     fetched = job(b"".join(batch(made[at : at + 4]) for at in range(0, len(made), 4)))
-    fetched._sampler = run._sampler
+    fetched.topic, fetched._sampler = topic, run._sampler
     run._sample_formats(fetched.data, fetched.batches)
     for step in scan(fetched, run):
         if step.missing is not None:
             await step.missing.over()
         await run.deliver(step.matched)
-    return run
 
 
 def offsets(run: TailContext) -> list[int]:

@@ -85,8 +85,8 @@ SHARDS: Final = {
     "random-input": integration("random_input"),
     # Metrics and alerts, with Prometheus and Alertmanager.
     "watch": integration("watch_*"),
-    # The sandbox's processes, the first run and terminal behaviour.
-    "sandbox": integration("first_run terminal_behaviour sandbox* common_tasks"),
+    # The sandbox's processes, the first run, terminal behaviour, and the web view behind nginx.
+    "sandbox": integration("first_run terminal_behaviour sandbox* common_tasks web_view"),
     # The migration from ZooKeeper to the newest release, both following and ignoring the advice of `ktui
     # upgrade`.
     "upgrade": integration("upgrade*"),

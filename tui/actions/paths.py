@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Final
-from urllib.parse import quote, unquote
+from urllib.parse import parse_qs, quote, unquote
 
-from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.resource_types import KINDS
 from ktui.tui.actions.screens import BY_NAME, BY_WORD, SCREENS
 
@@ -17,6 +18,7 @@ _DETAIL_SCREENS: Final = {BY_NAME[kind.page].under: kind.page for kind in KINDS 
 
 def parse_location(path: str) -> Location | None:
     """Return the location for a URL path, or None if the screen is unknown or its argument is missing or invalid."""
+    path, _, query = path.partition("?")
     word, _, name = path.strip("/").partition("/")
     screen = BY_WORD.get(_DETAIL_SCREENS.get(word, word) if name else word or SCREENS[0].name)
     if screen is None or not screen.help:
@@ -24,13 +26,16 @@ def parse_location(path: str) -> Location | None:
     if not name:
         return None if screen.argument.is_required else Location(screen.name)
     try:
-        return None if screen.takes_no_subject else screen.location_for(unquote(name))
+        place = None if screen.takes_no_subject else screen.location_for(unquote(name))
     except ValueError:
         return None
+    if place is not None and place.screen == ScreenName.TAIL and (filters := parse_qs(query).get("filter")):
+        return replace(place, aspect=" ".join(filters))
+    return place
 
 
 def location_path(place: Location) -> str:
-    """Return the URL path of a location.
+    """Return the URL path of a location, followed by the filter if it is a tail.
 
     If no path leads to exactly this location, return the path of its screen or of the parent list.
     """
@@ -38,5 +43,7 @@ def location_path(place: Location) -> str:
     word = screen.under if screen.name in _DETAIL_SCREENS.values() else screen.name
     exact = f"/{word}/{quote(str(place.subject), safe='')}"
     if place.subject is not None and parse_location(exact) == Location(place.screen, place.subject):
+        if place.screen == ScreenName.TAIL and place.aspect:
+            return f"{exact}?filter={quote(place.aspect, safe='=', errors='replace')}"
         return exact
     return f"/{screen.name if parse_location(screen.name) else screen.under}"

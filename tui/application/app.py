@@ -285,7 +285,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
             self._demo_hint.show(demo_hint(self.state, self.page_stack))
         if self._tab is not None:
-            self._tab.follow(surroundings, self.page_stack.here)
+            self._tab.follow(surroundings, self.pages.view._linked_location(self.page_stack.here))
         if with_tabs:
             offered = available_commands(self, [BY_NAME[screen.name] for screen in NUMBERED])
             self.tab_bar.update_tabs(self.state, offered, self.page_stack.places)

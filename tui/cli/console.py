@@ -52,6 +52,10 @@ def console(given: dict[str, Any]) -> int:
             require_address(target)
         print_missing_address_note(target)
         target = ask(None) if switcher is None else switcher.choose_first()
+    if terminal.is_served():
+        from ktui.adapters.dead_letters._visitor_masks import VisitorMasks
+
+        target = replace(target, _visitor_masks=VisitorMasks)
     if given.get("schema_registry"):
         from ktui.adapters.records.decoding.schemas import validate_registry_url
 
@@ -193,6 +197,7 @@ def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: W
         connection_words=_connection_args(target),
         keymap=config.keymap,
         mask_rules=target.mask_rules,
+        _is_for_visitor=target._visitor_masks is not None,
         schema_registry=target.schema_registry,
         registry_trust=target.trust(target.schema_registry),
         schema_files=target.schema_files,

@@ -15,6 +15,7 @@ from ktui.adapters.common._extras import requires_extra
 from ktui.adapters.common._relaunch import module_command
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli._public_url import parse_public_url
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import (
@@ -50,14 +51,20 @@ _NOT_FORWARDED: Final = frozenset({"read_only", "allow_writes", "live_log", "tim
     help="Allow a non-loopback --host. There is no authentication, so anyone who can connect sees "
     "everything that you can.",
 )
+@click.option(
+    "--public-url",
+    metavar="URL",
+    help="URL at which visitors reach the server through a reverse proxy. It can have a path prefix.",
+)
 @with_options(*VIEWING_OPTIONS)
 @add_connection_options
-def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
+def serve(host: str, port: int, *, allow_remote: bool, public_url: str | None = None, **given: Any) -> int:
     """Serve a read-only console in the browser.
 
     Each visitor gets a separate console that reads the cluster with your credentials. Link to /groups/NAME or
     /topics/NAME to open a specific group or topic. Press ctrl+c to stop the server.
     """
+    proxy = None if public_url is None else parse_public_url(public_url)
     context = click.get_current_context()
     root_options: dict[str, Any] = context.find_root().obj or {}
     for name in given.keys() & root_options.keys():
@@ -91,7 +98,7 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
         # The consoles inherit the environment. Passed as options, its values would override the profile.
         command = shlex.join(visitor_command(without_environment(connection | given)))
         title = f"{target.name or next(iter(target.bootstrap_servers), target.zookeeper)} - ktui"
-        ConsoleServer(command, host=host.strip("[]"), port=port, title=title).serve()
+        ConsoleServer(command, host=host.strip("[]"), port=port, title=title, _proxy=proxy).serve()
     except OSError as error:
         # asyncio puts the address before the reason, and from Python 3.13 also the error number.
         reason = re.sub(r".*: (\[errno \d+\] )?", "", error.strerror or str(error))

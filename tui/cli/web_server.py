@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import ipaddress
+import logging
 import os
 import shlex
+import sys
 from contextvars import ContextVar
 from copy import copy
 from importlib.metadata import version
@@ -20,8 +22,11 @@ from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.actions import paths
 from ktui.tui.actions.page_stack import Location
+from ktui.tui.cli._public_url import PublicUrl
 from ktui.tui.cli.screens import SCREENS
 from ktui.tui.tty.charset import ASCII_VARIABLE
+
+_log = logging.getLogger(__name__)
 
 _MAX_SIZE: Final = {"width": 1000, "height": 300}
 """The maximum terminal size in cells, larger than any real display. The console keeps a buffer of the requested size.
@@ -43,14 +48,25 @@ _is_host_verified: Final = ContextVar("was_looked_at", default=False)
 class ConsoleServer(Server):
     """A web server that runs a console for each visitor and rejects requests for other hosts or origins.
 
-    It links assets to the address that the browser requested, because the listen address may be a wildcard such
-    as 0.0.0.0.
+    Its links have no scheme or host, because the listen address may be a wildcard or behind a proxy.
     """
 
-    def __init__(self, command: str, *, host: str, port: int = 8000, title: str = "ktui") -> None:
+    def __init__(
+        self,
+        command: str,
+        *,
+        host: str,
+        port: int = 8000,
+        title: str = "ktui",
+        _proxy: PublicUrl | None = None,
+    ) -> None:
+        self._proxy = _proxy
+        self._prefix = "" if _proxy is None else _proxy.prefix
         super().__init__(
             command, host=host, port=port, title=title, templates_path=Path(__file__).with_name("web")
         )
+        if _proxy is not None:
+            self.public_url = _proxy.origin + _proxy.prefix
 
     def serve(self, debug: bool = False) -> None:
         """Serve until ctrl+c. Raises ConfigError if the installed textual-serve lacks a method that the request
@@ -65,13 +81,52 @@ class ConsoleServer(Server):
         os.environ.pop("NO_COLOR", None)
         super().serve(debug)
 
+    def initialize_logging(self) -> None:
+        """Log plain lines. textual-serve's tracebacks show local variables, which can hold secrets."""
+        logging.basicConfig(level="DEBUG" if self.debug else "INFO", format="%(message)s", stream=sys.stdout)
+
+    async def on_startup(self, app: web.Application) -> None:
+        """Print the URL. textual-serve would print the console's command, which can have a password."""
+        where = (
+            self._listen_url if self._proxy is None else f"{self._proxy} (listening on {self._listen_url})"
+        )
+        self.console.out(f"Serving a read-only console at {where}", highlight=False)
+
+    @property
+    def _listen_url(self) -> str:
+        return f"http://[{self.host}]:{self.port}" if ":" in self.host else f"http://{self.host}:{self.port}"
+
     async def _make_app(self) -> web.Application:
         """Create the aiohttp application, with the Host check and the routes for deep links."""
         app = await super()._make_app()
         app.middlewares.append(self._verify_host)
+        if self._prefix:  # Some proxies pass the prefix on, and others remove it.
+            app.router.add_static(f"{self._prefix}/static", self.statics_path)
+            app.router.add_get(f"{self._prefix}/ws", self.handle_websocket)
+            app.router.add_get(self._prefix + "/ws/{place:.*}", self.handle_websocket)
         app.router.add_get("/ws/{place:.*}", self.handle_websocket)
         app.router.add_get("/{place:.+}", self.handle_index)
         return app
+
+    def _path(self, request: web.Request) -> str:
+        """Return the requested path without the proxy's prefix."""
+        path = request.rel_url.raw_path
+        return path.removeprefix(self._prefix) if f"{path}/".startswith(f"{self._prefix}/") else path
+
+    def _accepts_host(self, header: str) -> bool:
+        if self._proxy is None:
+            return is_allowed_host(self.host, header)
+        name = _hostname(header)
+        # Health checks use the server's IP address, which no website can rebind.
+        is_address = _ip_address(name) is not None and is_allowed_host(self.host, header)
+        return is_address or name == self.host.lower() or is_allowed_host(self._proxy.hostname, header)
+
+    def _accepts_origin(self, origin: str, host: str) -> bool:
+        if self._proxy is not None and origin == self._proxy.origin:
+            return True
+        name = _hostname(host)
+        is_proxied = self._proxy is not None and name == self._proxy.hostname and not is_loopback(name)
+        return not is_proxied and origin.partition("://")[2] == host
 
     @web.middleware
     async def _verify_host(self, request: web.Request, handler: Any) -> web.StreamResponse:
@@ -79,11 +134,10 @@ class ConsoleServer(Server):
 
         This prevents DNS rebinding: any website could point its name at this machine and read cluster data.
         """
-        if not is_allowed_host(self.host, request.host):
-            host = self.host if ":" not in self.host else f"[{self.host}]"
+        if not self._accepts_host(request.host):
             raise web.HTTPForbidden(
-                text=f"ktui serve does not accept this hostname. Open http://{host}:{self.port}, or restart the "
-                "server with --host set to this hostname.\n"
+                text=f"ktui serve does not accept this hostname. Open {self._proxy or self._listen_url}, or restart "
+                "the server with --public-url set to the URL that you opened. A proxy must pass on the Host header.\n"
             )
         token = _is_host_verified.set(True)
         try:
@@ -95,11 +149,12 @@ class ConsoleServer(Server):
     async def handle_index(self, request: web.Request) -> Any:
         """Serve the HTML page for a valid path, with a Content-Security-Policy header."""
         if "screen" in request.query:
-            raise web.HTTPFound(paths.location_path(_resolve_path(request.query["screen"])))
-        _resolve_path(request.rel_url.raw_path)
-        self.public_url = f"{request.scheme}://{request.host}"
+            raise web.HTTPFound(self._prefix + paths.location_path(_resolve_path(request.query["screen"])))
+        _resolve_path(self._path(request))
         response = await super().handle_index(request)
         sockets = f"ws://{request.host} wss://{request.host}"
+        if self._proxy is not None:
+            sockets += f" ws{self._proxy.origin.removeprefix('http')}"
         response.headers["Content-Security-Policy"] = (
             f"{_CONTENT_SECURITY_POLICY}; connect-src 'self' {sockets}"
         )
@@ -111,10 +166,15 @@ class ConsoleServer(Server):
         Browsers let any website open a WebSocket to this server, but only ktui's own page may see cluster data.
         """
         origin = request.headers.get("Origin")
-        if not _is_host_verified.get() or (origin is not None and urlsplit(origin).netloc != request.host):
+        if not _is_host_verified.get() or (
+            origin is not None and not self._accepts_origin(origin, request.host)
+        ):
+            _log.warning(
+                "Refused a page from %r. If that is your proxy, set --public-url to its URL.", origin
+            )
             raise web.HTTPForbidden
         size = {name: str(clamp_dimension(name, request.query.get(name))) for name in _DEFAULT_SIZE}
-        path = request.rel_url.raw_path.removeprefix("/ws")
+        path = f"{self._path(request).removeprefix('/ws')}?{request.rel_url.raw_query_string}"
         _resolve_path(path)
         visitor_server = copy(self)  # other visitors may arrive before this console has started
         visitor_server.command = f"export {paths.VARIABLE}={shlex.quote(path)}; exec {self.command}"
@@ -163,13 +223,23 @@ def is_allowed_host(listens: str, asked: str) -> bool:
 
     A wildcard address (0.0.0.0, ::) accepts any hostname.
     """
-    try:
-        host = (urlsplit(f"//{asked}").hostname or "").rstrip(".")
-    except ValueError:
+    if (host := _hostname(asked)) == "" and asked:
         return False
-    try:
-        if ipaddress.ip_address(listens).is_unspecified:
-            return True
-    except ValueError:
-        pass
+    if (address := _ip_address(listens)) is not None and address.is_unspecified:
+        return True
     return is_loopback(host) or host.endswith(".localhost") or host == listens.lower().rstrip(".")
+
+
+def _hostname(header: str) -> str:
+    """Return the name in a Host header, or an empty string if the header is invalid."""
+    try:
+        return (urlsplit(f"//{header}").hostname or "").rstrip(".")
+    except ValueError:
+        return ""
+
+
+def _ip_address(host: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
+    try:
+        return ipaddress.ip_address(host)
+    except ValueError:
+        return None

@@ -365,6 +365,10 @@ class View(Vertical):
     def _filter_hints(self) -> tuple[KeyEntry, ...]:
         return self.FILTER_HINTS
 
+    def _linked_location(self, place: Location) -> Location:
+        """Return where a link to this view should lead, given the location at which it was opened."""
+        return place
+
     def filter_prompt(self) -> str:
         """Return the text that the filter bar opens with."""
         return self.filter_text

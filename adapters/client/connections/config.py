@@ -17,7 +17,7 @@ from ktui.frozen import frozen
 if TYPE_CHECKING:
     from ktui.adapters.common._guarded_profile import GuardedProfile
     from ktui.adapters.common.data_formats import DecoderCommand
-    from ktui.adapters.common.masking import MaskRule
+    from ktui.adapters.common.masking import MaskRule, Masks
     from ktui.adapters.common.schema_file import SchemaFile
 
 _PRODUCTION_PREFIXES: Final = ("prod", "prd", "live")
@@ -111,6 +111,8 @@ class ConnectionConfig:
     """Whether the workers come from an option rather than from the profile."""
     mask_rules: tuple[MaskRule, ...] = ()
     """The parts of records that must not be shown, copied or exported."""
+    _visitor_masks: type[Masks] | None = field(default=None, kw_only=True, repr=False)
+    """For a visitor of `ktui serve`, the class that applies the rules before any filter. None for other users."""
     limits: ProblemLimits = NO_LIMITS
     """The user's thresholds for what does not count as a problem on this cluster."""
     metrics_urls: Mapping[int, str] = field(default_factory=dict, hash=False, repr=False)

@@ -106,16 +106,20 @@ class Decoder:
         """
         if data is None:
             return NULL
-        if not self.is_masked(topic, part, headers):
-            reading = self._interpret(data, topic, part, headers, most)
-        elif len(data) > self.max_bytes:
-            note = "too large to mask individual fields"
-            return DecodedText(MASK, TextForm.TEXT, note, is_masked=True, shows_bytes=False)
+        if self.is_masked(topic, part, headers):
+            reading = self._read_masked(data, topic, part, headers)
         else:
-            reading = self._masks.apply(self._interpret(data, topic, part, headers), topic, part, headers)
+            reading = self._interpret(data, topic, part, headers, most)
         # Masks apply first, because their paths may include the envelope.
         is_kept = self.formats.of(part) is DataFormat.TEXT or reading.is_by_schema or reading.note
         return reading if is_kept else unwrap_envelope(reading)
+
+    def _read_masked(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> DecodedText:
+        """Decode data to which a mask applies, keeping Connect's envelope."""
+        if len(data) > self.max_bytes:
+            note = "too large to mask individual fields"
+            return DecodedText(MASK, TextForm.TEXT, note, is_masked=True, shows_bytes=False)
+        return self._masks.apply(self._interpret(data, topic, part, headers), topic, part, headers)
 
     def read_part(self, record: Record, part: RecordPart, most: int | None = None) -> DecodedText:
         """Decode and mask the key or value of a record, including records of Kafka's internal topics."""

@@ -23,6 +23,7 @@ from ktui.adapters.records.decoding.formats import foreign_framing, is_text, nee
 from ktui.adapters.records.decoding.internal_json import _may_have_internal_records, read_internal_record
 from ktui.adapters.records.decoding.plain import decode_text
 from ktui.adapters.records.filters.conditions import ReadText, RecordContents
+from ktui.adapters.records.matching._masked_record import MaskedRecord
 from ktui.adapters.records.matching.advice import describe_data, suggest_format
 from ktui.adapters.records.record import Record, TimestampType
 
@@ -120,6 +121,8 @@ class PartReader:
             self.forms.add(TextForm.AVRO if inner._reader else inner.form)
 
     def _decode(self, record: RecordContents, data: bytes) -> DecodedText | None:
+        if type(record) is MaskedRecord and (masked := record.reading(self.part)):
+            return masked
         if self._is_internal and self.process is None:
             whole = Record(self._topic, 0, 0, -1, TimestampType.NONE, record.key, record.value)
             if (internal := read_internal_record(whole, self.part)) is not None:

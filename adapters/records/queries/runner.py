@@ -15,6 +15,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.records._visitors import key_refusal
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.filters.conditions import KEY_CONDITIONS, AllOf, AnyOf, Condition, KeyIs
 from ktui.adapters.records.filters.filter import Filter
@@ -68,6 +69,7 @@ class QueryRunner:
         context = SearchContext if is_multi_topic(spec.topic) else TailContext
         self.state = context(with_rack(_scan_spec(spec), cluster.target), _Forwarder(self._receive))
         decoder._samples = self.state._sampler.samples
+        self._masks = decoder._masks
         self._registry = registry_for(cluster.target)
         self._fields = FieldReader(query.count_by or (), decoder, _identifies_keys=True)
         self._group_fields = FieldReader([field for field, _ in query.group], decoder, _identifies_keys=True)
@@ -142,6 +144,8 @@ class QueryRunner:
     async def _retain(self, latest: LatestRecords, records: Sequence[Record], wanted: Filter) -> None:
         """Test the records of one topic, and let each replace the previous record of its key."""
         for index, record in enumerate(records):
+            if self._masks.rules and (refusal := key_refusal(self._masks, record.topic, record.headers)):
+                raise AdapterError(refusal)
             while True:
                 try:
                     # A tombstone is no result, but it shows that a key exists exactly as typed.

@@ -323,14 +323,17 @@ def make_filter_adapter(
         run.has_undecoded |= message != NO_JSON
         run.note_once(message)
 
+    masks, matcher = Masks(target.mask_rules), DisplayMatcher
+    if target._visitor_masks is not None and target.mask_rules:
+        from ktui.adapters.records.matching._visitor_matcher import VisitorMatcher
+
+        masks, matcher = target._visitor_masks(target.mask_rules), VisitorMatcher
     # An example key is shown in the format that it has, even if the user stated another.
-    decoder = Decoder(
-        registry, Masks(target.mask_rules), formats=AUTO_FORMATS, commands=target.decoder_commands
-    )
+    decoder = Decoder(registry, masks, formats=AUTO_FORMATS, commands=target.decoder_commands)
     decoder._samples = run._sampler.samples
     read_json = CachingJsonReader(None, report_undecoded)
     return lambda wanted: (
-        DisplayMatcher(
+        matcher(
             wanted.with_decoders(read_json),
             topic,
             formats,

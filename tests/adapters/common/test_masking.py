@@ -1,6 +1,9 @@
 from __future__ import annotations
 
+import itertools
 import json
+import random
+import re
 
 import pytest
 
@@ -86,3 +89,41 @@ def test_mask_for_the_keys_of_one_topic_leaves_values_and_other_topics_visible()
     assert masked([rule], "open") == "open"
     assert masked([rule], "open", topic="orders", part=RecordPart.KEY) == "open"
     assert Masks([rule]).apply(NULL, "payments", RecordPart.KEY) is NULL
+
+
+def flatten_some(rng: random.Random, content: dict) -> dict:
+    flat = {}
+    for name, value in content.items():
+        inner = flatten_some(rng, value) if isinstance(value, dict) else value
+        is_flattened = isinstance(inner, dict) and rng.random() < 0.6
+        flat |= {f"{name}.{key}": each for key, each in inner.items()} if is_flattened else {name: inner}
+    return flat
+
+
+def test_neither_flattening_a_record_nor_widening_a_mask_reveals_a_value() -> None:
+    rng, numbers = random.Random(3), itertools.count()
+
+    def tree(depth: int) -> dict:
+        return {
+            name: tree(depth - 1) if depth and rng.random() < 0.7 else next(numbers)
+            for name in rng.sample("abc", 2)
+        }
+
+    def shown(steps: list[str], content: dict) -> set[str]:
+        return set(re.findall(r"\d+", masked([MaskRule("*", "".join(steps))], json.dumps(content))))
+
+    for _ in range(1_000):
+        nested, steps = tree(3), rng.choices([".a", ".b", ".c", "[]", "..a"], k=rng.randint(2, 3))
+        flat = flatten_some(rng, nested)
+        assert shown(steps, flat) <= shown(steps, nested), (steps, flat)
+        assert shown(steps[:-1], flat) <= shown(steps, flat), (steps, flat)
+
+
+@pytest.mark.parametrize("field", [".card", ".card.*", "..number", ".card.number", '.["card.number"]'])
+@pytest.mark.parametrize("name", ["card.number", "Card.number.last", "card[0].number", "card.0.number"])
+def test_mask_hides_a_flattened_field_but_not_its_neighbors(field: str, name: str) -> None:
+    others = {"cards.n": 1, "1.5": 2, ".": 3}
+    assert json.loads(masked([MaskRule("*", field)], json.dumps({name: 4, **others}))) == {
+        name: "***",
+        **others,
+    }

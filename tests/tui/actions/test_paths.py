@@ -17,6 +17,7 @@ from ktui.tui.actions.screens import SCREENS
         ("/brokers/2", Location("broker", 2)),
         ("/why/reports", Location("why", "reports")),
         ("/tail/orders", Location("tail", "orders")),
+        ("/tail/orders?filter=key=a%2Bb%20%26%2F%3F", Location("tail", "orders", "key=a+b &/?")),
     ],
 )
 def test_screen_location_round_trips_through_its_url_path(path: str, place: Location) -> None:

@@ -7,11 +7,7 @@ import re
 import socket
 import subprocess
 import sys
-import time
-import urllib.error
-import urllib.request
 from collections.abc import AsyncIterator, Iterator
-from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
@@ -24,6 +20,7 @@ from tests.support.network import non_kafka_servers, sshd
 from tests.support.network.proxies import Socks
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal, ktui
+from tests.support.programs.web_view import fetch_page, serving
 
 if TYPE_CHECKING:
     from aiohttp.test_utils import TestClient
@@ -84,28 +81,6 @@ def run(*arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
         ktui(*arguments), env=env, capture_output=True, text=True, check=False, timeout=PROCESS_PATIENCE_S
     )
-
-
-@contextmanager
-def serving(*words: str, **variables: str) -> Iterator[tuple[str, int]]:
-    """Run `ktui serve` and yield its address and PID."""
-    pytest.importorskip("textual_serve")
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = str(free.getsockname()[1])
-    env = {**os.environ, "PYTHONPATH": os.pathsep.join([str(ROOT / "src"), *sys.path])}
-    env |= {
-        "NO_COLOR": "1",
-        "TERM": "linux",
-        "LC_ALL": "C",
-    }  # These describe the server's terminal, not the browser.
-    command = ktui("serve", *words, "--port", port, "--allow-writes")
-    with subprocess.Popen(
-        command, env=env | variables, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
-    ) as server:
-        try:
-            yield f"127.0.0.1:{port}", server.pid
-        finally:
-            server.terminate()
 
 
 @pytest.fixture
@@ -242,11 +217,11 @@ async def page() -> AsyncIterator[TestClient[Any, Any]]:
         yield client
 
 
-async def test_served_page_urls_use_the_host_of_the_request(page: TestClient[Any, Any]) -> None:
+async def test_served_page_urls_have_no_scheme_or_host(page: TestClient[Any, Any]) -> None:
     response = await page.get("/", headers={"Host": "kafka.example:8000"})
     text = await response.text()
-    assert 'src="http://kafka.example:8000/static/' in text
-    assert 'data-session-websocket-url="ws://kafka.example:8000/ws"' in text
+    assert 'src="/static/' in text
+    assert 'data-session-websocket-url="/ws"' in text
 
 
 async def test_served_page_has_a_title_and_an_icon_and_loads_nothing_from_other_hosts(
@@ -257,12 +232,12 @@ async def test_served_page_has_a_title_and_an_icon_and_loads_nothing_from_other_
     assert "<title>ktui</title>" in text
     assert '<link\n      rel="icon"\n      href="data:image/svg+xml,' in text
     origins = set(re.findall(r"(?:src|href|url)\W+(https?://[^/\"]+)", text))
-    assert origins == {"http://kafka.example:8000"}
+    assert origins == set()
     rules = response.headers["Content-Security-Policy"]
     assert rules.startswith(
         "default-src 'self' 'unsafe-inline' data:; connect-src 'self' ws://kafka.example:8000 "
     )
-    for part in re.findall(r'http://kafka\.example:8000(/static/[^"]+\.\w+)"', text):
+    for part in re.findall(r'(/static/[^"]+\.\w+)"', text):
         assert (await page.get(part, headers={"Host": "kafka.example:8000"})).status == 200
 
 
@@ -330,7 +305,9 @@ async def test_serve_returns_403_if_the_host_header_names_another_host() -> None
         for path in ("/", "/ws", "/static/js/textual.js"):
             response = await client.get(path, headers=other)
             assert response.status == 403
-            assert "Open http://127.0.0.1:8000, or restart the server with --host" in await response.text()
+            assert (
+                "Open http://127.0.0.1:8000, or restart the server with --public-url" in await response.text()
+            )
         assert (await client.get("/")).status == 200
 
 
@@ -351,18 +328,6 @@ async def test_terminal_size_requested_by_a_browser_is_clamped_to_limits(
         for requested, given in (((1e9, 0), (80, 1)), ((120, 100_000), (120, 300))):
             await console.send_json(["resize", {"width": requested[0], "height": requested[1]}])
             assert await sizes.get() == given
-
-
-def fetch_page(address: str) -> str:
-    until = time.monotonic() + PROCESS_PATIENCE_S
-    while True:
-        try:
-            with urllib.request.urlopen(address, timeout=5) as response:
-                text: str = response.read().decode()
-                return text
-        except (urllib.error.URLError, ConnectionError):
-            assert time.monotonic() < until
-            time.sleep(0.1)
 
 
 def consoles_of(pid: int) -> list[psutil.Process]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Hashable, Mapping, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
 
 from textual import on
@@ -11,10 +12,11 @@ from textual import on
 from ktui.adapters._mirror.inspection import StandbyAwareInspection
 from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups.causes.facts import GroupFacts
-from ktui.adapters.groups.causes.finding import Finding, LagCause
+from ktui.adapters.groups.causes.finding import Finding, LagCause, ThroughputEvidence
 from ktui.adapters.groups.causes.inconclusive import is_inconclusive, with_known_stalls
 from ktui.adapters.groups.causes.inspection import GroupInspection
 from ktui.adapters.groups.causes.rules import diagnose_lag
@@ -138,9 +140,13 @@ class CausesView(PageTabView, DetailedTableView):
         This is slow for a group with thousands of partitions.
         """
         facts = with_known_stalls(facts, detail)
-        return LagDiagnosis(
-            facts, without_masked_keys(diagnose_lag(facts), self._masks), is_inconclusive(facts)
-        )
+        findings = without_masked_keys(diagnose_lag(facts), self._masks)
+        # A dead letter with a masked key can be in any topic.
+        if self.state.settings._is_for_visitor and any(
+            rule.part is RecordPart.KEY for rule in self._masks.rules
+        ):
+            findings = tuple(map(_without_key_facts, findings))
+        return LagDiagnosis(facts, findings, is_inconclusive(facts))
 
     def _handle_result(self) -> None:
         """Remember the record that the group is stuck on, forget it once the offset moves, and refresh the view."""
@@ -305,3 +311,10 @@ def _describe_record(finding: Finding) -> str:
         else f", key {finding.key[:_MAX_KEY_BYTES].decode('utf-8', 'backslashreplace')}"
     )
     return f"{finding.topic}-{finding.partition}{at}{key}"
+
+
+def _without_key_facts(finding: Finding) -> Finding:
+    """Remove the key and its share of the records, which would tell a web visitor that masked keys are equal."""
+    if isinstance(evidence := finding.evidence, ThroughputEvidence):
+        evidence = replace(evidence, key_share=None)
+    return replace(finding, key=None, evidence=evidence)

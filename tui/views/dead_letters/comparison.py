@@ -20,6 +20,7 @@ from ktui.adapters.dead_letters.letter import (
 )
 from ktui.adapters.dead_letters.originals import OriginalFetcher
 from ktui.adapters.dead_letters.topic_log import TopicAccess, TopicLog
+from ktui.adapters.records._visitors import is_withheld
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.json_text import indent_json, is_json
 from ktui.adapters.records.record import Headers, Record
@@ -109,7 +110,7 @@ def pair_lines(
     if isinstance(original, str):
         right += wrap_line((TextRun(f"{safe(original[:1].upper() + original[1:])}.", Tone.WARN),), half)
     else:
-        if not letter.is_partial and (parts := differing_parts(letter, original)):
+        if not letter.is_partial and (parts := _visible_differences(letter, original, texts.decoder)):
             right.append((TextRun(f"▲ Differences: {', '.join(parts)}", Tone.WARN),))
         right += _record_lines(original, origin, texts, times, half, record_height + 1 - len(right))
     pairs = zip_longest(left, right, fillvalue=())
@@ -121,6 +122,15 @@ def pair_lines(
         ),
     ]
     return (*lines, *_stack_trace_lines(letter, width, height - len(lines)))
+
+
+def _visible_differences(letter: DeadLetter, original: Record, decoder: Decoder) -> list[str]:
+    """Return the parts that differ, except those that are masked for a web visitor."""
+    record = letter.record
+    withheld = {
+        str(part) for part in RecordPart if is_withheld(decoder._masks, record.topic, part, record.headers)
+    }
+    return [part for part in differing_parts(letter, original) if part not in withheld]
 
 
 def _stack_trace_lines(letter: DeadLetter, width: int, height: int) -> Sequence[Line]:
@@ -173,7 +183,7 @@ def _record_lines(
         "unknown" if valid_timestamp(record.timestamp) is None else times.full(record.timestamp / 1000)
     )
     metadata: list[Line] = [(_muted("key  "), TextRun(safe(key))), (_muted("time "), TextRun(timestamp))]
-    for name, content in application_headers(record.headers)[:_MAX_HEADERS]:
+    for name, content in application_headers(decoder.decoder.masked_headers(record))[:_MAX_HEADERS]:
         shown = "null" if content is None else content[:width].decode("utf-8", "backslashreplace")
         metadata.append((_muted(f"{safe(name)} "), TextRun(safe(shown))))
     text = decoder.decode(record.value, origin, RecordPart.VALUE, record.headers)

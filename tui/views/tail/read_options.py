@@ -42,9 +42,12 @@ def create_decoder(
     registry = create_schema_registry(
         settings.schema_registry, settings.via, settings.registry_trust, settings.schema_files
     )
-    return Decoder(
-        registry, DeadLetterMasks(settings.mask_rules), schema_came, formats, settings.decoder_commands
-    )
+    masks = DeadLetterMasks(settings.mask_rules)
+    if settings._is_for_visitor:
+        from ktui.adapters.dead_letters._visitor_masks import VisitorMasks
+
+        masks = VisitorMasks(settings.mask_rules)
+    return Decoder(registry, masks, schema_came, formats, settings.decoder_commands)
 
 
 def scale_rate_limit(now: int, factor: float) -> int:

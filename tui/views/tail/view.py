@@ -19,6 +19,7 @@ from ktui.adapters.common.data_formats import (
 )
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.records._account import GapKind
+from ktui.adapters.records._visitors import key_refusal, searches_keys
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.record import Record
@@ -209,7 +210,7 @@ class TailView(View):
         """Clear the list and start a tail with the topics, filter and start position in `location`."""
         topic, spec = str(location.subject), location.tail
         if spec is None:
-            record_filter = self._parse_filter(location.aspect or "") or MATCH_ALL
+            record_filter = self._parse_filter(location.aspect or "", topic) or MATCH_ALL
             start = (
                 self._parse_start(location.start) if location.start else default_start(record_filter, topic)
             )
@@ -251,7 +252,7 @@ class TailView(View):
         elif self._run is not None:
             self._run.update_spec(spec)
 
-    def _parse_filter(self, text: str) -> Filter | None:
+    def _parse_filter(self, text: str, topic: str = "") -> Filter | None:
         """Parse a filter expression. If it is invalid, store the error message for display and return None."""
         self._is_typing = False
         try:
@@ -259,8 +260,9 @@ class TailView(View):
         except ValueError as error:
             self._filter_error = str(error)
             return None
-        self._filter_error = ""
-        return record_filter
+        refusal = key_refusal(self.decoder._masks, topic or self._topic)
+        self._filter_error = refusal if refusal and searches_keys(record_filter) else ""
+        return None if self._filter_error else record_filter
 
     # Drawing
 
@@ -491,6 +493,8 @@ class TailView(View):
 
     def _toggle_latest_per_key(self, spec: TailSpec) -> None:
         is_on = not spec.query.latest_per_key
+        if is_on and (refusal := key_refusal(self.decoder._masks, spec.topic)):
+            raise CommandError(refusal)
         if not self._has_chosen_start:
             spec = replace(spec, start=EARLIEST if is_on else default_start(spec.filter, spec.topic))
         self._is_changed_since = True
@@ -584,6 +588,11 @@ class TailView(View):
     @property
     def filter_text(self) -> str:
         return self._filters.combined.text
+
+    def _linked_location(self, place: Location) -> Location:
+        if place.screen != ScreenName.TAIL or not self._topic:
+            return place
+        return Location(ScreenName.TAIL, self._topic, self.filter_text or None)
 
     def filter_prompt(self) -> str:
         return self._filter_draft or self.filter_text

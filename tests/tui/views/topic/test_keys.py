@@ -248,3 +248,11 @@ async def test_partition_details_show_the_most_frequent_key_after_keys_are_sampl
         locations = visited(ui, monkeypatch)
         await ui.press("enter")
         assert locations == [Location(ScreenName.TAIL, "orders", "partition=3")]
+
+
+async def test_masked_keys_are_not_sampled_for_a_web_visitor(samples: Sampler) -> None:
+    async with keys_console(
+        mask_rules=(MaskRule("orders", part=RecordPart.KEY),), _is_for_visitor=True
+    ) as ui:
+        await show(ui, "keys of orders are masked")
+        assert samples.calls == 0

@@ -83,7 +83,17 @@ class KeysTab(TopicTab):
 
     @property
     def _stats(self) -> KeyStats | None:
-        return None if self._sampling is None else self._sampling.reader.value
+        return None if self._sampling is None or self._refusal() else self._sampling.reader.value
+
+    def _refusal(self) -> str | None:
+        """Return why a web visitor may not see the counts, which would tell masked keys apart."""
+        if not self.state.settings._is_for_visitor:
+            return None
+        from ktui.adapters.records._visitors import key_refusal
+
+        stats = None if self._sampling is None else self._sampling.reader.value
+        headers = tuple(header for key in (stats.keys if stats else ()) for header in key.record.headers)
+        return key_refusal(self._decoder._masks, self.topic_name, headers)
 
     def _schema_loaded(self) -> None:
         """Decode the keys again, because a schema may change how they look."""
@@ -111,6 +121,10 @@ class KeysTab(TopicTab):
             self.table.empty_text = (
                 self.missing_topic_message() if topic is None else "Keys are not recorded."
             )
+            self.table.show(EMPTY_MODEL)
+            return
+        if refusal := self._refusal():
+            self.table.empty_text = safe(refusal)
             self.table.show(EMPTY_MODEL)
             return
         if self._sampling is None or self._sampling.topic.id != topic.id:
@@ -160,7 +174,7 @@ class KeysTab(TopicTab):
     def top_key(self, topic: Topic, partition: int) -> Line:
         """Describe a partition's most frequent key. Sampling is costly, so only visiting this tab starts it."""
         sampling, stats = self._sampling, self._stats
-        if self.state.player is not None:
+        if self.state.player is not None or self._refusal():
             return ()
         if sampling is None or stats is None or sampling.topic.id != topic.id:
             return (

@@ -1,0 +1,116 @@
+"""Drives a headless Chromium with the DevTools protocol, and reads the terminal on its page."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import itertools
+import os
+import shutil
+import signal
+import subprocess
+from contextlib import asynccontextmanager
+
+import aiohttp
+import pyte
+import pytest
+
+from tests.support.clients.independent import wait_until
+from tests.support.patience import SERVER_PATIENCE_S
+
+FLAGS = """
+    --headless --disable-gpu --disable-quic --no-first-run --disable-background-networking --disable-component-update
+    --disable-sync --no-proxy-server --ignore-certificate-errors --remote-debugging-port=0 --window-size=1200,700
+"""
+
+
+class Browser:
+    """One tab. The page draws on a canvas, so `text` comes from the frames that its WebSocket receives."""
+
+    def __init__(self, devtools, login):
+        self._devtools, self._login, self._ids = devtools, login, itertools.count()
+        self.logins = 0
+        self.clear()
+
+    def clear(self):
+        self._screen = pyte.Screen(200, 60)
+        self._stream = pyte.ByteStream(self._screen)
+
+    @property
+    def text(self):
+        return "\n".join(self._screen.display)
+
+    async def _send(self, method, **params):
+        await self._devtools.send_json(
+            {"id": (number := next(self._ids)), "method": method, "params": params}
+        )
+        return number
+
+    async def call(self, method, **params):
+        """Send a command, and handle events until its result arrives."""
+        number = await self._send(method, **params)
+        while (message := await self._devtools.receive_json(timeout=SERVER_PATIENCE_S)).get("id") != number:
+            match message.get("method"), message.get("params"):
+                case "Network.webSocketCreated", _:
+                    self.clear()
+                case "Network.webSocketFrameReceived", {"response": {"opcode": 2, "payloadData": data}}:
+                    self._stream.feed(base64.b64decode(data))
+                case "Fetch.requestPaused", {"requestId": request}:
+                    await self._send("Fetch.continueRequest", requestId=request)
+                case "Fetch.authRequired", {"requestId": request}:
+                    self.logins += 1
+                    answer = {"response": "ProvideCredentials", **self._login}
+                    await self._send(
+                        "Fetch.continueWithAuth", requestId=request, authChallengeResponse=answer
+                    )
+        return message.get("result", {})
+
+    async def until(self, shows, script="true"):
+        """Wait until the terminal's text satisfies `shows`, and a JavaScript expression is true."""
+        try:
+            async with asyncio.timeout(SERVER_PATIENCE_S):
+                while True:
+                    result = await self.call("Runtime.evaluate", expression=script)
+                    if result.get("result", {}).get("value") and shows(self.text):
+                        return
+                    await asyncio.sleep(0.3)
+        except TimeoutError:
+            pytest.fail(f"{script} is {result}, and the terminal shows:\n{self.text}")
+
+    async def type(self, text):
+        for key in text:
+            event = (
+                {"key": "Enter", "windowsVirtualKeyCode": 13} if key == "\r" else {"key": key, "text": key}
+            )
+            for kind in "keyDown", "keyUp":
+                await self.call("Input.dispatchKeyEvent", type=kind, **event)
+
+
+@asynccontextmanager
+async def chromium(profile, hostname, login):
+    """Open a browser that resolves only `hostname`, to 127.0.0.1, and answers password prompts with `login`."""
+    command = [
+        shutil.which("chromium") or pytest.skip("needs Chromium: apt install chromium"),
+        *FLAGS.split(),
+    ]
+    command += [
+        f"--user-data-dir={profile}",
+        f"--host-resolver-rules=MAP {hostname} 127.0.0.1, MAP * ~NOTFOUND",
+    ]
+    command += ["--no-sandbox"] * (os.geteuid() == 0)
+    process = await asyncio.create_subprocess_exec(
+        *command, "about:blank", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, process_group=0
+    )
+    try:
+        port = profile / "DevToolsActivePort"
+        wait_until(lambda: port.exists() and port.read_text(), SERVER_PATIENCE_S, "Chromium")
+        async with aiohttp.ClientSession() as session:
+            tab = await (await session.put(f"http://127.0.0.1:{port.read_text().split()[0]}/json/new")).json()
+            async with session.ws_connect(tab["webSocketDebuggerUrl"]) as devtools:
+                browser = Browser(devtools, login)
+                await browser.call("Network.enable")
+                await browser.call("Fetch.enable", handleAuthRequests=True)
+                yield browser
+    finally:
+        os.killpg(process.pid, signal.SIGKILL)
+        await process.wait()
