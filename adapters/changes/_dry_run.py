@@ -20,6 +20,8 @@ NO_VALIDATION: Final = "Kafka has no way to validate this kind of change"
 _NO_VERDICT: Final = frozenset(
     {ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_CONTROLLER, ErrorCode.THROTTLING_QUOTA_EXCEEDED}
 )
+_EARLY_KRAFT: Final = ("2.8", "3.0", "3.1", "3.2")
+"""The releases whose KRaft controllers apply some requests despite validateOnly (KAFKA-13324, KAFKA-13861)."""
 
 
 async def validate_if_possible(executor: ChangeExecutor, plan: ChangePlan) -> str | None:
@@ -44,8 +46,11 @@ async def _obstacle(executor: ChangeExecutor, plan: ChangePlan) -> str | None:
         return NO_VALIDATION
     if any(refusal.guard is not GuardName.LOCKED for refusal in plan.refusals):
         return "it would be blocked"
-    if plan.mode is Mode.UNKNOWN or (await executor.admin.identity()).release in (None, KAFKA_COMPATIBLE):
+    release = None if plan.mode is Mode.UNKNOWN else (await executor.admin.identity()).release
+    if release in (None, KAFKA_COMPATIBLE):
         return "a server other than Apache Kafka might apply it instead"
+    if plan.mode is Mode.KRAFT and release in _EARLY_KRAFT:
+        return f"Kafka {release} in KRaft mode might apply it instead"
     if executor.snapshot().has_no_controller:
         return "the cluster has no active controller"
     if plan.mode is not Mode.KRAFT and not await executor._can_read_zookeeper():

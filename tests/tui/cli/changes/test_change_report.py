@@ -151,3 +151,11 @@ def test_comparison_survives_a_closed_connection(report, admin):
     topic = admin.topics["orders"]
     admin.topic = AsyncMock(side_effect=[topic, ConnectionLostError("closed"), topic])
     assert report("topic create orders --if-not-exists --partitions 2").differences == []
+
+
+@pytest.mark.parametrize(("release", "is_sent"), [("3.0", False), ("3.2", False), ("3.3-3.4", True)])
+def test_dry_run_avoids_kraft_releases_that_ignore_validate_only(report, admin, release, is_sent):
+    admin.identity = AsyncMock(return_value=replace(asyncio.run(admin.identity()), release=release))
+    admin.create = AsyncMock(return_value=ChangeResult(0))
+    assert (report("topic create new --dry-run").validated, admin.create.called) == (is_sent, is_sent)
+    assert report("topic alter orders --partitions 3 --dry-run").validated is is_sent
