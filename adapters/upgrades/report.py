@@ -61,7 +61,7 @@ def build_report(facts: UpgradeFacts, target: Release, format_command: FormatCom
             about=match.about,
             detail=match.detail,
             effect=rule.effect,
-            fix=format_command(match.command) if match.command else rule.fix,
+            fix=format_command(match.command) if match.command else _general_fix(rule, format_command),
             source=rule.source,
         )
         for rule, step in rules
@@ -74,6 +74,10 @@ def build_report(facts: UpgradeFacts, target: Release, format_command: FormatCom
     severities, steps = list(FindingSeverity), [None, *Step]
     findings.sort(key=lambda finding: (severities.index(finding.severity), steps.index(finding.step)))
     return UpgradeReport(target, remaining_steps(facts, known), tuple(findings), facts)
+
+
+def _general_fix(rule: Rule, format_command: FormatCommand) -> str:
+    return rule.fix.format(command=format_command(rule._command)) if rule._command else rule.fix
 
 
 def _gap_findings(facts: UpgradeFacts, rules: Sequence[Rule]) -> Iterator[Finding]:

@@ -13,6 +13,8 @@ from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mi
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.upgrades.facts import ClientRequests, Evidence, UpgradeFacts
+from ktui.adapters.upgrades.levels import Release
+from ktui.adapters.upgrades.report import build_report
 from ktui.adapters.upgrades.rules import RULES
 from tests.adapters.upgrades.builders import configs, facts, node, report
 from tests.tui.builders import topic
@@ -300,3 +302,10 @@ def test_upgrade_to_a_release_that_ktui_does_not_know_is_never_reported_as_ready
 def test_upgrade_check_of_a_zookeeper_cluster_rejects_a_target_release_before_3_9() -> None:
     with pytest.raises(ConfigError, match=r"3\.9 or later"):
         report(zookeeper(), "3.6")
+
+
+def test_command_templates_name_the_cluster() -> None:
+    given = facts(node(1, "3.9", {"min.insync.replicas": "3"}), node(2, "3.9", MIN_ISR_2), node(101))
+    found = build_report(given, Release(4, 4), lambda words: f"ktui {' '.join(words)} -p eu").findings[0]
+    assert "`ktui config set --broker-defaults min.insync.replicas=N -p eu`" in found.fix
+    assert all(("{command}" in rule.fix) == bool(rule._command) for rule in RULES)
