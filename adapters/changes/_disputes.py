@@ -13,7 +13,9 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client._confirmation.topics import undisputed
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common._request_errors import PreconditionError
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.shell_words import Positional
 
 IGNORE_DISPUTE: Final = "--ignore-disputed-metadata"
 
@@ -36,7 +38,8 @@ async def topic_to_delete(admin: AdminClient, change: DeleteTopic, *, is_thoroug
     try:
         return topic if change._ignores_dispute else undisputed(topic)
     except PreconditionError as error:
-        advice = f"If the dispute lasts, `ktui topic delete` with {IGNORE_DISPUTE} deletes the topic anyway."
+        command = suggest("topic", "delete", Positional(change.name), IGNORE_DISPUTE)
+        advice = f"If the dispute lasts, you can delete the topic without a backup: {command}"
         raise with_message(error, f"{error} {advice}") from None
 
 

@@ -87,12 +87,17 @@ class _Search:
         return (f"Some consumer groups could not be checked: {self.gap.rstrip('.')}.",) if self.gap else ()
 
 
-async def find_consuming_groups(admin: AdminClient, topic: TopicDescription) -> tuple[ReadingGroup, ...]:
+async def find_consuming_groups(
+    admin: AdminClient, topic: TopicDescription, *, _needs_all: bool = False
+) -> tuple[ReadingGroup, ...]:
     """Return the groups that consume the topic, those with the most members first.
 
-    Raises AdapterError if a broker does not respond.
+    Raises AdapterError if a broker does not respond or, with `_needs_all`, if some groups may be offline.
     """
-    return (await _search(admin, topic)).readers
+    found = await _search(admin, topic)
+    if _needs_all and found.may_miss_coordinators:
+        raise AdapterError(str(found.gap))
+    return found.readers
 
 
 async def read_consumers(
@@ -171,7 +176,7 @@ def _no_new(
             named = f"{plural(len(groups), 'group')} {first_few(groups, _MAX_NAMED_GROUPS)}"
             raise outdated_plan_error(f"{topic.name} has gained {what} ({named})")
 
-    read = partial(find_consuming_groups, topic=topic)
+    read = partial(find_consuming_groups, topic=topic, _needs_all=True)
     fact: Precondition[Sequence[ReadingGroup]] = Precondition(
         "consumers", (), read, check, is_advisory=True, guards_records=True
     )

@@ -6,6 +6,7 @@ import time
 from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
 import pytest
@@ -29,6 +30,7 @@ from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.client._doubt import Doubt, Verdict
 from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common._suggestions import split_commands
 from ktui.adapters.common.errors import GuardError, NoResponseError, RequestError
 from ktui.tui.cli.changes import run_change
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
@@ -328,3 +330,25 @@ async def test_bulk_refusal_names_the_topic_that_is_internal(tmp_path: Path) -> 
     configs = build_config_change([*map(ConfigOwner.topic, names)], {"retention.ms": "5"})
     for change in (DeleteTopics(tuple(map(DeleteTopic, names))), configs):
         assert [one.sentence.split()[0] for one in (await stage.plan(change)).refusals] == ["others"]
+
+
+@pytest.mark.parametrize("change", [DeleteTopic("orders"), DeleteRecords("orders", 5)])
+async def test_groups_that_go_offline_refuse_a_deletion_once(tmp_path: Path, monkeypatch, change) -> None:
+    stage = Stage(tmp_path)
+    InMemoryCluster(stage.admin)
+    plan = await stage.plan(change)
+    offline = AsyncMock(return_value=SimpleNamespace(gap="some groups are offline"))
+    monkeypatch.setattr("ktui.adapters._topic_users.groups.read_coverage", offline)
+    assert await refusal(stage, plan) is GuardName.OUTDATED
+    plan = await stage.plan(change)
+    assert readers.CONSUMERS_UNKNOWN in str(plan.warnings)
+    assert await refusal(stage, plan) is None
+
+
+async def test_advice_to_ignore_a_dispute_admits_that_there_is_no_backup(tmp_path: Path) -> None:
+    stage = Stage(tmp_path)
+    stage.admin.topics["orders"] = in_doubt(stage, Verdict.DISPUTED)
+    text = await stage.refused(DeleteTopic("orders", backup_directory=tmp_path))
+    *_, (prose, _, command), _ = split_commands(text)
+    assert command.words == ("topic", "delete", "orders", _disputes.IGNORE_DISPUTE)
+    assert "without a backup" in prose

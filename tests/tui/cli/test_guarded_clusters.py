@@ -16,6 +16,7 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError, GuardError
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.cli._guarded_clusters import for_reading, with_known_profiles
+from ktui.tui.cli.console import run_console
 from ktui.tui.profiles.config import config_path, read_config
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -137,3 +138,12 @@ async def test_open_records_screen_follows_the_masks_of_the_cluster_that_respond
         await ui.until(lambda: not is_masked())
         await ui.publish(replace(small(), cluster_id="cluster-a"))
         await ui.until(lambda: is_masked() and len(ui.app.pages.children) == 1)
+
+
+def test_broken_file_gives_a_visitor_no_unmasked_console(monkeypatch):
+    target = target_with(ENFORCED + MASKED + "[")
+    monkeypatch.setattr("ktui.tui.tty.terminal.is_served", lambda: True)
+    monkeypatch.setattr("ktui.tui.tty.terminal.unsupported_terminal_reason", lambda: None)
+    monkeypatch.setattr("ktui.tui.tty.terminal.prepare", pytest.fail)
+    with pytest.raises(ConfigError):
+        run_console(target)
