@@ -20,6 +20,7 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.cluster.problems import _flapping
 from ktui.adapters.cluster.problems._quorum_replicas import is_fetching
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.groups._activity.progress import COMMIT_GRACE_S
 from ktui.adapters.groups._consumed import as_consumed
 from ktui.adapters.groups._verdict import has_finished_run
@@ -90,6 +91,7 @@ PARTS: Final[Mapping[str, tuple[str, ...]]] = {
     "groups": ("groups",),
     "connectors": ("connectors",),
     TRANSACTIONS: (TRANSACTIONS,),
+    "zookeeper": ("ZooKeeper",),
 }
 """The parts that have a `watcher-blind` alert of their own, with the gaps in `not_known` that raise it."""
 
@@ -101,6 +103,7 @@ _EXPLAINS_GAP: Final[Mapping[str, tuple[ProblemKind, ...]]] = {
     "topics": (ProblemKind.ZOOKEEPER_UNREACHABLE,),
     "groups": _BROKER_KINDS,
     TRANSACTIONS: _BROKER_KINDS,
+    "zookeeper": (ProblemKind.ZOOKEEPER_UNREACHABLE,),
 }
 """The problems that explain missing data: ZooKeeper stores topic configs, and a group needs its coordinator."""
 _DISK_KINDS: Final = (ProblemKind.LOG_DIRECTORY_FAILED, ProblemKind.DISK_FULL)
@@ -248,8 +251,11 @@ def partly_blind_sightings(picture: ClusterState) -> Iterator[Sighting]:
                 picture.problems.of(ProblemKind.CLUSTER_UNREACHABLE, *_EXPLAINS_GAP.get(part, ()))
             )
             key = f"{BLIND}:{part}"
+            is_outage = part == "zookeeper" and picture.snapshot._discovered_outage is not None
             annotations = {
-                "summary": f"ktui watch has incomplete data for {part}",
+                "summary": "ZooKeeper seems down"
+                if is_outage
+                else f"ktui watch has incomplete data for {part}",
                 "description": _missing_data_reason(part, picture),
             }
             yield Sighting(
@@ -257,7 +263,7 @@ def partly_blind_sightings(picture: ClusterState) -> Iterator[Sighting]:
                 key,
                 BLIND,
                 Severity.AMBER,
-                PARTLY_BLIND_PENDING_S,
+                BLIND_PENDING_S if is_outage else PARTLY_BLIND_PENDING_S,
                 annotations,
                 is_explained=is_explained,
             )
@@ -276,6 +282,9 @@ def _missing_data_reason(part: str, state: ClusterState) -> str:
             *(item.reason for item in groups.details.values()),
         ],
         "connectors": [state.connectors.reason],
+        "zookeeper": [
+            fault.reason for fault in snapshot.faults if fault.kind is FailureKind.ZOOKEEPER_SUSPECTED
+        ],
         TRANSACTIONS: [fault.reason for fault in state.transactions.faults],
     }
     return next(filter(None, reasons[part]), NO_RESPONSE_YET)

@@ -452,6 +452,23 @@ class ClusterSnapshot:
         return self.is_partial and (FailureKind.TIMEOUT in kinds or FailureKind.WITHHELD not in kinds)
 
     @property
+    def _lacks_strict_min_isr(self) -> bool:
+        """Return whether min ISR is unread on a Kafka release where even a full ISR can be below it."""
+        is_unread = any(fault.what == MIN_ISR and not fault.is_unsupported for fault in self.faults)
+        return is_unread and min_isr_strictness(broker.version for broker in self.brokers) is True
+
+    @property
+    def _configs_read_at(self) -> float | None:
+        """Return when the oldest topic configs were read, or None if they are kept up to date."""
+        return next((fault.since for fault in self.faults if fault.kind is FailureKind.NOT_REFRESHED), None)
+
+    @property
+    def _discovered_outage(self) -> ReadFailure | None:
+        """Return the failure if an ensemble that was not given with `-z` seems to be down."""
+        wanted = DISCOVERED_ZOOKEEPER, FailureKind.ZOOKEEPER_SUSPECTED
+        return next((fault for fault in self.faults if (fault.what, fault.kind) == wanted), None)
+
+    @property
     def _zookeeper_fault(self) -> ReadFailure | None:
         """Return the failure if the cluster needs ZooKeeper, and ktui cannot reach it."""
         found = (fault for fault in self.faults if (fault.what, fault.where) == NO_ZOOKEEPER and fault.blocks)

@@ -6,7 +6,10 @@ import asyncio
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
+from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 
 if TYPE_CHECKING:
@@ -35,6 +38,20 @@ class ConfigReaders:
             self._retire()
             self.current = TopicConfigReader(self._pool, self._target, self.source, self.topic_ids)
         return self.current
+
+    async def diagnose(self) -> TopicConfigReader | None:
+        """Return the reader after a full dial, or None if the broker does not use ZooKeeper. Raises AdapterError."""
+        from ktui.adapters.client.client import KafkaClient
+
+        client = KafkaClient(self._pool, timeout_s=self._target.timeout_s)
+        return await client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, self._dial)
+
+    async def _dial(self, link: Link) -> TopicConfigReader | None:
+        if not is_zookeeper_broker(await link.versions()):
+            return None
+        await (reader := self.get()).connect(link)
+        await reader.check_ensemble(link, always_waits=True)
+        return reader
 
     def _retire(self) -> None:
         if self.current is not None:

@@ -9,7 +9,8 @@ from dataclasses import replace
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.client.connections.blocking._policy import OVERRIDE, Reach, Role
+from ktui.adapters.client.connections.blocking._policy import OVERRIDE, Reach, Role, how_to_end_wait
+from ktui.adapters.client.requests._config_reader import config_reader_for
 from ktui.adapters.cluster.events import SourceState
 from ktui.adapters.cluster.model import (
     DISCOVERED_ZOOKEEPER,
@@ -21,7 +22,7 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.live._config_readers import ConfigReaders
 from ktui.adapters.polling.poller import Poller, PollState
-from ktui.adapters.polling.settings import REFRESH_INTERVAL_S, SettingsPoller
+from ktui.adapters.polling.settings import SettingsPoller
 from ktui.adapters.polling.topics import TopicsPoller
 
 if TYPE_CHECKING:
@@ -32,8 +33,6 @@ _MIN_PASS_S: Final = 3.0
 """Long enough for the open screen to repeat its own requests, and for a new topic to appear in the metadata."""
 _ELECTION_S: Final = 5.0
 """An ensemble serves nobody while it elects a leader."""
-_NOTED_AGE_S: Final = REFRESH_INTERVAL_S
-"""The values of this run need no note until they are older than polled ones could be."""
 _CHANGES_INTERVAL_S: Final = 2.5
 _SAVE_INTERVAL_S: Final = 30.0
 _ANY_BUT_DOWN: Final = (Reach.DOUBTFUL, Reach.OUT_OF_REACH)
@@ -54,7 +53,6 @@ class ConfigSourcePoller(Poller):
         readers.topic_ids = topics._ids
         self._source: object = None
         self._pass_until = self._saved_at = self._checked_at = -inf
-        self._started_at = time.time()
         self._working_at = time.monotonic()
         self._noted: tuple[float, str] | None = None
         self._has_names = False
@@ -94,20 +92,35 @@ class ConfigSourcePoller(Poller):
                 return True
         return False if reader.suspects_outage and not self._policy.allows() else None
 
+    async def check_ensemble(self, snapshot: ClusterSnapshot) -> None:
+        """Dial the discovered ensemble for `status`, which may have needed no configs."""
+        if self._relies_on_discovery(snapshot) and not snapshot.is_unanswered:
+            with suppress(AdapterError):
+                if await config_reader_for(link := self.state.any_broker()) is not None:
+                    await self._readers.get().check_ensemble(link)
+
+    @property
+    def has_checked_ensemble(self) -> bool:
+        reader = self._readers.current
+        return reader is not None and reader.discovered is not None and reader.discovered.is_checked
+
+    def _relies_on_discovery(self, snapshot: ClusterSnapshot) -> bool:
+        return snapshot.mode in (Mode.ZOOKEEPER, Mode.MIGRATING) and self.state.target.zookeeper is None
+
     def with_outage(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add a fault if a command has reason to think that the discovered ensemble is down. This sends nothing."""
         reader = self._readers.current
-        has_zookeeper = snapshot.mode in (Mode.ZOOKEEPER, Mode.MIGRATING)
-        relies_on_discovery = has_zookeeper and self.state.target.zookeeper is None
-        if not relies_on_discovery or reader is None or not reader.suspects_outage:
+        if not self._relies_on_discovery(snapshot) or reader is None or not reader.suspects_outage:
             return snapshot
-        reason, kind = _outage_reason(reader), FailureKind.ZOOKEEPER_SUSPECTED
+        if snapshot._discovered_outage is not None:
+            return snapshot
+        reason, kind = self._outage_reason(reader), FailureKind.ZOOKEEPER_SUSPECTED
         fault = ReadFailure(DISCOVERED_ZOOKEEPER, self.where, reason, time.time(), kind=kind)
         return replace(snapshot, faults=(*snapshot.faults, fault))
 
     async def poll(self) -> None:
-        # Even without topics, a console's first pass must begin and end at its start.
-        is_starting = self._policy.role is Role.CONSOLE and self.state.mode is Mode.ZOOKEEPER
+        # A monitor checks the ensemble even if it needs no configs.
+        is_starting = self._policy.role is not Role.COMMAND and self.state.mode is Mode.ZOOKEEPER
         if self._readers.current is None and not is_starting:
             return
         reader = self._readers.get()
@@ -147,14 +160,22 @@ class ConfigSourcePoller(Poller):
         return self._topics.first_round.is_set() and not self._topics._last_poll_failed
 
     def _report_outage(self, reader: TopicConfigReader) -> None:
-        """Report the loss of a discovered ensemble in a console. Other processes ask a broker."""
+        """Report the loss of a discovered ensemble. A console also reports a broker's overdue response."""
         now = time.monotonic()
-        if reader.last_values is None or not reader.suspects_outage:
+        is_monitor = self._policy.role is not Role.COMMAND
+        if not (
+            reader.suspects_outage
+            if reader.last_values is not None
+            else is_monitor and reader.is_ensemble_gone
+        ):
             self._working_at = now
             self.state.clear_fault(DISCOVERED_ZOOKEEPER, self.where)
         elif now - self._working_at >= _ELECTION_S:
             self.state.set_fault(
-                DISCOVERED_ZOOKEEPER, self.where, _outage_reason(reader), kind=FailureKind.ZOOKEEPER_SUSPECTED
+                DISCOVERED_ZOOKEEPER,
+                self.where,
+                self._outage_reason(reader),
+                kind=FailureKind.ZOOKEEPER_SUSPECTED,
             )
 
     async def _maintain(self, values: LastValues, reach: Reach) -> None:
@@ -163,10 +184,7 @@ class ConfigSourcePoller(Poller):
             values.keep_only(self._topics.names)
             self._has_names = True
         read_at = None if reach is Reach.READABLE else values.oldest_read()
-        is_recent = reach is Reach.OUT_OF_REACH and (read_at or 0) > max(
-            self._started_at, time.time() - _NOTED_AGE_S
-        )
-        self._note_age(None if read_at is None or is_recent else (read_at, self._policy.explain()))
+        self._note_age(None if read_at is None else (read_at, self._policy.explain()))
         is_due = time.monotonic() - self._saved_at >= _SAVE_INTERVAL_S
         if values.has_unsaved_changes and is_due and not self._settings.left:
             self._saved_at = time.monotonic()
@@ -180,6 +198,11 @@ class ConfigSourcePoller(Poller):
                 [SourceState(stamp, TOPIC_CONFIGS, self.where, reason, kind=FailureKind.NOT_REFRESHED)]
             )
 
-
-def _outage_reason(reader: TopicConfigReader) -> str:
-    return "down or unreachable" + (f" at {reader.discovered.ensemble}" if reader.discovered else "")
+    def _outage_reason(self, reader: TopicConfigReader) -> str:
+        if (access := reader.discovered) is None:
+            return "down or unreachable"
+        reason = f"down or unreachable at {access.ensemble}"
+        if self._policy.role is Role.CONSOLE or access.failure is None:
+            return reason
+        advice = f". {how_to_end_wait()}" if access.reach is Reach.DOUBTFUL else ""
+        return f"{reason} ({access.failure.reason}){advice}"

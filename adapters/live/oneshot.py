@@ -249,6 +249,19 @@ class OpenCluster:
             corrected, [topic.name for topic in corrected.topics if topic.health.unjudged]
         )
 
+    async def _check_ensemble(self, complete: asyncio.Future[ClusterSnapshot]) -> None:
+        """Dial the discovered ZooKeeper ensemble while the snapshot is read. `with_reachability` adds the result."""
+        await self._preliminary_snapshot(complete)
+        if self.newest().mode is Mode.UNKNOWN:
+            await asyncio.wait([complete])
+        if (source := self._cluster.poll._config_source) is not None:
+            await source.check_ensemble(self.newest())
+
+    @property
+    def _has_checked_ensemble(self) -> bool:
+        source = self._cluster.poll._config_source
+        return source is not None and source.has_checked_ensemble
+
     async def _has_broker_left(self, snapshot: ClusterSnapshot, refusing: Collection[int]) -> bool:
         """Return whether a broker has left since the snapshot, as one that refuses connections may just have."""
         if refusing:

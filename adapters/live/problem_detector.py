@@ -20,6 +20,7 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.cluster.problems._catching_up import CatchUpProblems
 from ktui.adapters.cluster.problems._flapping import FlappingBrokers
 from ktui.adapters.cluster.problems._replaced_disks import ReplacedDisks
+from ktui.adapters.cluster.problems._saved_configs import with_config_age
 from ktui.adapters.cluster.problems.brokers import (
     _check_cut_off_brokers,
     _check_shared_addresses,
@@ -150,7 +151,8 @@ class ProblemDetector:
         found += self._flows.problems()
         found = self._disks.add_to(found, snapshot, now, self.unclean.keep_s)
         found = self._flapping.add_to(found, snapshot, now)
-        expiries = (self.unclean.changes_at, self._disks.changes_at, self._flapping.changes_at)
+        found, ages_at = with_config_age(found, snapshot, now)
+        expiries = (ages_at, self.unclean.changes_at, self._disks.changes_at, self._flapping.changes_at)
         self.changes_at = min(self.changes_at, self._catching_up.expires_at, *expiries)
         found += self._transactions.current(transactions, self.limits)
         self._groups._limits = self.limits

@@ -156,6 +156,10 @@ class ProblemImpact:
     """The number of partitions whose ISR contains a broker that does not respond to ktui or to the leader."""
     under_replicated: int = 0
     """The number of under-replicated partitions, including those in a worse state. Older recordings lack it."""
+    may_refuse_writes: int = 0
+    """The number of partitions in `one_from_offline` whose min ISR is unknown."""
+    config_age_s: float | None = None
+    """The age of the saved configs on which `refuse_writes` rests, or None if they are current."""
 
     @property
     def partitions(self) -> int:

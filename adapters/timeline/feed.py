@@ -25,6 +25,7 @@ from ktui.adapters.cluster.reducer_observer import ReducerObserver, TopicChanges
 from ktui.adapters.cluster.source_states import SOURCE_PRIORITY, SourceStateStore
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.polling.settings import REFRESH_INTERVAL_S
 from ktui.adapters.timeline.timeline import Timeline
 
 
@@ -132,7 +133,8 @@ class TimelineFeed(ReducerObserver):
         self, stamp: Stamp, before: Mapping[str, TopicSettings], told: Mapping[str, TopicSettings]
     ) -> None:
         """Forward polled topic settings (`told`), unless a better source already reports config changes."""
-        if any(fault.kind is FailureKind.NOT_REFRESHED for fault in self.held.faults.values()):
+        notes = (fault for fault in self.held.faults.values() if fault.kind is FailureKind.NOT_REFRESHED)
+        if any(stamp.seen_at - note.since > REFRESH_INTERVAL_S for note in notes):
             return  # A difference from saved values may be days old.
         owner = self.held.topics_owner(self.held.loaded)
         if owner is not None and owner not in self._config_sources:

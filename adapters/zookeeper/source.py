@@ -15,7 +15,7 @@ from ktui.adapters.cluster.events import Gap, SourceName
 from ktui.adapters.cluster.model import LEFT_ZOOKEEPER, NO_ZOOKEEPER, ZOOKEEPER_NOT_RESPONDING
 from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
 from ktui.adapters.zookeeper._ensemble_health import count_voters
 from ktui.adapters.zookeeper.acl_branch import AclBranch
 from ktui.adapters.zookeeper.branch_follower import BranchFollower
@@ -44,6 +44,8 @@ RESPONSE_TIMEOUT_S: Final = 3.0
 """The time after which an unanswered request is reported as a fault."""
 CHECK_INTERVAL_S: Final = 0.25
 RETRY_INTERVAL_S: Final = 1.0
+_NO_CREDENTIALS_RETRY_S: Final = 600.0
+"""The servers log each rejected session as an error."""
 PERIOD_S: Final = 1.0
 
 
@@ -183,8 +185,14 @@ class ZooKeeperSource:
         self._restart_requested.clear()
         while not self._restart_requested.is_set():
             await self._run_session()
-            await asyncio.sleep(RETRY_INTERVAL_S)
+            await asyncio.sleep(_NO_CREDENTIALS_RETRY_S if self._lacks_credentials else RETRY_INTERVAL_S)
         raise NoResponseError("some ZooKeeper updates were lost, so all metadata is being reloaded")
+
+    @property
+    def _lacks_credentials(self) -> bool:
+        """Return whether the ensemble has ended the session because it requires SASL."""
+        failure = None if self._session is None else self._session.failure
+        return failure is not None and failure.kind is FailureKind.SASL_REQUIRED
 
     def set_visible_topics(self, topics: Collection[str]) -> None:
         """Set the topics that are read every period, however long a read of all topics takes."""

@@ -15,7 +15,7 @@ from kazoo.security import make_acl, make_digest_acl
 
 from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java
-from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
+from ktui.adapters.sandbox.launch import Runtime, _logging_flags, java_command, server_environment
 from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes.ports import claim_ports
 from ktui.adapters.sandbox.nodes.readiness import is_zookeeper_ready
@@ -68,7 +68,7 @@ class Server:
         runtime = Runtime(
             find_java(), SandboxMode.ZOOKEEPER, class_path(RELEASES[SandboxMode.ZOOKEEPER], lambda _: None)
         )
-        flags = ("-Xmx96m", f"-Djava.security.auth.login.config={jaas}")
+        flags = ("-Xmx96m", *_logging_flags(runtime.class_path), f"-Djava.security.auth.login.config={jaas}")
         self._command = [
             *java_command(runtime, *flags),
             "org.apache.zookeeper.server.quorum.QuorumPeerMain",

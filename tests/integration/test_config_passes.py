@@ -11,11 +11,11 @@ from ktui.adapters.client.connections.blocking._policy import Reach
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.errors import FailureKind
-from ktui.adapters.live import _config_source_poller
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.adapters.zookeeper._configs import access
+from ktui.adapters.zookeeper._configs.route import Cause, DialFailure
 from tests.integration.real import Real
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.patience import SERVER_PATIENCE_S
@@ -23,13 +23,10 @@ from tests.support.patience import SERVER_PATIENCE_S
 pytestmark = [pytest.mark.integration, pytest.mark.zookeeper]
 
 
-@pytest.mark.parametrize("found", [Reach.OUT_OF_REACH, Reach.DOUBTFUL], ids=["firewall", "docker"])
-def test_console_reads_configs_at_most_at_its_start_and_then_only_on_request(
-    cluster, found, monkeypatch, tmp_path, request
-):
+@pytest.mark.parametrize("found", [Cause.BLOCKED, Cause.REFUSED], ids=["firewall", "docker"])
+def test_console_reads_configs_only_on_request(cluster, found, monkeypatch, tmp_path, request):
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
-    monkeypatch.setattr(access, "find_server", AsyncMock(return_value=found))
-    monkeypatch.setattr(_config_source_poller, "_NOTED_AGE_S", 0)
+    monkeypatch.setattr(access, "find_server", AsyncMock(return_value=DialFailure(found, "")))
     client = Librdkafka(cluster.bootstrap_servers)
     feed = Feed(ConnectionConfig(parse_addresses(cluster.bootstrap_servers, "-b")))
     policy = feed.cluster.pool.guard._policy
@@ -52,9 +49,8 @@ def test_console_reads_configs_at_most_at_its_start_and_then_only_on_request(
     old = create()
     feed.start(lambda state: None)
     request.addfinalizer(feed.stop)
-    wait_for(lambda: has_configs(old) or FailureKind.WITHHELD in kinds(), "the first pass has a result")
-    wait_for(lambda: not policy.pass_allowed_in, "the first pass has ended")
-    assert bool(has_configs(old)) is (found is Reach.OUT_OF_REACH)
+    wait_for(lambda: has_configs(old) or FailureKind.WITHHELD in kinds(), "the first read has a result")
+    assert not has_configs(old)
 
     new = create()
     feed.look_at([new])

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import json
-import socket
-import sys
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from itertools import cycle, islice
@@ -17,13 +15,12 @@ import pytest
 from confluent_kafka import KafkaError, Producer
 from confluent_kafka.admin import AdminClient, ConfigResource, ResourceType
 
-from ktui.adapters.sandbox import properties
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.broker_probe import BrokerProbe
 from tests.support.clusters.factory import discard, new_sandbox
-from tests.support.network.non_kafka_servers import LocalServer, pump_both
+from tests.support.network.zookeeper_gate import zookeeper_gate
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.team import TEAM_SIZE, Team
 
@@ -106,34 +103,13 @@ def running(sandbox: Sandbox, zookeeper: str | None = None) -> Iterator[WatchedC
 
 
 @contextmanager
-def dropping_new_connections(listener: socket.socket) -> Iterator[None]:
-    """Replace a listener with one whose backlog is full, so that the kernel ignores new connections."""
-    address = listener.getsockname()
-    listener.shutdown(socket.SHUT_RDWR)
-    with socket.create_server(address, backlog=0), socket.create_connection(address):
-        with pytest.raises(TimeoutError):
-            socket.create_connection(address, timeout=0.5).close()
-        yield
-
-
-@contextmanager
-def behind_firewall(directory: Path, handlers: int = HANDLERS) -> Iterator[WatchedCluster]:
+def behind_firewall(directory: Path) -> Iterator[WatchedCluster]:
     """Start a cluster whose `zookeeper.connect` carries the broker's session, and drops any other connection."""
-    if sys.platform != "linux":
-        pytest.skip("relies on how Linux handles a full backlog")
-
-    def forward(connection: socket.socket) -> None:
-        host, _, port = str(sandbox.zookeeper).rpartition(":")
-        with connection, socket.create_connection((host, int(port))) as zookeeper:
-            pump_both(connection, zookeeper)
-
-    listener = socket.create_server(("127.0.0.1", 0))
-    with LocalServer(forward, listener) as proxy, pytest.MonkeyPatch.context() as patch:
-        patch.setattr(properties, "MANAGED_PROPERTIES", properties.MANAGED_PROPERTIES - {"zookeeper.connect"})
-        sandbox = single_broker(
-            directory, {"num.io.threads": str(handlers), "zookeeper.connect": proxy.address}
-        )
-        with running(sandbox, proxy.address) as cluster, dropping_new_connections(listener):
+    with zookeeper_gate() as gate:
+        sandbox = single_broker(directory, {"zookeeper.connect": gate.address})
+        gate.forward(lambda: sandbox.zookeeper)
+        with running(sandbox, gate.address) as cluster:
+            gate.drop()
             yield cluster
 
 
@@ -148,7 +124,7 @@ def assert_outage_is_harmless(cluster: WatchedCluster, team: Team, latecomers: S
     open_consoles(team, latecomers, showing=TOPIC, count=2 * len(latecomers))
     until = time.monotonic() + OBSERVED_S
     for console in team.consoles:
-        console.press("down", "up")
+        console.press("down", "up", "r")
     variants = [cluster.with_z, cluster.without_z] * TEAM_SIZE
     with ThreadPoolExecutor(CONCURRENT_RUNS) as pool:
         for status in pool.map(lambda options: team.run("status", "--json", *options), variants):
@@ -175,29 +151,36 @@ def test_team_blocks_no_handler_when_a_readable_zookeeper_fails(tmp_path: Path, 
 
 def test_team_blocks_no_handler_when_a_firewalled_zookeeper_fails(tmp_path: Path) -> None:
     with behind_firewall(tmp_path) as firewalled, Team(tmp_path) as team:
-        open_consoles(team, [firewalled.without_z], showing=RETENTION)
+        open_consoles(team, [firewalled.without_z], showing="ctrl+g")
+        assert firewalled.topic_config_reads() == 0
+        for console in team.consoles:
+            console.press("ctrl+g")
+            console.wait_for(RETENTION, SERVER_PATIENCE_S)
         wait_until(
             lambda: firewalled.topic_config_reads() >= TEAM_SIZE,
             SERVER_PATIENCE_S,
-            "each first pass is logged",
+            "each pass is logged",
         )
         assert firewalled.acknowledged_records() == RECORDS
         firewalled.sandbox.inject_fault(FaultAction.KILL, "zookeeper-1")
         outage_start = firewalled.broker.log_position()
-        assert_outage_is_harmless(firewalled, team, [firewalled.with_z])
+        assert_outage_is_harmless(firewalled, team, [firewalled.with_z, firewalled.without_z])
         assert firewalled.topic_config_reads(since=outage_start) == 0
 
 
-def test_console_opened_while_a_firewalled_zookeeper_hangs_blocks_at_most_one_handler(
-    tmp_path: Path, record_property: Callable[[str, object], None]
-) -> None:
-    """Without -z or saved configs, a console cannot tell this from a healthy cluster."""
-    handlers = 3 * TEAM_SIZE  # A smaller pool would cap the count.
-    with behind_firewall(tmp_path, handlers) as cluster, Team(tmp_path) as team:
+def test_first_consoles_block_no_handler_while_a_firewalled_zookeeper_hangs(tmp_path: Path) -> None:
+    with behind_firewall(tmp_path) as cluster, Team(tmp_path) as team:
         cluster.sandbox.inject_fault(FaultAction.HANG, "zookeeper-1")
-        open_consoles(team, [cluster.without_z], showing=TOPIC)
-        time.sleep(OBSERVED_S)
-        blocked = cluster.broker.blocked_handlers(of=handlers)
-        record_property("blocked handlers", blocked)
-        print(f"{TEAM_SIZE} new consoles blocked {blocked} of {handlers} handlers")  # noqa: T201
-        assert blocked <= TEAM_SIZE
+        open_consoles(team, [cluster.without_z], showing="ctrl+g")
+        assert_outage_is_harmless(cluster, team, [])
+
+
+def test_users_with_old_state_but_no_record_of_the_route_block_no_handler(tmp_path: Path) -> None:
+    with running(single_broker(tmp_path)) as cluster, Team(tmp_path, has_old_state=True) as team:
+        cluster.sandbox.inject_fault(FaultAction.KILL, "zookeeper-1")
+        options = (*cluster.without_z, "--screen", "topics")
+        team.open_consoles([options] * TEAM_SIZE, showing=TOPIC, is_read_only=False)
+        for console, key in zip(team.consoles, cycle("nN")):
+            console.press(key)
+            console.wait_for("Create a topic", SERVER_PATIENCE_S)
+        assert_outage_is_harmless(cluster, team, [])

@@ -122,6 +122,6 @@ def test_controller_killed_during_a_zookeeper_outage_is_no_longer_shown_as_the_c
         assert "◆" not in console.screen()
     status = json.loads(run(state, "status", "--json", *address).stdout)
     assert (status["counts"]["offline"], status["controller"]) == (1, None)
-    assert "zookeeper" in status["not_looked_at"]
+    assert "zookeeper" not in status["not_looked_at"]
     assert "ZooKeeper" in status["not_known"]
     assert "check ZooKeeper" in run(state, "status", *address).stdout

@@ -98,7 +98,7 @@ SHARDS: Final = {
     # A real MirrorMaker between two clusters, dedicated and on Kafka Connect; `ktui topic diff`.
     "mirror": integration("mirror* topic_diff"),
     # Each Kafka version that the sandbox has.
-    "versions": integration("versions znode_configs"),
+    "versions": integration("versions znode_configs zookeeper_routes"),
     # Commands and generated key searches, beside the last release (`KTUI_TEST_RELEASE`, `KTUI_TEST_SEED`).
     "compare": integration("compare"),
     # franz-go's kfake, plain and imitating hosted services.

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.common.formats import counted
+from ktui.adapters.problems.model import Problem
 from ktui.tui.lists.impact import AffectedTopic, ImpactLevel, PartitionImpact
+from ktui.tui.text._saved_configs import probably_rejects_writes
 from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone
@@ -16,6 +18,7 @@ LOSSES: Final = {
     ImpactLevel.OFFLINE: ("offline", Tone.BAD, "cannot be read or written"),
     ImpactLevel.NO_WRITES: ("under min ISR", Tone.BAD, "acks=all writes are rejected"),
     ImpactLevel.COPY_MISSING: ("under-replicated", Tone.MUTED, "still above min ISR"),
+    ImpactLevel.WRITES_UNKNOWN: ("  last replica", Tone.WARN, "may reject writes"),
     ImpactLevel.WRITES_AT_RISK: ("  at min ISR", Tone.MUTED, "one more failure blocks acks=all writes"),
     ImpactLevel.LAST_COPY: ("    last replica", Tone.MUTED, "offline after one more failure"),
 }
@@ -28,12 +31,15 @@ _FEW_TOPICS: Final = 10
 _MIN_WIDTH_FOR_MEANING: Final = 120
 
 
-def _loss_lines(damage: PartitionImpact, width: int) -> Iterator[tuple[ImpactLevel, Line]]:
+def _loss_lines(
+    damage: PartitionImpact, width: int, problems: Iterable[Problem] = ()
+) -> Iterator[tuple[ImpactLevel, Line]]:
     """Yield the line of each impact level that has partitions. A failure's consequence may take a second line."""
-    for level, (_, tone, meaning) in LOSSES.items():
+    age_s = next(filter(None, (problem.effect.config_age_s for problem in problems)), None)
+    for level, (_, tone, _) in LOSSES.items():
         if _total(damage, level):
-            yield level, (line := loss_line(damage, level, width))
-            if tone is Tone.BAD and meaning not in line[-1].text:
+            yield level, (line := loss_line(damage, level, width, _config_age_s=age_s))
+            if tone is not Tone.MUTED and (meaning := _meaning(damage, level, age_s)) not in line[-1].text:
                 yield level, (TextRun(" " * cell_width(line[:2]) + meaning),)
 
 
@@ -45,12 +51,24 @@ def _total(damage: PartitionImpact, level: ImpactLevel) -> int:
     return damage.count(level) + last_replicas
 
 
-def loss_line(damage: PartitionImpact, loss: ImpactLevel, width: int) -> Line:
+def _meaning(damage: PartitionImpact, level: ImpactLevel, config_age_s: float | None) -> str:
+    """Return a level's consequence, as far as it is certain if min ISR is unknown or outdated."""
+    if level is ImpactLevel.NO_WRITES and config_age_s is not None:
+        return probably_rejects_writes(damage.count(level), config_age_s)
+    minimums = (each.topic.settings.min_isr for each in damage.of.get(level, ()))
+    return (
+        "min ISR is unknown" if level is ImpactLevel.COPY_MISSING and None in minimums else LOSSES[level][2]
+    )
+
+
+def loss_line(
+    damage: PartitionImpact, loss: ImpactLevel, width: int, *, _config_age_s: float | None = None
+) -> Line:
     """Format one impact level as a line with its label, partition count, affected topics and consequence.
 
     For example: `at min ISR   9   orders ×6   payments ×3   one more failure blocks acks=all writes`.
     """
-    label, tone, meaning = LOSSES[loss]
+    (label, tone, _), meaning = LOSSES[loss], _meaning(damage, loss, _config_age_s)
     count = _total(damage, loss)
     is_broken = tone is Tone.BAD
     start: Line = (

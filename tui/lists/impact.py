@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final, NamedTuple
 
-from ktui.adapters.cluster.problems._impact import ImpactField, impact_field, lacks_replica
+from ktui.adapters.cluster.problems._impact import ImpactField, impact_field, lacks_replica, may_refuse_writes
 from ktui.adapters.cluster.problems.replica_deficits import ReplicaDeficit, partition_deficits
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.steps import Steps
@@ -22,6 +22,8 @@ class ImpactLevel(StrEnum):
 
     OFFLINE = "offline"
     NO_WRITES = "no writes"
+    WRITES_UNKNOWN = "writes unknown"
+    """One replica is left, and min ISR is unknown."""
     WRITES_AT_RISK = "writes at risk"
     """One more failure causes writes to be rejected."""
     LAST_COPY = "last copy"
@@ -110,7 +112,10 @@ class ImpactScanner:
         under_replicated = 0
         for deficit, indexes in by_deficit.items():
             if self._broker is None or self._broker in deficit.out:
-                by_level[_LEVELS[impact_field(deficit)]] += indexes
+                is_unknown = may_refuse_writes(deficit)
+                by_level[ImpactLevel.WRITES_UNKNOWN if is_unknown else _LEVELS[impact_field(deficit)]] += (
+                    indexes
+                )
                 under_replicated += len(indexes) * lacks_replica(deficit)
         levels = {level: AffectedTopic(topic, len(found), min(found)) for level, found in by_level.items()}
         return _TopicImpact(levels, under_replicated)

@@ -14,7 +14,8 @@ from ktui.adapters.common.shell_words import join_ktui_args
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 from ktui.frozen import frozen
 from ktui.tui.problems._commands import cli_arguments, voter_steps
-from ktui.tui.problems._partition_counts import impact_counts
+from ktui.tui.problems._partition_counts import MAY_REJECT, PROBABLY_UNDER, impact_counts
+from ktui.tui.text._saved_configs import probably_rejects_writes
 from ktui.tui.text.formats import age, number, rate
 from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
@@ -306,8 +307,13 @@ def _describe_quorum_tolerance(more: int) -> str:
 def _partition_phrases(effect: ProblemImpact) -> Iterator[str]:
     """Yield the partition count for each unhealthy state. Only the first phrase includes the noun "partition"."""
     for position, (count, state) in enumerate(impact_counts(effect)):
-        phrase = f"{number(count) if position else counted(count, 'partition')} {state}"
-        if state == "at min ISR" and (last := effect.one_from_offline):
+        subject = number(count) if position else counted(count, "partition")
+        phrase = f"{subject} {state}"
+        if state == PROBABLY_UNDER:
+            phrase = f"{subject} {probably_rejects_writes(count, effect.config_age_s or 0)}"
+        elif state == MAY_REJECT:
+            phrase = f"{subject} with one replica left {state}"
+        elif state == "at min ISR" and (last := effect.one_from_offline - effect.may_refuse_writes):
             phrase += (
                 " with one replica left" if last == count else f" ({number(last)} with one replica left)"
             )

@@ -27,7 +27,7 @@ def read_failure_lines(
     """Format read failures as one line per cause, at most `limit`, with blocking failures and mismatches first.
 
     If some do not fit, the last line says how many more there are. Unsupported data shares one muted line, if
-    there is space for it.
+    there is space for it. The age of saved data is shown even beyond the limit.
     """
     faults = list(faults)
     notes = [fault for fault in faults if fault.kind is FailureKind.NOT_REFRESHED]
@@ -41,7 +41,7 @@ def read_failure_lines(
     if omitted:
         hint = TextRun("   press 5 to see all", Tone.MUTED) if limit == DEFAULT_FAILURE_LINES else TextRun("")
         lines.append((TextRun(f"▲ {omitted} more could not be read", Tone.WARN), hint))
-    lines += (_format_age(note, now) for note in notes[::-1][: limit - len(lines)])
+    lines += (_format_age(note, now) for note in notes[::-1][: max(1, limit - len(lines))])
     if (unsupported := unsupported_names(faults)) and len(lines) < limit:
         lines.append((TextRun(unsupported_note(unsupported), Tone.MUTED),))
     return tuple(lines)

@@ -23,6 +23,11 @@ def impact_field(deficit: ReplicaDeficit) -> ImpactField:
     return "one_from_refusing" if deficit.which is PartitionClass.AT_MIN_ISR else "lack_a_copy"
 
 
+def may_refuse_writes(deficit: ReplicaDeficit) -> bool:
+    """Return whether one replica is left and min ISR is unknown. Otherwise, the partition would be at or under it."""
+    return deficit.in_sync == 1 and deficit.which is PartitionClass.UNDER_REPLICATED
+
+
 def lacks_replica(deficit: ReplicaDeficit) -> bool:
     """Return whether the partition also counts as under-replicated. An offline one may have kept its whole ISR."""
     return len(deficit.last_in_sync) < len(deficit.out)

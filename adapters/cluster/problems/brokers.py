@@ -23,7 +23,7 @@ from ktui.adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui.adapters.cluster.problems._impact import impact_field, lacks_replica
+from ktui.adapters.cluster.problems._impact import impact_field, lacks_replica, may_refuse_writes
 from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     _cut_off_since,
@@ -436,4 +436,5 @@ def summarize_deficits(lacks: DeficitCounts) -> ProblemImpact:
         one_from_offline=counts["one_from_offline"],
         lack_a_copy=counts["lack_a_copy"],
         under_replicated=sum(count for deficit, count in lacks.items() if lacks_replica(deficit)),
+        may_refuse_writes=sum(count for deficit, count in lacks.items() if may_refuse_writes(deficit)),
     )

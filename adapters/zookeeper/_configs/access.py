@@ -4,15 +4,22 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from math import inf
 from typing import TYPE_CHECKING, Final, Protocol
 
 from ktui.adapters.client.connections.blocking._policy import Reach
 from ktui.adapters.common.concurrency import shielded
-from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.zookeeper._configs.discovery import find_server
-from ktui.adapters.zookeeper._configs.stored import StoredDocument
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
+from ktui.adapters.zookeeper._configs.discovery import CLOSED, find_server
+from ktui.adapters.zookeeper._configs.route import (
+    NO_ACCESS_RETRY_S,
+    Cause,
+    DialFailure,
+    RouteRecord,
+    RouteState,
+)
+from ktui.adapters.zookeeper.connection._srvr import SrvrQuery
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.protocol import SessionState, ZkSession
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
@@ -22,9 +29,13 @@ if TYPE_CHECKING:
 
 RESPONSE_TIMEOUT_S: Final = 4.0
 _CONNECT_S: Final = 1.0
-_BRIEF_CONNECT_S: Final = 0.1
-"""The wait for an ensemble that was out of reach in the last run, so that a firewall does not slow every command."""
-_RETRY_S: Final = {Reach.READABLE: 0.0, Reach.DOWN: 3.0, Reach.DOUBTFUL: 15.0, Reach.OUT_OF_REACH: 600.0}
+_LOCK_POLL_S: Final = 0.02
+_RETRY_S: Final = {
+    Reach.READABLE: 0.0,
+    Reach.DOWN: 3.0,
+    Reach.DOUBTFUL: 15.0,
+    Reach.OUT_OF_REACH: NO_ACCESS_RETRY_S,
+}
 
 
 class EnsembleAccess(Protocol):
@@ -76,17 +87,27 @@ class DiscoveredAccess:
     """A session of its own, which is opened on demand and retried in the background."""
 
     def __init__(
-        self, ensemble: Ensemble, config: ZkConfig, cluster_id: str | None, allowance_s: Callable[[], float]
+        self,
+        ensemble: Ensemble,
+        config: ZkConfig,
+        cluster_id: str | None,
+        allowance_s: Callable[[], float],
+        *,
+        is_given: bool,
     ) -> None:
         self.ensemble = ensemble
         self._config = config
         self._cluster_id = cluster_id
         self._allowance_s = allowance_s
-        self._stored = StoredDocument(cluster_id, "reach")
-        self.was_readable: bool | None = self._stored.load().get("readable")
-        """Whether the last evidence was a session, or else a broker that read from ZooKeeper while ktui could not."""
+        via = "" if config.via is None else config.via.written
+        self._route = RouteRecord(cluster_id, str(ensemble), via, is_given=is_given)
+        self._expects_access = is_given or not (self._route.is_saved and self._route.state.lacks_access)
+        """Whether a dial is worth waiting for."""
+        self.failure: DialFailure | None = None
+        """The failure of the last dial."""
+        self._needs_session = False
         self._has_had_session = False
-        self._outcome: Reach | None = None
+        self._is_opening = False
         self._session: ZkSession | None = None
         self._attempt: asyncio.Task[None] | None = None
         self._attempted_at = -inf
@@ -95,29 +116,39 @@ class DiscoveredAccess:
     def reach(self) -> Reach:
         if self._session is not None and self._session.state is SessionState.CONNECTED:
             return Reach.READABLE
-        if self._has_had_session or self._outcome is Reach.DOWN:
-            return Reach.DOWN
-        if self._outcome is None or self.was_readable:
-            return Reach.DOUBTFUL
-        return Reach.OUT_OF_REACH if self.was_readable is False else self._outcome
+        if self._route.state.lacks_access and not self._expects_access:
+            return Reach.OUT_OF_REACH
+        has_no_quorum = self.failure is not None and self.failure.cause is Cause.NO_QUORUM
+        return Reach.DOWN if self._has_had_session or has_no_quorum else Reach.DOUBTFUL
 
     @property
-    def has_tried(self) -> bool:
-        return self._outcome is not None
+    def is_gone(self) -> bool:
+        """Whether the ensemble has no quorum, or was readable and no longer responds."""
+        return self.reach is Reach.DOWN or (self.failure is not None and self._route.state is RouteState.LOST)
+
+    @property
+    def is_checked(self) -> bool:
+        """Whether a dial has shown the ensemble to be either working or gone."""
+        return self.is_gone or (self._attempted_at > -inf and self.failure is None)
 
     async def session(self) -> ZkSession | None:
-        """Return the session. Wait only for the first attempt, and for the first one after a loss."""
+        self._needs_session = True
+        await self.check()
+        return self._session
+
+    async def check(self, *, always_waits: bool = False) -> None:
+        """Dial if that is due. Wait only on a route that may work, and not again after a failure."""
         if self._session is not None:
             if self._session.state is SessionState.CONNECTED:
-                return self._session
+                return
             await self.discard(self._session)
-        is_awaited = self._outcome in (None, Reach.READABLE)
-        is_due = is_awaited or time.monotonic() - self._attempted_at >= _RETRY_S[self.reach]
+        # A route that this process has used may only be interrupted, whatever the record says.
+        retry_s = min(_RETRY_S[self.reach], _RETRY_S[Reach.DOUBTFUL] if self._has_had_session else inf)
+        is_due = self._expects_access or time.monotonic() - self._attempted_at >= retry_s
         if self._attempt is None or (self._attempt.done() and is_due and self._session is None):
-            self._attempt = asyncio.create_task(self._try_to_connect(), name="discover ZooKeeper")
-        if is_awaited:
+            self._attempt = asyncio.create_task(self._dial(), name="discover ZooKeeper")
+        if self._expects_access or always_waits:
             await shielded(self._attempt)
-        return self._session
 
     async def discard(self, session: ZkSession) -> None:
         if session is self._session:
@@ -125,57 +156,91 @@ class DiscoveredAccess:
             await session.close()
 
     async def on_read_by_broker(self) -> None:
-        """Record that ZooKeeper works although ktui cannot connect, so that this no longer suggests an outage."""
-        if self._attempt is None or self._has_had_session or self.was_readable is False:
-            return
-        if self._outcome is Reach.DOWN:
-            return
-        if self._attempt.done():  # The broker may have responded because an outage has just ended.
-            self._attempt = asyncio.create_task(
-                self._try_to_connect(is_brief=True), name="discover ZooKeeper"
-            )
-        await shielded(self._attempt)
-        if self._outcome in (Reach.DOUBTFUL, Reach.OUT_OF_REACH):
-            self._remember(is_readable=False)
+        """End the wait on a route that seems down, now that a broker has shown that ZooKeeper works."""
+        route = self._route
+        is_presumed = route.state is RouteState.READABLE and not route.is_saved
+        while (route.state.seems_down or is_presumed) and self._session is None:
+            # Only a new dial counts, because the broker may have responded at the end of an outage.
+            if self._attempt is None or self._attempt.done():
+                self._attempt = asyncio.create_task(
+                    self._dial(has_broker_read=True), name="discover ZooKeeper"
+                )
+                return await shielded(self._attempt)
+            await shielded(self._attempt)
+        return None
 
     async def close(self) -> None:
         if self._attempt is not None:
-            self._attempt.cancel()
+            # If short commands abandoned their sessions, they would never record a rejection or regained access.
+            if self._expects_access or not (self._is_opening and self._route.state.lacks_access):
+                self._attempt.cancel()
             await asyncio.wait([self._attempt])
         if self._session is not None:
             await self.discard(self._session)
 
-    async def _try_to_connect(self, *, is_brief: bool = False) -> None:
-        is_brief |= self._outcome is None and self.was_readable is False
-        connect_s = (_BRIEF_CONNECT_S if is_brief else _CONNECT_S) + self._allowance_s()
-        found = await find_server(self.ensemble, self._config, connect_s)
-        self._outcome = (
-            found if isinstance(found, Reach) else await self._open(Ensemble(found, self.ensemble.chroot))
-        )
-        self._attempted_at = time.monotonic()
+    async def _dial(self, *, has_broker_read: bool = False) -> None:
+        found = await find_server(self.ensemble, self._config, _CONNECT_S + self._allowance_s())
+        is_proven = self._route.state is RouteState.READABLE and self._route.is_saved
+        if isinstance(found, DialFailure):
+            self._record(found, has_broker_read)
+        elif is_proven:
+            is_enough = found[0].is_serving and not self._needs_session
+            self._record(None if is_enough else await self._open(found), has_broker_read, had_session=True)
+        elif self._route.state.lacks_access and not any(query.response for query in found):
+            self._record(CLOSED, has_broker_read)
+        else:
+            await self._open_in_turn(found, has_broker_read)
 
-    async def _open(self, servers: Ensemble) -> Reach:
+    async def _open_in_turn(self, servers: Sequence[SrvrQuery], has_broker_read: bool) -> None:
+        """Open a session on a route that may reject it, unless that has just happened to any process."""
+        lock, deadline = self._route.session_lock, time.monotonic() + RESPONSE_TIMEOUT_S
+        while not (is_locked := lock.try_acquire()) and time.monotonic() < deadline:  # noqa: ASYNC110
+            await asyncio.sleep(_LOCK_POLL_S)
+        self._is_opening = True
+        try:
+            recent = self._route.recent_failed_session()
+            self._record(recent or await self._open(servers), has_broker_read, had_session=recent is None)
+        finally:
+            self._is_opening = False
+            if is_locked:
+                lock.release()
+
+    async def _open(self, servers: Sequence[SrvrQuery]) -> DialFailure | None:
         # Imported late, because a run that reaches no server does not need kazoo.
         from ktui.adapters.zookeeper.cluster_lookup import read_registrations
         from ktui.adapters.zookeeper.connection.session import KazooSession
 
-        session = KazooSession(servers, self._config)
+        addresses = tuple(query.address for query in servers)
+        session = KazooSession(Ensemble(addresses, self.ensemble.chroot), self._config)
         session.start()
         try:
             async with asyncio.timeout(RESPONSE_TIMEOUT_S + 2 * self._allowance_s()):
                 found = (await read_registrations(session)).cluster_id
             if found is None or found != self._cluster_id:
-                return Reach.OUT_OF_REACH
+                reason = f"it belongs to cluster {found}" if found else "its cluster ID is hidden or missing"
+                return DialFailure(Cause.BLOCKED, reason)
             self._session, self._has_had_session = session, True
-        except (AdapterError, TimeoutError):
-            return Reach.DOUBTFUL
+        except (AdapterError, TimeoutError) as error:
+            return _session_failure(error) if any(query.response for query in servers) else CLOSED
         finally:
             if session is not self._session:
                 await session.close()
-        self._remember(is_readable=True)
-        return Reach.READABLE
+        return None
 
-    def _remember(self, *, is_readable: bool) -> None:
-        if self.was_readable is not is_readable:
-            self.was_readable = is_readable
-            self._stored.save(readable=is_readable)
+    def _record(
+        self, failure: DialFailure | None, has_broker_read: bool, *, had_session: bool = False
+    ) -> None:
+        self._route.update(failure, has_broker_read=has_broker_read)
+        if failure is not None and had_session:
+            self._route.save_failed_session(failure)
+        self.failure, self._expects_access, self._attempted_at = failure, failure is None, time.monotonic()
+
+
+def _session_failure(error: Exception) -> DialFailure:
+    if isinstance(error, ConnectError):
+        return DialFailure(
+            Cause.AUTHENTICATION if error.step is ConnectStep.SASL else Cause.REFUSED, error.reason
+        )
+    return (
+        DialFailure(Cause.HUNG, "the session got no response") if isinstance(error, TimeoutError) else CLOSED
+    )

@@ -38,6 +38,7 @@ from ktui.adapters.zookeeper._configs.access import (
 from ktui.adapters.zookeeper._configs.discovery import DISCOVERY_KEYS, discovered_ensemble, may_discover
 from ktui.adapters.zookeeper._configs.last_values import LastValues
 from ktui.adapters.zookeeper._configs.notifications import ChangeNotifications
+from ktui.adapters.zookeeper._configs.route import may_seem_down
 from ktui.adapters.zookeeper._configs.stored import StoredDocument
 from ktui.adapters.zookeeper._configs.znodes import read_topic_configs
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
@@ -77,6 +78,9 @@ class TopicConfigReader:
         self._broker = RandomBroker(pool, cluster_id)
         self._given = None if source is None else SourceAccess(source, cluster_id)
         self.discovered: DiscoveredAccess | None = None
+        self.undiscovered_reason = (
+            "discovery is turned off" if self._is_disabled else "discovery needs DescribeConfigs on Cluster"
+        )
         self.defaults: Configs | None = None
         """The configs of a topic without overrides, as last read. They are empty if the brokers do not report them."""
         self._notifications = ChangeNotifications()
@@ -89,7 +93,6 @@ class TopicConfigReader:
         self._policy.reach = lambda: self.reach
         if self._policy.role is Role.CONSOLE and not self._policy.is_overridden:
             self.last_values = LastValues(StoredDocument(cluster_id, "configs"), topic_ids)
-            self._policy.pass_allowed_in = () if self.last_values.by_topic else (Reach.OUT_OF_REACH,)
 
     @property
     def _access(self) -> EnsembleAccess | None:
@@ -110,12 +113,11 @@ class TopicConfigReader:
     @property
     def suspects_outage(self) -> bool:
         """Whether a discovered ensemble has no quorum or has stopped responding, or a broker's response is overdue."""
-        access = self.discovered
-        if self.has_overdue_read:
-            return True
-        if access is None or not access.has_tried:
-            return False
-        return access.reach is Reach.DOWN or (access.reach is Reach.DOUBTFUL and bool(access.was_readable))
+        return self.has_overdue_read or self.is_ensemble_gone
+
+    @property
+    def is_ensemble_gone(self) -> bool:
+        return self.discovered is not None and self.discovered.is_gone
 
     async def read(self, link: Link, names: Sequence[str], keys: Sequence[str] | None) -> ConfigsByTopic:
         if self._policy.is_overridden or PURPOSE.get() is Purpose.ESSENTIAL:
@@ -129,9 +131,7 @@ class TopicConfigReader:
             else:
                 self.last_values.update(results)
         assert results is not None
-        if keys is None:
-            return results
-        return convert_configs(results, lambda configs: {key: configs[key] for key in keys if key in configs})
+        return _only_keys(results, keys)
 
     async def describe(
         self,
@@ -145,10 +145,8 @@ class TopicConfigReader:
         with from_broker():
             results = await fetch_config_values(link, names, keys, include_documentation=with_documentation)
         # A broker rejects unknown and forbidden topics without reading ZooKeeper.
-        if self.discovered is not None and not all(
-            isinstance(each, RequestError) for each in results.values()
-        ):
-            await self.discovered.on_read_by_broker()
+        if not all(isinstance(each, RequestError) for each in results.values()):
+            await self._on_read_by_broker(link)
         if self.last_values is not None:
             self.last_values.update(results, is_complete=keys is None)
         return results
@@ -187,11 +185,14 @@ class TopicConfigReader:
 
     async def connect(self, link: Link) -> ZkSession | None:
         """Return a session if there can be one, and bring `reach` up to date. Raises AdapterError if `link` fails."""
-        if self._is_disabled:
-            return None
-        if self.defaults is None:
-            await self._read_defaults(link)
-        return None if self._access is None else await self._access.session()
+        await self._locate(link)
+        return None if self._is_disabled or self._access is None else await self._access.session()
+
+    async def check_ensemble(self, link: Link, *, always_waits: bool = False) -> None:
+        """Find out whether the discovered ensemble works, which blocks no broker. Raises AdapterError."""
+        await self._locate(link)
+        if self.discovered is not None:
+            await self.discovered.check(always_waits=always_waits)
 
     async def close(self) -> None:
         if self.last_values is not None:
@@ -202,6 +203,17 @@ class TopicConfigReader:
     @property
     def _timeout_s(self) -> float:
         return RESPONSE_TIMEOUT_S + self._pool.network.allowance_s(None)
+
+    async def _locate(self, link: Link) -> None:
+        if self.defaults is None and not self._is_disabled:
+            await self._read_defaults(link)
+
+    async def _on_read_by_broker(self, link: Link) -> None:
+        if self._access is None and self.defaults is None and may_seem_down(self._cluster_id):
+            with suppress(AdapterError):
+                await self._locate(link)
+        if self.discovered is not None:
+            await self.discovered.on_read_by_broker()
 
     async def _read_znodes(self, link: Link, names: Sequence[str]) -> ConfigsByTopic | None:
         if self._is_disabled:
@@ -261,9 +273,13 @@ class TopicConfigReader:
             ensemble, config = discovered_ensemble(configs, hosts), ZkConfig(via=target.via)
         else:
             ensemble, config = parse_ensemble(target.zookeeper, "--zookeeper"), load_target_zk_config(target)
-        if ensemble is not None:
+        if isinstance(ensemble, str):
+            self.undiscovered_reason = ensemble
+        else:
             allowance_s = partial(self._pool.network.allowance_s, None)
-            self.discovered = DiscoveredAccess(ensemble, config, self._cluster_id, allowance_s)
+            self.discovered = DiscoveredAccess(
+                ensemble, config, self._cluster_id, allowance_s, is_given=target.zookeeper is not None
+            )
 
     async def _describe_if_allowed(
         self, link: Link, names: Sequence[str], keys: Sequence[str] | None
@@ -275,16 +291,27 @@ class TopicConfigReader:
         with suppress(DeniedByPolicyError):
             if self._policy.allows() and not is_pointless:
                 return await self.describe(link, names, keys)
+        if self.reach is Reach.READABLE and (results := await self._read_znodes(link, names)) is not None:
+            return _only_keys(results, keys)  # A dial in the background has just regained access.
         return dict.fromkeys(names, _NotReadError(0, "NOT_SENT", str(self._policy.denial("DescribeConfigs"))))
 
     async def _recall(self, values: LastValues, link: Link, names: Sequence[str]) -> ConfigsByTopic:
         """Return the last values. During a pass, first read all configs of the topics that need it, for any screen."""
+        if (
+            PURPOSE.get() is Purpose.REQUESTED
+        ):  # A form, such as that of a clone, must not copy outdated values.
+            return await self._describe_if_allowed(link, names, None)
         values.drop_recreated(names)
         last = values.by_topic
-        before = inf if PURPOSE.get() is Purpose.REQUESTED else self.outdated_before
-        due = [name for name in names if name not in last or last[name].read_at < before]
+        due = [name for name in names if name not in last or last[name].read_at < self.outdated_before]
         results = await self._describe_if_allowed(link, due, None) if due else {}
         return {**results, **{name: last[name].configs for name in names if name in last}}
+
+
+def _only_keys(results: ConfigsByTopic, keys: Sequence[str] | None) -> ConfigsByTopic:
+    if keys is None:
+        return results
+    return convert_configs(results, lambda configs: {key: configs[key] for key in keys if key in configs})
 
 
 def _redirect(link: Link, address: Address) -> Link:

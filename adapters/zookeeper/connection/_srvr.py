@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import socket
 import time
 from typing import Final
 
@@ -14,16 +15,21 @@ from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 
 _MODE: Final = re.compile(rb"^Mode: ([a-z-]+)$", re.MULTILINE)
 _MAX_RESPONSE_BYTES: Final = 1 << 14
+_TLS_ALERT: Final = b"\x15\x03"
+_TLS_REACTION_S: Final = 0.5
 
 
 class SrvrQuery:
     """One query, whose progress another thread can follow."""
 
-    def __init__(self, address: Address, config: ZkConfig) -> None:
+    def __init__(self, address: Address, config: ZkConfig, *, detects_tls: bool = False) -> None:
         self.address = address
         self._config = config
+        self._detects_tls = detects_tls and config.tls is None and config.via is None
+        self._has_rejected_header = False
         self.is_connected = False
         self.is_refused = False
+        self.has_timed_out = False
         self.response = b""
         self.failure: str | None = None
         """The reason why there is no response."""
@@ -38,6 +44,8 @@ class SrvrQuery:
                 steps.append(ConnectStep.PROTOCOL)
                 sock.sendall(b"srvr")
                 deadline = time.monotonic() + CONNECT_TIMEOUT_S
+                if self._detects_tls:
+                    self._await_first_bytes(sock)
                 while (
                     len(self.response) < _MAX_RESPONSE_BYTES
                     and time.monotonic() < deadline
@@ -45,11 +53,26 @@ class SrvrQuery:
                 ):
                     self.response += chunk
         except OSError as error:
+            self.has_timed_out = isinstance(error, TimeoutError)
             self.is_refused = isinstance(error, ConnectionRefusedError) or (
                 isinstance(error, TunnelError) and error.kind is FailureKind.REFUSED
             )
             if not self.response:  # ZooKeeper may reset the connection after responding.
                 self.failure = describe_dial_error(error, steps[-1], is_tls=tls is not None)
+
+    def _await_first_bytes(self, sock: socket.socket) -> None:
+        """Tell a TLS port from a hung server: it waits for the fifth byte of a header, and then disconnects."""
+        try:
+            self.response = sock.recv(4096)
+        except TimeoutError:
+            sock.settimeout(_TLS_REACTION_S)
+            sock.sendall(b"\n")
+            self.response = sock.recv(4096)
+            self._has_rejected_header = not self.response
+
+    @property
+    def requires_tls(self) -> bool:
+        return self._has_rejected_header or self.response.startswith(_TLS_ALERT)
 
     @property
     def role(self) -> str | None:

@@ -90,6 +90,14 @@ class ConnectAttempts:
             failure = ZooKeeperConnectError(str(progress.address), step, reason, _dial_error_kind(error))
             self._failures = {**self._failures, progress.address: failure}
 
+    def _rejected_without_sasl(self) -> None:
+        """Record that the connected server has ended the session, because it was not authenticated."""
+        if self.peer is not None:
+            (_, port), host = self.peer
+            address, reason = Address(host, port), "the ensemble requires SASL authentication"
+            error = ZooKeeperConnectError(str(address), ConnectStep.SASL, reason, FailureKind.SASL_REQUIRED)
+            self._failures = {address: error}
+
     def succeeded(self, sockaddr: tuple[str, int], name: str) -> None:
         """Record the server that was reached, and clear the progress and failures."""
         self.peer, self.progress, self.rounds, self._failures = (sockaddr, name), None, 0, {}

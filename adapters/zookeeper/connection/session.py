@@ -23,6 +23,7 @@ from kazoo.exceptions import (
     ConnectionDropped,
     KazooException,
     SASLException,
+    SessionClosedRequireSaslError,
     SessionExpiredError,
 )
 from kazoo.handlers.threading import KazooTimeoutError, SequentialThreadingHandler
@@ -143,6 +144,13 @@ class _TrackingConnectionHandler(ConnectionHandler):  # type: ignore[misc]
     def _read_watch_event(self, buffer: bytes, offset: int) -> None:
         """Forward the path of every watch event. kazoo's own method forwards only the watches that it set itself."""
         self._on_change(decode_watch_path(buffer, offset))
+
+    def _read_response(self, header: Any, buffer: bytes, offset: int) -> Any:
+        """End the session if the server requires SASL. kazoo would reconnect at once, and be rejected again."""
+        if header.err == SessionClosedRequireSaslError.code:
+            self._attempts._rejected_without_sasl()
+            raise AuthFailedError
+        return super()._read_response(header, buffer, offset)
 
     def _expand_client_hosts(self) -> list[tuple[str, Any, int]]:
         """Resolve the servers to (host, IP address, port) tuples, and record DNS failures."""

@@ -206,9 +206,9 @@ def test_topic_queued_for_deletion_is_not_reported_as_having_replication_problem
 def test_difference_from_saved_configs_is_not_reported_as_a_change_just_now():
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
-    scripted.apply(
-        SourceState(scripted.stamp(), "topic configs", "cluster", "saved", kind=FailureKind.NOT_REFRESHED)
-    )
+    now = scripted.stamp()
+    read = replace(now, happened_at=now.seen_at - 3600)
+    scripted.apply(SourceState(read, "topic configs", "cluster", "saved", kind=FailureKind.NOT_REFRESHED))
     for min_isr in (1, 2):
         scripted.apply(SettingsChanged(scripted.stamp(), {"a": TopicSettings(min_isr)}))
     assert scripted.lines() == []

@@ -15,6 +15,7 @@ from tests.adapters.zookeeper.raw import got_data, got_names, multi_read_respons
 from tests.adapters.zookeeper.tree import Tree
 
 UNIMPLEMENTED = -6
+REQUIRES_SASL = -124
 SRVR = int.from_bytes(b"srvr", "big")
 WATCHED = {4: "data", 3: "data", 12: "children"}
 EVENTS = {"data": 3, "children": 4}
@@ -30,6 +31,8 @@ class FakeServer:
         """The version that `srvr` reports, or None if the command is not allowed."""
         self.has_multi_read = True
         self.is_silent = False
+        self.requires_sasl = False
+        self.rejections = 0
         self.expires_sessions = False
         self.refuses_the_future = False
         """Whether it disconnects clients that have seen a later transaction, as ZooKeeper does."""
@@ -117,6 +120,10 @@ class FakeServer:
     def _respond(self, writer: asyncio.StreamWriter, request: bytes, watches: set[tuple[str, str]]) -> bool:
         xid, opcode = struct.unpack_from("!ii", request)
         body = request[8:]
+        if self.requires_sasl:
+            self.rejections += 1
+            self._reply(writer, xid, error=REQUIRES_SASL)
+            return False
         if opcode != 11:
             self.opcodes.append(opcode)
         if opcode == 100:

@@ -222,7 +222,7 @@ def _list_offsets(request: Any, broker: int) -> Values:
     def offset(partition: Any) -> Values:
         return {
             "partition_index": partition.partition_index,
-            "offset": 0 if partition.timestamp == -2 else RECORDS,
+            "offset": 0 if partition.timestamp in (-2, -4) else RECORDS,  # earliest, earliest local
         }
 
     return {

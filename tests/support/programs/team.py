@@ -10,24 +10,35 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.client.connections.blocking._persistence import MARKER
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
 TEAM_SIZE: Final = int(os.environ.get("KTUI_TEST_TEAM_SIZE", "10"))
 
 
+def age_files(directory: Path, *, hours: float) -> None:
+    """Make every file in a directory older."""
+    for path in directory.rglob("*"):
+        os.utime(path, (path.stat().st_mtime - hours * 3600,) * 2)
+
+
 class Team(ExitStack):
     """A context manager that gives each process a new state directory, and closes the consoles on exit."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, *, has_old_state: bool = False) -> None:
         super().__init__()
         self._directory = directory
+        self._has_old_state = has_old_state
         self.consoles: list[Terminal] = []
 
-    def open_consoles(self, options: Iterable[Sequence[str]], *, showing: str) -> None:
-        """Open a read-only console for each list of options, and wait until they all show a text."""
+    def open_consoles(
+        self, options: Iterable[Sequence[str]], *, showing: str, is_read_only: bool = True
+    ) -> None:
+        """Open a console for each list of options, and wait until they all show a text."""
+        mode = ("--read-only",) if is_read_only else ()
         opened = [
-            self.enter_context(Terminal(ktui("--read-only", *words), columns=160, env=self._new_user()))
+            self.enter_context(Terminal(ktui(*mode, *words), columns=160, env=self._new_user()))
             for words in options
         ]
         self.consoles += opened
@@ -45,4 +56,9 @@ class Team(ExitStack):
         )
 
     def _new_user(self) -> dict[str, str]:
-        return {"XDG_STATE_HOME": tempfile.mkdtemp(prefix="user-", dir=self._directory)}
+        state = Path(tempfile.mkdtemp(prefix="user-", dir=self._directory))
+        if self._has_old_state:
+            (state / "ktui").mkdir()
+            (state / "ktui" / MARKER).touch()
+            age_files(state, hours=24)
+        return {"XDG_STATE_HOME": str(state)}

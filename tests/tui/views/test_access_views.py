@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.acls.model import AclEntry, Quota, ScramUser
+from ktui.adapters.client.connections.blocking._policy import PURPOSE, Purpose
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails
@@ -50,6 +51,24 @@ async def go(ui: Console, words: str) -> None:
     await ui.press("colon")
     await ui.type(words)
     await ui.press("enter")
+
+
+async def test_refresh_key_has_a_weaker_purpose_than_opening_the_quotas(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    purposes = []
+
+    async def fetch(pool: Any) -> Any:
+        purposes.append(PURPOSE.get())
+        return ()
+
+    monkeypatch.setattr(quotas_view, "fetch_quotas", fetch)
+    async with console(small(), cluster=Cluster()) as ui:
+        await go(ui, "quotas")
+        await ui.until(lambda: purposes == [Purpose.REQUESTED])
+        await ui.press("r")
+        ui.app.pages.view.update_view()
+        await ui.until(lambda: purposes[1:] == [Purpose.REFRESHED])
 
 
 async def test_acl_list_shows_principal_and_resource_and_can_be_filtered(set_response: SetResponse) -> None:

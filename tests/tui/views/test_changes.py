@@ -207,7 +207,7 @@ async def test_cloned_topic_has_the_same_partition_count_and_configs_as_the_orig
         ]
 
 
-async def test_cloning_a_topic_warns_when_the_source_configs_cannot_be_read(
+async def test_cloning_a_topic_needs_consent_when_the_source_configs_cannot_be_read(
     cluster: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def fetch(pool: Any, args: Any, *, timeout_s: float) -> TopicDetails:
@@ -216,6 +216,11 @@ async def test_cloning_a_topic_warns_when_the_source_configs_cannot_be_read(
     monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
     async with topics(cluster) as ui:
         await opened(ui, "G", "N")
+        assert "Could not read the configs of" in ui.text
+        await ui.press("enter")
+        assert "Create a topic like" not in ui.text
+        await opened(ui, "N")
+        await opened(ui, "right", "enter")
         assert "Could not read the source topic's configs, so none are copied." in ui.text
 
 

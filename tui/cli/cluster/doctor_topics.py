@@ -21,6 +21,7 @@ from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import and_more, counted
 from ktui.adapters.common.topic_patterns import matches, matches_as_regex
+from ktui.tui.cli.cluster._doctor_ensemble import discovered_ensemble_lines
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.text.sanitise import safe
@@ -28,7 +29,7 @@ from ktui.widgets.text.cells import Tone
 
 
 async def check_topics(target: ConnectionConfig, tell: Callable[[str], None]) -> ExitCode:
-    """Check internal topics and the profile's topic patterns on a reachable cluster, and pass each line to `tell`.
+    """Check internal topics, the profile's topic patterns and the source of topic configs, and report to `tell`.
 
     Returns UNHEALTHY if consumer groups cannot work.
     """
@@ -52,6 +53,8 @@ async def check_topics(target: ConnectionConfig, tell: Callable[[str], None]) ->
                     tell(line)
             except AdapterError as error:
                 tell(f"  patterns   the number of matching topics is unknown: {safe(str(error))}")
+        for line in await discovered_ensemble_lines(pool, target):
+            tell(safe(line))
     finally:
         await pool.close()
     return ExitCode.UNHEALTHY if OFFSETS_TOPIC in reasons else ExitCode.DONE

@@ -103,7 +103,7 @@ def status(
     (with --kafka-connect). Problems that the profile ignores and missing brokers without replicas do not count.
 
     Exits 2 if ktui cannot connect, no broker is reachable at its advertised address, or the check times out. With
-    --strict, also exits 2 if the ZooKeeper in -z may be down.
+    --strict, also exits 2 if ZooKeeper may be down.
 
     With --all-profiles, exits 2 if any cluster is unreachable, and otherwise 1 if any cluster is unhealthy.
     """
@@ -162,7 +162,10 @@ async def _run_status(
             else:
                 has_connectors = report.connectors is not None
                 unchecked = _unchecked_areas(
-                    report.snapshot, target, groups=groups_s is not None, connectors=has_connectors
+                    report.snapshot,
+                    groups=groups_s is not None,
+                    connectors=has_connectors,
+                    zookeeper=target.zookeeper is not None or cluster._has_checked_ensemble,
                 )
                 _print_report(report, target, code, unchecked, as_json=as_json, limit=limit)
             if watch_s is None or not has_reader():
@@ -170,15 +173,13 @@ async def _run_status(
             await asyncio.sleep(watch_s)
 
 
-def _unchecked_areas(snapshot: ClusterSnapshot, target: ConnectionConfig, **checked: bool) -> Sequence[str]:
+def _unchecked_areas(snapshot: ClusterSnapshot, *, zookeeper: bool, **checked: bool) -> Sequence[str]:
     """Return the areas that were not checked, because they were not requested or the brokers do not report them."""
     from ktui.adapters.cluster.model import Mode
 
     checked["disks"] = bool(snapshot.sizes.directories)
     # Checking ZooKeeper through a broker would block one of the broker's threads during an outage.
-    checked["zookeeper"] = (
-        snapshot.mode not in (Mode.ZOOKEEPER, Mode.MIGRATING) or target.zookeeper is not None
-    )
+    checked["zookeeper"] = snapshot.mode not in (Mode.ZOOKEEPER, Mode.MIGRATING) or zookeeper
     return [area for area, is_checked in checked.items() if not is_checked]
 
 

@@ -36,6 +36,8 @@ class StatusReport(NamedTuple):
         codes = {health_exit_code(self.snapshot, self.wrong)}
         if self.connectors is not None and self.connectors.reason is not None:
             codes.add(ExitCode.NO_CONNECTION)
+        if is_strict and self.snapshot._discovered_outage is not None:
+            codes.add(ExitCode.NO_CONNECTION)
         return worst_code(codes | ({_strict_exit_code(self.wrong, self.groups)} if is_strict else set()))
 
 
@@ -79,8 +81,11 @@ async def _read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
     with (
         _in_background(cluster.snapshot()) as reading,
         _in_background(check_internal_topics_early()) as early,
+        _in_background(cluster._check_ensemble(reading)) as dialling,
     ):
-        snapshot = await cluster.with_reachability(await reading)
+        snapshot = await reading
+        await dialling
+        snapshot = await cluster.with_reachability(snapshot)
         if snapshot.listener_fault is not None:
             return snapshot
         await early

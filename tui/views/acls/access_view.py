@@ -37,14 +37,17 @@ class AccessView(TableView, Generic[T]):
             state, self, self.update_view, self._fetch_entries, period_s=PERIOD_S
         )
         self._served_refresh: int | None = None
+        self._served_change: int | None = None
 
     async def _fetch_entries(self, cluster: LiveCluster) -> tuple[T, ...]:
-        """Fetch the entries. A ZooKeeper-mode broker is asked for users and quotas only at first and on a refresh."""
-        is_requested, self._served_refresh = (
-            self._served_refresh != self.state.refreshes,
-            self.state.refreshes,
-        )
-        with sending_as(Purpose.REQUESTED if is_requested else Purpose.AUTOMATIC):
+        """Fetch the entries. A ZooKeeper-mode broker is asked for users and quotas only after the user has acted."""
+        state, purpose = self.state, Purpose.AUTOMATIC
+        if self._served_change != state.changes_done:
+            purpose = Purpose.REQUESTED
+        elif self._served_refresh != state.refreshes:
+            purpose = Purpose.REFRESHED
+        self._served_refresh, self._served_change = state.refreshes, state.changes_done
+        with sending_as(purpose):
             return await self.fetch(cluster)
 
     async def fetch(self, cluster: LiveCluster) -> tuple[T, ...]:

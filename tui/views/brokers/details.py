@@ -120,7 +120,7 @@ class BrokerDetails:
     def _outage_impact_lines(self, state: ConsoleState, width: int) -> Steps[Sequence[Line]]:
         """Build lines that describe how the broker's outage affects partitions and which events it has caused."""
         impact = yield from self._impact_scanner.find(state.snapshot.topics)
-        lines = [(_INDENT, *line) for _, line in _loss_lines(impact, width - INDENT)]
+        lines = [(_INDENT, *line) for _, line in _loss_lines(impact, width - INDENT, state.problems.problems)]
         groups = (group for group in reversed(state.timeline.stories) if group.broker == self.broker)
         group = next(groups, None)
         effects = describe_consequences(group) if group is not None and group.is_open else ""

@@ -152,7 +152,7 @@ def _impact_rows(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[P
         for index, line in enumerate(impact_lines(worst, facts.snapshot, facts.times, width)):
             yield PanelRow(line, RowLink(problem_location(worst), index))
         return
-    for level, lines in groupby(_loss_lines(facts.damage, width), itemgetter(0)):
+    for level, lines in groupby(_loss_lines(facts.damage, width, facts.problems.problems), itemgetter(0)):
         for index, (_, line) in enumerate(lines):
             yield PanelRow(line, None if index else RowLink(PROBLEMS, level))
     if stalls := describe_effect(ProblemImpact(may_stall=worst.effect.may_stall)):

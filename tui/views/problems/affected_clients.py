@@ -35,7 +35,7 @@ _INTERNAL_TOPIC_USES: Final = {
 }
 """The purpose of each internal topic, which is shown because its producers have no names."""
 _STOPPED: Final = (ImpactLevel.OFFLINE, ImpactLevel.NO_WRITES)
-_AT_RISK: Final = (ImpactLevel.WRITES_AT_RISK, ImpactLevel.LAST_COPY)
+_AT_RISK: Final = (ImpactLevel.WRITES_UNKNOWN, ImpactLevel.WRITES_AT_RISK, ImpactLevel.LAST_COPY)
 
 
 @frozen

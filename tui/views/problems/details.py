@@ -61,7 +61,7 @@ def detail_lines(
     text_width = width - len(_INDENT.text) - 1
     impact = list(impact_lines(problem, snapshot, times, text_width))
     if damage.of and problem.kind is not ProblemKind.CLUSTER_UNREACHABLE:
-        impact = [line for _, line in _loss_lines(damage, text_width)]
+        impact = [line for _, line in _loss_lines(damage, text_width, (problem,))]
         if problem.reason:
             impact.append(
                 (TextRun(safe(problem.reason), Tone.MUTED if problem.start_first is None else Tone.WARN),)

@@ -12,6 +12,7 @@ from textual import on
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.adapters.parsing.durations import parse_duration_ms
@@ -192,7 +193,8 @@ class ReviewView(DetailedTableView):
         """Return what the last review could not read, or else the cluster's read failures."""
         review = self.reader.value
         own = [] if review is None else [fault for fault in review.faults if not fault.is_unsupported]
-        return (*(own or super().faults()), *self.reader.faults("review"))
+        shared = [fault for fault in super().faults() if not own or fault.kind is FailureKind.NOT_REFRESHED]
+        return (*own, *shared, *self.reader.faults("review"))
 
     def empty_text(self, model: RowModel) -> str:
         review = self.reader.value

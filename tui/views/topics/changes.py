@@ -19,27 +19,34 @@ from ktui.adapters.changes.topics.definition import newest_backup, newest_defini
 from ktui.adapters.client.connections.blocking._policy import Purpose
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigValue
 from ktui.adapters.common.errors import AdapterError, NotSupportedError
+from ktui.adapters.parsing.fields import Field
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_form import input_spec
 from ktui.tui.dialogs.form_flow import run_form_flow
 from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost, show_change
 from ktui.tui.dialogs.records.produce_form import ProduceForm
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.terminal import is_served
 from ktui.tui.views.messages import Navigate, TopicGone
 from ktui.tui.views.topics.backups import ask_backup_directory, offer_restore
 from ktui.tui.views.topics.create_topic import CreateTopicForm, SourceTopic
 from ktui.tui.views.topics.delete_topic import DeleteTopicDialog, DeleteTopicsDialog
 from ktui.tui.views.topics.edit_config import RESET, EditConfigForm, complete_config_name, parse_extra_configs
+from ktui.widgets.forms.form import FormScreen
+from ktui.widgets.text.cells import TextRun, Tone, line
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
 
 T = TypeVar("T")
 POLL_INTERVAL_S: Final = 0.05
+_CONTINUE: Final = "continue without them"
+_WITHOUT_CONFIGS: Final = Field("configs", "Configs", choices=("cancel", _CONTINUE))
 
 
 async def create(app: DialogHost, chosen: Selection) -> None:
@@ -60,6 +67,8 @@ async def _run_create_form(
     defaults, source, known = await asyncio.gather(
         _fetch_defaults(state), _fetch_source_topic(state, like), _fetch_configs(state)
     )
+    if source is not None and source.overrides is None and not await _agrees_to_omit_configs(app, source):
+        return
     form = CreateTopicForm(state, defaults, name=name, like=source, again=again, known=known)
     submitted = await app.push_screen_wait(form)
     if submitted is None or form.outcome is None:
@@ -72,6 +81,19 @@ async def _run_create_form(
     await _wait_for_topic(state, created)
     if app.inputs == inputs_before:  # Do not switch screens on a user who has moved on.
         app.post_message(Navigate(Location(ScreenName.TOPIC, created)))
+
+
+async def _agrees_to_omit_configs(app: DialogHost, source: SourceTopic) -> bool:
+    """Ask whether to clone a topic whose configs could not be read. Typing ahead and pressing Enter declines."""
+    name = safe(source.topic.name)
+    intro = (
+        line(TextRun(f"▲ Could not read the configs of {name}.", Tone.WARN)),
+        line("The new topic would get the default retention, cleanup policy and min ISR."),
+    )
+    specs = (input_spec(_WITHOUT_CONFIGS),)
+    form = FormScreen(f"Create a topic like {name}", specs, check=lambda _: {}, action="OK", intro=intro)
+    typed = await app.push_screen_wait(form)
+    return typed is not None and typed[_WITHOUT_CONFIGS.name] == _CONTINUE
 
 
 async def _wait_for_topic(state: ConsoleState, name: str) -> None:

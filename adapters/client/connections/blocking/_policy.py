@@ -13,9 +13,20 @@ from enum import Enum, auto
 from typing import Final
 
 from ktui.adapters.client.connections.blocking._persistence import has_persistent_state
+from ktui.adapters.common._suggestions import suggest
 from ktui.adapters.common.errors import FailureKind, RequestWithheldError
 
 OVERRIDE: Final = "--configs-from-brokers"
+OUTAGE_WAIT_HOURS: Final = 12
+"""A route that has failed for this long is taken to be closed, because no outage is left alone for so long."""
+
+
+def how_to_end_wait() -> str:
+    """Return the advice for a route that seems down."""
+    command = suggest("config", "get", "--topic", "TOPIC")
+    return (
+        f"If ZooKeeper is up, wait up to {OUTAGE_WAIT_HOURS} hours, or run this once for any topic: {command}"
+    )
 
 
 class Role(Enum):
@@ -45,8 +56,10 @@ class Purpose(Enum):
 
     AUTOMATIC = auto()
     """A timer or a cursor move."""
+    REFRESHED = auto()
+    """The user has pressed `r`, as people do repeatedly during an outage."""
     REQUESTED = auto()
-    """The user has opened or refreshed something that only a broker can supply."""
+    """The user has opened something that only a broker can supply."""
     ESSENTIAL = auto()
     """A change or backup, which acts on the broker's own response."""
 
@@ -96,6 +109,8 @@ class BlockingPolicy:
         if self.role is Role.STATUS:
             # A new container does not know of the threads that its predecessors have left blocked.
             return reach is Reach.OUT_OF_REACH and has_persistent_state()
+        if PURPOSE.get() is Purpose.REFRESHED and reach is Reach.READABLE:
+            return True
         is_requested = PURPOSE.get() is Purpose.REQUESTED and reach in (Reach.READABLE, Reach.OUT_OF_REACH)
         return is_requested or reach in self.pass_allowed_in
 
@@ -106,6 +121,15 @@ class BlockingPolicy:
     def explain(self) -> str:
         reach = self.reach()
         if self.role is not Role.CONSOLE:
+            if reach is Reach.DOUBTFUL:
+                return (
+                    f"ZooKeeper seems down, and the request would block a broker thread. {how_to_end_wait()}"
+                )
+            if reach is Reach.OUT_OF_REACH:
+                return (
+                    "without access to ZooKeeper, ktui asks a broker only if its state directory is at least ten "
+                    "minutes old. Keep that directory between runs"
+                )
             return (
                 "ktui cannot read ZooKeeper, and during an outage the request blocks a broker thread. "
                 f"If ZooKeeper is up, use {OVERRIDE}"

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import random
-import struct
-from contextlib import asynccontextmanager
 
 import pytest
 
@@ -18,100 +16,23 @@ from ktui.adapters.client.connections.blocking._policy import (
     sending_as,
 )
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
-from ktui.adapters.live.broker_lookup import create_broker_lookup
 from ktui.adapters.zookeeper._configs import access, reader
 from ktui.adapters.zookeeper._configs.discovery import discovered_ensemble
 from ktui.adapters.zookeeper._configs.stored import StoredDocument
-from ktui.adapters.zookeeper.connection import _srvr, attempts
+from ktui.adapters.zookeeper.connection.wire import GET_CHILDREN
 from tests.adapters.client.connections.blocking.guard_helpers import CLUSTER_ID
-from tests.adapters.client.connections.blocking.zookeeper_brokers import stub_cluster, text
-from tests.adapters.zookeeper.server import FakeServer
-from tests.adapters.zookeeper.tree import Tree
+from tests.adapters.zookeeper.configs.lab import (
+    FROM_BROKER,
+    FROM_ZNODES,
+    MIN_ISR,
+    WITHHELD,
+    inject,
+    min_isr,
+)
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
-
-MIN_ISR = "min.insync.replicas"
-FROM_ZNODES, FROM_BROKER, WITHHELD = 2, 7, "withheld"
-
-
-class Lab:
-    """Brokers whose response for a topic differs from their default, so that a value reveals its source."""
-
-    def __init__(self, cluster, zookeeper):
-        self.cluster, self.zookeeper = cluster, zookeeper
-        self.configs = {MIN_ISR: str(FROM_ZNODES), "zookeeper.connect": str(zookeeper.ensemble)}
-        self.blocking_requests = 0
-        self._respond, cluster._response = cluster._response, self._response
-
-    def _response(self, api, version, body):
-        if api != ApiKey.DESCRIBE_CONFIGS:
-            return self._respond(api, version, body)
-        is_topic = body[4] == 2
-        self.blocking_requests += is_topic
-        configs = {MIN_ISR: str(FROM_BROKER)} if is_topic else self.configs
-        head = struct.pack(">iihhb", 0, 1, 0 if configs else 31, -1, body[4]) + text("orders")
-        entries = (text(key) + text(value) + b"\0\x05\0" + bytes(4) for key, value in configs.items())
-        return head + struct.pack(">i", len(configs)) + b"".join(entries)
-
-    @asynccontextmanager
-    async def process(self, role, **options):
-        lookup = create_broker_lookup(ConnectionConfig((self.cluster.addresses[1],), **options))
-        lookup.pool.guard._policy.role = role
-        try:
-            yield lookup
-        finally:
-            await lookup.close()
-
-    async def run(self, role, **options):
-        async with self.process(role, **options) as lookup:
-            return await min_isr(lookup)
-
-
-async def min_isr(lookup):
-    link = lookup.pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
-    settings, errors = await fetch_topic_settings(link, ["orders"], [MIN_ISR])
-    return settings["orders"].min_isr if settings else errors["orders"].kind
-
-
-@pytest.fixture
-async def lab(tmp_path, monkeypatch):
-    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
-    tree = Tree()
-    tree.put("/")
-    tree.put("/cluster/id", {"version": "1", "id": CLUSTER_ID})
-    tree.put("/config/topics/orders", {"version": 1, "config": {}})
-    async with stub_cluster(3) as cluster, FakeServer(tree) as zookeeper:
-        yield Lab(cluster, zookeeper)
-
-
-def inject(fault, lab, monkeypatch):
-    def dropped(*_, **__):
-        raise TimeoutError
-
-    match fault:
-        case "refused":
-            lab.configs["zookeeper.connect"] = closed_port()
-        case "hung":
-            lab.zookeeper.is_silent = True
-            monkeypatch.setattr(attempts, "CONNECT_TIMEOUT_S", 0.2)
-        case "no quorum":
-            monkeypatch.setattr(
-                lab.zookeeper, "_srvr", lambda: b"This instance is not currently serving requests"
-            )
-        case "firewall":
-            monkeypatch.setattr(_srvr, "dial", dropped)
-        case "other cluster":
-            lab.zookeeper.tree.put("/cluster/id", {"version": "1", "id": "other"})
-        case "hidden znode":
-            lab.zookeeper.tree.hidden.add("/config/topics/orders")
-        case "denied":
-            lab.configs = {}
-        case "off":
-            monkeypatch.setenv("KTUI_DISCOVER_ZOOKEEPER", "0")
 
 
 @pytest.mark.parametrize("role", Role)
@@ -138,12 +59,15 @@ async def test_new_consoles_and_status_ask_no_broker_while_zookeeper_seems_down(
     assert await lab.run(Role.WATCH) == FROM_BROKER
 
 
-@pytest.mark.parametrize("fault", ["firewall", "other cluster", "hidden znode", "denied", "off"])
-async def test_only_a_users_first_console_asks_a_broker_if_zookeeper_is_out_of_reach(lab, fault, monkeypatch):
+@pytest.mark.parametrize(
+    "fault", ["firewall", "other cluster", "hidden znode", "denied", "off", "sasl", "tls"]
+)
+async def test_console_asks_a_broker_only_on_request_if_zookeeper_is_out_of_reach(lab, fault, monkeypatch):
     inject(fault, lab, monkeypatch)
 
     assert await lab.run(Role.STATUS) == WITHHELD
-    assert [await lab.run(Role.CONSOLE), await lab.run(Role.CONSOLE)] == [FROM_BROKER, FROM_BROKER]
+    assert await lab.run(Role.CONSOLE) == WITHHELD
+    assert [await lab.request(), await lab.run(Role.CONSOLE)] == [FROM_BROKER, FROM_BROKER]
     assert lab.blocking_requests == 1
     assert fault != "off" or not lab.zookeeper.connections
 
@@ -151,7 +75,7 @@ async def test_only_a_users_first_console_asks_a_broker_if_zookeeper_is_out_of_r
 async def test_refusing_ensemble_counts_as_out_of_reach_once_a_broker_has_read_from_it(lab, monkeypatch):
     inject("refused", lab, monkeypatch)
 
-    assert [await lab.run(role) for role in (Role.CONSOLE, Role.COMMAND, Role.CONSOLE)] == [
+    assert [await lab.request(), await lab.run(Role.COMMAND), await lab.request()] == [
         WITHHELD,
         FROM_BROKER,
         FROM_BROKER,
@@ -207,12 +131,12 @@ FORMAT_1 = (
     ("content", "expected"),
     [
         (FORMAT_1, 5),
-        (FORMAT_1[:40], FROM_BROKER),
-        (FORMAT_1.replace("[[0]]", "[[9]]"), FROM_BROKER),
-        ("[]", FROM_BROKER),
+        (FORMAT_1[:40], WITHHELD),
+        (FORMAT_1.replace("[[0]]", "[[9]]"), WITHHELD),
+        ("[]", WITHHELD),
     ],
 )
-async def test_saved_values_open_and_damaged_ones_are_read_again(lab, content, expected, monkeypatch):
+async def test_saved_values_open_and_damaged_ones_are_ignored(lab, content, expected, monkeypatch):
     inject("off", lab, monkeypatch)
     stored = StoredDocument(CLUSTER_ID, "configs")
     stored.save()
@@ -237,21 +161,54 @@ def test_discovery_skips_tls_and_the_loopback_address_of_a_remote_broker(connect
         key: ConfigValue(key, value, ConfigSource.STATIC, False, True) for key, value in values.items()
     }
 
-    assert str(discovered_ensemble(configs, [host])) == expected
+    found = discovered_ensemble(configs, [host])
+    assert str(None if isinstance(found, str) else found) == expected
 
 
 async def test_recreated_topic_does_not_get_the_saved_values_of_its_predecessor(lab, monkeypatch):
     inject("off", lab, monkeypatch)
-    for topic_id, expected in ((b"1", FROM_BROKER), (b"1", FROM_BROKER), (b"2", WITHHELD)):
+    for topic_id, purpose, expected in (
+        (b"1", Purpose.REQUESTED, FROM_BROKER),
+        (b"1", Purpose.AUTOMATIC, FROM_BROKER),
+        (b"2", Purpose.AUTOMATIC, WITHHELD),
+    ):
         async with lab.process(Role.CONSOLE) as lookup:
             lookup._config_readers.topic_ids = {"orders": topic_id}
-            assert await min_isr(lookup) == expected
+            with sending_as(purpose):
+                assert await min_isr(lookup) == expected
+
+
+async def test_source_of_a_clone_never_comes_from_saved_values(lab, monkeypatch):
+    await lab.run(Role.CONSOLE)
+    inject("refused", lab, monkeypatch)
+
+    assert [await lab.run(Role.CONSOLE), await lab.request()] == [FROM_ZNODES, WITHHELD]
+
+
+async def test_backlog_of_notifications_is_listed_once_until_it_changes(lab):
+    def announce(number):
+        lab.zookeeper.tree.put(
+            f"/config/changes/config_change_{number:010}", {"entity_path": f"topics/{number}"}
+        )
+
+    for number in range(600):
+        announce(number)
+    async with lab.process(Role.WATCH) as lookup:
+        await min_isr(lookup)
+        lab.zookeeper.opcodes.clear()
+        link = lookup.pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
+        changed_topics = lookup._config_readers.get().changed_topics
+
+        assert sum([len(await changed_topics(link)) for _ in range(4)]) == 600
+        assert lab.zookeeper.opcodes.count(GET_CHILDREN) == 1
+        announce(600)
+        assert await changed_topics(link) == {"600"}
 
 
 async def test_response_at_the_end_of_an_outage_is_not_taken_for_a_firewall(lab, monkeypatch):
     async with lab.process(Role.WATCH) as lookup:
         with monkeypatch.context() as outage:
-            inject("firewall", lab, outage)
+            inject("refused", lab, outage)
             link = lookup.pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
             await link.versions()
             await lookup._config_readers.get().connect(link)

@@ -85,6 +85,7 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
         yield cluster
 
+    cluster._check_ensemble, cluster._has_checked_ensemble = AsyncMock(), False
     cluster._preliminary_snapshot = AsyncMock(return_value=None)
     cluster.snapshot, cluster.with_reachability, cluster.with_internal_topics = (
         snapshot,
@@ -122,7 +123,7 @@ async def test_status_strict_exits_1_for_any_critical_problem(capsys: pytest.Cap
 def test_status_lists_zookeeper_as_not_checked_if_no_zookeeper_address_is_given(
     mode: Mode, zookeeper: str | None, is_listed: bool
 ) -> None:
-    unchecked = _unchecked_areas(ClusterSnapshot(mode=mode), ConnectionConfig(zookeeper=zookeeper))
+    unchecked = _unchecked_areas(ClusterSnapshot(mode=mode), zookeeper=zookeeper is not None)
     assert ("zookeeper" in unchecked) is is_listed
 
 

@@ -439,6 +439,7 @@ async def test_process_stops_at_its_first_unanswered_read_until_that_broker_is_d
     [
         (Role.CONSOLE, Purpose.AUTOMATIC, True, set()),
         (Role.CONSOLE, Purpose.REQUESTED, False, {Reach.READABLE, Reach.OUT_OF_REACH}),
+        (Role.CONSOLE, Purpose.REFRESHED, True, {Reach.READABLE}),
         (Role.CONSOLE, Purpose.ESSENTIAL, False, set(Reach)),
         (Role.STATUS, Purpose.AUTOMATIC, False, set()),
         (Role.STATUS, Purpose.AUTOMATIC, True, {Reach.OUT_OF_REACH}),

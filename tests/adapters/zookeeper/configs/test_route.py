@@ -1,0 +1,163 @@
+"""How a route to ZooKeeper enters and leaves each state, over several runs."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+
+import pytest
+
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.blocking._persistence import has_persistent_state
+from ktui.adapters.client.connections.blocking._policy import (
+    Role,
+)
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.zookeeper._configs import access
+from ktui.adapters.zookeeper._configs.stored import StoredDocument
+from ktui.adapters.zookeeper.source import ZooKeeperSource
+from ktui.tui.cli.cluster._doctor_ensemble import discovered_ensemble_lines
+from tests.adapters.client.connections.blocking.guard_helpers import CLUSTER_ID
+from tests.adapters.zookeeper.configs.lab import (
+    FROM_BROKER,
+    FROM_ZNODES,
+    WITHHELD,
+    inject,
+)
+from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.programs.team import age_files
+
+
+class Relay(Tunnel):
+    def _open(self, address, timeout_s):
+        return socket.create_connection((address.host, address.port), 0.2)
+
+
+@pytest.fixture
+def status(lab, tmp_path):
+    """Return a function that runs a scheduled `status` some hours later."""
+    has_persistent_state()
+    age_files(tmp_path, hours=24)
+
+    async def run(hours=0.0, **options):
+        age_files(tmp_path, hours=hours)
+        return await lab.run(Role.STATUS, **options)
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("history", "fault"),
+    [("none", "refused"), ("readable", "refused"), ("readable", "firewall"), ("0.5.0", "firewall")],
+)
+async def test_status_alone_ends_the_wait_twelve_hours_after_the_first_failure(
+    lab, status, history, fault, monkeypatch
+):
+    if history == "readable":
+        await status()
+    elif history == "0.5.0":
+        StoredDocument(CLUSTER_ID, "reach").save(readable=True)
+    inject(fault, lab, monkeypatch)
+
+    assert [await status(hours) for hours in (48, 6, 5.9)] == [WITHHELD] * 3
+    assert lab.blocking_requests == 0
+    assert [await status(0.2), await status()] == [FROM_BROKER] * 2
+
+
+@pytest.mark.parametrize("fault", ["hung", "no quorum"])
+async def test_evident_outage_never_expires(lab, status, fault, monkeypatch):
+    inject(fault, lab, monkeypatch)
+    assert [await status(), await status(24)] == [WITHHELD] * 2
+    inject("refused", lab, monkeypatch)
+    assert await status() == WITHHELD
+
+
+async def test_lack_of_access_saved_by_0_5_0_still_applies(lab, status, monkeypatch):
+    StoredDocument(CLUSTER_ID, "reach").save(readable=False)
+    inject("refused", lab, monkeypatch)
+    assert await status() == FROM_BROKER
+
+
+async def test_record_from_the_future_does_not_prolong_the_wait(lab, status, monkeypatch):
+    inject("refused", lab, monkeypatch)
+    assert [await status(hours) for hours in (0, -20, 13)] == [WITHHELD, WITHHELD, FROM_BROKER]
+
+
+async def test_readable_route_says_nothing_about_another(lab, status, monkeypatch):
+    assert await status(via=Relay("jump")) == FROM_ZNODES
+    inject("firewall", lab, monkeypatch)
+    assert [await status(), await status(via=Relay("jump"))] == [FROM_BROKER, WITHHELD]
+
+
+async def test_silent_tunnel_that_never_worked_means_no_access(lab, status, monkeypatch):
+    inject("hung", lab, monkeypatch)
+    assert [await status(), await status(via=Relay("jump"))] == [WITHHELD, FROM_BROKER]
+
+
+@pytest.mark.parametrize("history", ["lost", "0.5.0"])
+async def test_config_get_ends_the_wait(lab, status, history, monkeypatch):
+    StoredDocument(CLUSTER_ID, "reach").save(readable=True)
+    inject("refused", lab, monkeypatch)
+    if history == "lost":
+        assert await status() == WITHHELD
+        StoredDocument(CLUSTER_ID, "reach")._path.unlink()
+    async with lab.process(Role.COMMAND) as lookup:
+        await KafkaClient(lookup.pool, timeout_s=PROCESS_PATIENCE_S).topic_configs("orders")
+    assert await status() == FROM_BROKER
+
+
+async def test_error_from_a_broker_does_not_end_the_wait(lab, status, monkeypatch):
+    inject("refused", lab, monkeypatch)
+    lab.topic_configs = {}
+    assert [await lab.run(Role.COMMAND), await status()] == ["denied", WITHHELD]
+
+
+async def test_sasl_is_tried_once_in_ten_minutes_on_all_routes(lab, status, monkeypatch):
+    async def diagnose(**options):
+        async with lab.process(Role.COMMAND, **options) as lookup:
+            assert "requires SASL" in (await discovered_ensemble_lines(lookup.pool, lookup.target))[0]
+
+    inject("sasl", lab, monkeypatch)
+    await asyncio.gather(diagnose(), diagnose(), diagnose(via=Relay("jump")))
+    assert await status(0.15) == FROM_BROKER
+    await diagnose()
+    assert lab.zookeeper.rejections == 1
+    await status(0.02)
+    await diagnose()
+    assert lab.zookeeper.rejections == 2
+
+
+@pytest.mark.real_time
+async def test_given_ensemble_that_requires_sasl_is_not_retried_as_an_outage(lab, monkeypatch):
+    inject("sasl", lab, monkeypatch)
+    monkeypatch.setattr("ktui.adapters.zookeeper.source.RETRY_INTERVAL_S", 0)
+    source = ZooKeeperSource(lab.zookeeper.ensemble)
+    running = asyncio.create_task(source.run(lambda events: None))
+    async with asyncio.timeout(PROCESS_PATIENCE_S):
+        while "requires SASL" not in (source.last_error() or ""):  # noqa: ASYNC110
+            await asyncio.sleep(0.01)
+    await asyncio.wait([running], timeout=0.5)
+    running.cancel()
+    await asyncio.wait([running])
+    assert lab.zookeeper.rejections == 1
+
+
+async def test_rejected_session_ends_the_wait(lab, status, monkeypatch):
+    await status()
+    with monkeypatch.context() as outage:
+        inject("refused", lab, outage)
+        assert await status() == WITHHELD
+    inject("sasl", lab, monkeypatch)
+    assert await status() == FROM_BROKER
+
+
+@pytest.mark.real_time
+async def test_route_without_access_is_not_waited_for_and_can_become_readable(lab, status, monkeypatch):
+    with monkeypatch.context() as firewall:
+        inject("firewall", lab, firewall)
+        await status()
+        firewall.setattr(access, "find_server", lambda *_: asyncio.Event().wait())
+        assert await asyncio.wait_for(status(), PROCESS_PATIENCE_S) == FROM_BROKER
+    async with asyncio.timeout(PROCESS_PATIENCE_S):
+        while (result := await status()) != FROM_ZNODES:
+            assert result == FROM_BROKER

@@ -1,0 +1,74 @@
+"""A verdict says so if min ISR is unknown or comes from saved configs."""
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.model import (
+    TOPIC_CONFIGS,
+    BrokerState,
+    ClusterSnapshot,
+    ReadFailure,
+)
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import Severity
+from ktui.tui.cells.loss_lines import _loss_lines
+from ktui.tui.lists.impact import ImpactScanner
+from ktui.tui.problems.descriptions import describe_effect
+from ktui.tui.problems.lines import short_effect
+from tests.adapters.cluster.clusters import broker, topic
+
+SAVED = (ReadFailure(TOPIC_CONFIGS, "cluster", "saved", 0.0, kind=FailureKind.NOT_REFRESHED),)
+
+
+def snapshot(*topics, missing=()) -> ClusterSnapshot:
+    brokers = [
+        broker(number, BrokerState.MISSING if number in missing else BrokerState.UP) for number in (1, 2, 3)
+    ]
+    return ClusterSnapshot(
+        brokers=tuple(replace(one, since=50.0) if one.id in missing else one for one in brokers),
+        topics=TopicMap.of(topics),
+        is_loaded=True,
+        brokers_loaded=True,
+    )
+
+
+def panel(seen, problem, width):
+    scan = ImpactScanner().find(seen.topics)
+    try:
+        while True:
+            next(scan)
+    except StopIteration as done:
+        return "".join(run.text for _, line in _loss_lines(done.value, width, [problem]) for run in line)
+
+
+@pytest.mark.parametrize("min_isr", [None, 1])
+def test_last_replica_is_at_min_isr_only_if_that_is_known(min_isr):
+    seen = snapshot(topic("orders", 1, isr=(1,), min_isr=min_isr), missing=[2, 3])
+    problem = ProblemDetector().check(seen, now=100).counted_problems[0]
+
+    assert problem.effect.one_from_offline == 1
+    for text in (describe_effect(problem.effect), short_effect(problem.effect), panel(seen, problem, 76)):
+        assert ("may reject writes" in text, "at min ISR" in text) == (min_isr is None, min_isr == 1)
+
+
+def test_isr_below_a_saved_min_isr_is_critical_and_shows_its_growing_age():
+    seen = replace(snapshot(topic("orders", 1, isr=(1, 2), min_isr=3), missing=[3]), faults=SAVED)
+    detector = ProblemDetector()
+    for now, age in ((130, "2m"), (11_000, "3h")):
+        (problem,) = detector.check(seen, now=now).counted_problems
+
+        assert problem.severity is Severity.RED
+        assert f"config from {age} ago" in panel(seen, problem, 76)
+        for text in (describe_effect(problem.effect), panel(seen, problem, 150)):
+            assert f"probably rejects writes (config from {age} ago)" in text
+
+
+def test_saved_configs_leave_a_cluster_with_full_isrs_healthy():
+    live = snapshot(topic("orders", 1))
+    found = [ProblemDetector().check(each, now=11_000) for each in (live, replace(live, faults=SAVED))]
+
+    assert not found[1].counted_problems
+    assert found[1].not_known == found[0].not_known
