@@ -37,13 +37,13 @@ def test_status_fails_when_the_advertised_port_is_closed(node: SingleNode) -> No
     assert f"advertises {node.outer}" in done.stdout.splitlines()[0]
 
 
-@pytest.mark.parametrize("command", ["status", "doctor"])
 def test_topic_list_reports_a_closed_advertised_port_once(node: SingleNode) -> None:
     Librdkafka(node.inner).create("listed")
     done = ktui("topic", "list", "-b", f"{HOST}:{node.outer_port}", "--timeout", "30")
     assert sum(node.outer in line for line in done.stderr.splitlines()) == 1, done.stderr
 
 
+@pytest.mark.parametrize("command", ["status", "doctor"])
 def test_address_override_suggested_by_ktui_works_around_a_wrong_advertised_port(
     node: SingleNode, command: str, tmp_path: Path
 ) -> None:

@@ -183,7 +183,7 @@ def _record_lines(
         "unknown" if valid_timestamp(record.timestamp) is None else times.full(record.timestamp / 1000)
     )
     metadata: list[Line] = [(_muted("key  "), TextRun(safe(key))), (_muted("time "), TextRun(timestamp))]
-    for name, content in application_headers(decoder.decoder.masked_headers(record))[:_MAX_HEADERS]:
+    for name, content in application_headers(tuple(decoder.decoder.masked_headers(record)))[:_MAX_HEADERS]:
         shown = "null" if content is None else content[:width].decode("utf-8", "backslashreplace")
         metadata.append((_muted(f"{safe(name)} "), TextRun(safe(shown))))
     text = decoder.decode(record.value, origin, RecordPart.VALUE, record.headers)
