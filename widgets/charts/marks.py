@@ -53,7 +53,10 @@ def place_labels(
     are already `drawn`, labels go only where they are blank.
     """
     placed: list[EventLabels] = [[] for _ in range(rows)]
+    unlabelled_failures: set[str] = set()
     for column, event in reversed(marks):
+        if event.words in unlabelled_failures:
+            continue  # The label would seem to date the later failure.
         size = len(event.words)
         starts = (column + 2, column - 1 - size)
         free = [
@@ -71,6 +74,8 @@ def place_labels(
         if free and size == text_width(event.words):
             _, row, start = min(free, key=itemgetter(0))
             placed[row].append((start, event))
+        elif event.tone in (Tone.WARN, Tone.BAD):
+            unlabelled_failures.add(event.words)
     return placed
 
 
