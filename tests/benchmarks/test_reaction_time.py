@@ -257,7 +257,7 @@ def test_console_shows_a_broker_as_fenced_promptly_when_following_the_metadata_l
             events.clear()
             killed_at, killed = time.time(), time.monotonic()
             healed.inject_fault(FaultAction.KILL, f"broker-{broker}")
-            drawn = killed_at + terminal.wait_for(shows_broker(broker, "▲✕"), 40, since=killed)
+            drawn = killed_at + terminal.wait_for(shows_broker(broker, "▲✕", "fenced|down"), 40, since=killed)
             wait_until(lambda b=broker: fenced_at(events, b), 20, "the record is read")  # type: ignore[misc]
             took.append(drawn - (fenced_at(events, broker) or 0.0))
             heal(healed)
@@ -267,9 +267,9 @@ def test_console_shows_a_broker_as_fenced_promptly_when_following_the_metadata_l
     assert_below(statistics.median(took), LOG_FENCED_S)
 
 
-def shows_broker(broker: int, signs: str) -> Callable[[list[str]], bool]:
-    """Return a check that the Overview shows one of these symbols before the broker and its rack."""
-    pattern = re.compile(rf"[{signs}] {broker} +r{broker}\b")
+def shows_broker(broker: int, signs: str, states: str = "") -> Callable[[list[str]], bool]:
+    """Return a check that the Overview shows the broker with one of these symbols and states."""
+    pattern = re.compile(rf"[{signs}] {broker} +r{broker} +(?:{states})")
     return lambda lines: any(map(pattern.search, lines))
 
 

@@ -32,7 +32,7 @@ _MIN_DURATION_S: Final = 60.0
 
 
 def status_line(glance: ClusterSummary, times: TimeFormatter, now: float, width: int) -> Line:
-    """Return a cluster's one-line status with its duration, such as `broker 4 is missing (12m)`.
+    """Return a cluster's one-line status with its duration, such as `broker 4 is down (12m)`.
 
     A name in the status is truncated before the duration is.
     """

@@ -48,7 +48,7 @@ def alert_annotations(
 def alert_line(alert: Alert) -> str:
     """Format a firing or resolved alert as one line.
 
-    For example: `prod: red: broker 3 is missing: 2 partitions are offline. Next: start broker 3`.
+    For example: `prod: red: broker 3 is down: 2 partitions are offline. Next: start broker 3`.
     """
     annotations = alert.annotations
     summary = annotations.get("summary", alert.key)

@@ -142,7 +142,7 @@ def _witness_lines(broker: Broker, state: ConsoleState) -> Iterator[Line]:
 
 
 def _heading_runs(broker: Broker, state: ConsoleState) -> Iterator[TextRun]:
-    """Yield the parts of a broker's heading, such as `✕ Broker 2 left at 18:39:44  127.0.0.1:9092, rack r2`."""
+    """Yield the parts of a broker's heading, such as `✕ Broker 2 down since 18:39:44  127.0.0.1:9092, rack r2`."""
     health = broker_health(state.snapshot, broker, state.problems.problems)
     symbol = node_symbol(health)
     yield TextRun(f"{symbol.text} ", symbol.tone)

@@ -36,7 +36,7 @@ _OTHER_REMEDIES: Final = (
 
 
 def problem_heading(problem: Problem, snapshot: ClusterSnapshot, now: float, width: int) -> Line:
-    """Format the heading of the details, such as `─ broker 3 is missing  for 9s   127.0.0.1:26796, rack r3 ───`."""
+    """Format the heading of the details, such as `─ broker 3 is down  for 9s   127.0.0.1:26796, rack r3 ───`."""
     since = "" if problem.since is None or problem.is_at_least else f"  for {age(now - problem.since)}"
     broker = None if problem.about.broker is None else snapshot.broker(problem.about.broker)
     broker_info = "" if broker is None else f"   {address_and_rack(broker)}"
