@@ -280,6 +280,10 @@ class Decoder:
         reference = self.writer_schema(record, part)
         if reference is None or isinstance(reference.schema, SchemaFile):
             return None
+        # What looks like an ID can be four bytes of a masked number.
+        is_withheld = self._masks._is_for_visitor and self.is_masked(record.topic, part, record.headers)
+        if is_withheld and self.read_part(record, part).text == MASK:
+            return None
         return reference.schema.number if isinstance(reference.schema, SubjectSchemaId) else reference.schema
 
     def is_plain(self, topic: str, headers: Headers = ()) -> bool:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from ktui.adapters.common.decoded_text import DecodedText, RecordPart
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.masking import MASK
 from ktui.adapters.records.decoding.internal_json import read_internal_record
 from ktui.adapters.records.filters import conditions as c
@@ -36,7 +36,7 @@ class VisitorMatcher(DisplayMatcher):
             return condition.holds(self._masked(record))
 
         match condition:
-            case c.InTimeRange():
+            case c.InTimeRange() | c.KeyIs(None) | c.ValueIs(None):  # No mask hides these.
                 return condition
             case c.Negation(inner):
                 return c.Negation(self._guard(inner))
@@ -70,6 +70,8 @@ class VisitorMatcher(DisplayMatcher):
         self._has_masked |= reading.is_masked
         if reading.text == MASK and all(rule.field for rule in rules):
             reader._report(f"Some {part}s were not searched, because their masked fields cannot be located.")
+        if reading.form is TextForm.TEXT and reading.text != MASK:
+            reading = replace(reading, form=TextForm.JSON)  # Large JSON is displayed as text.
         return None if reading.shows_bytes else reading
 
     @property

@@ -205,7 +205,7 @@ def _document(record: Record, reading: DecodedText | None) -> object:
         return parse_document(record.value and repair_json(record.value))
     if reading.note:
         return Absence.UNDECODABLE
-    is_undecoded = reading.form is TextForm.TEXT and not reading.is_masked
+    is_undecoded = reading.form is TextForm.TEXT and not (reading.is_masked and reading.text == MASK)
     if is_undecoded and reading.shows_bytes and has_stray_bytes(record.value):
         return parse_document(repair_json(record.value))
     return parse_document(reading.text if is_undecoded else as_json(reading))

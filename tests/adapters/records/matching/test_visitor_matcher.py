@@ -19,6 +19,7 @@ from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.matching import matcher
 from ktui.adapters.records.matching._visitor_matcher import MASKED_HINT
+from ktui.adapters.records.queries.field_reader import FieldReader
 from ktui.adapters.records.queries.field_syntax import parse_fields
 from ktui.adapters.records.queries.runner import QueryRunner
 from ktui.adapters.records.query_spec import RecordQuery
@@ -27,6 +28,7 @@ from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.tail.record_text import RecordDisplayOptions, ValueMode, record_lines, value_to_copy
+from ktui.tui.views.tail.schema_links import schema_location
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.searches import offsets, scan_records, search
 from tests.tui.scripted_tail import record
@@ -168,3 +170,30 @@ async def test_visitor_finds_records_by_what_is_not_masked(encoding, registry_ur
     assert (offsets(run), run.filter.exact_key, run.has_undecoded) == ([1, 5, 9], b"c1", False)
     run = await search("4111", records, target=target)
     assert (offsets(run), run.view().hints[0]) == ([], MASKED_HINT)
+
+
+async def test_visitor_finds_and_counts_unmasked_fields_of_a_large_value():
+    target = ConnectionConfig(mask_rules=MASKS["field"], _visitor_masks=VisitorMasks)
+    large = record(0, b"c1", b'{"card":"4111","shop":"s1","text":"%s"}' % (b"x" * 1_500_000))
+    for text, expected in (".shop=s1", [0]), (".shop!=s1", []), (".card=4111", []):
+        assert offsets(await search(text, [large], target=target)) == expected
+    decoder = Decoder(None, VisitorMasks(target.mask_rules)).for_whole_records()
+    fields = FieldReader(parse_fields(".shop,.card"), decoder)
+    assert fields.row(large) == ('"s1"', '"***"')
+
+
+@pytest.mark.parametrize("text", ["tombstone", "key=null"])
+async def test_visitors_search_for_nulls_is_conclusive_among_undecodable_records(text):
+    target = ConnectionConfig(mask_rules=MASKS["key"], _visitor_masks=VisitorMasks)
+    run = await search(text, [record(0, b"\xff", b"\xff"), record(1, None, None)], target=target)
+    assert (offsets(run), run.has_undecoded) == ([1], False)
+
+
+async def test_schema_link_does_not_reveal_the_bytes_of_hidden_data(registry_url):
+    registry = registry_for(ConnectionConfig(schema_registry=registry_url))
+    decoder = Decoder(registry, VisitorMasks(MASKS["field"]))
+    number = record(0, b"c1", (4111111111111111).to_bytes(8))
+    avro = record(1, b"c1", ENCODINGS["avro"] % (b"41110000", b"s1"))
+    await decoder.prepare([number, avro])
+    assert schema_location(number, decoder) is None
+    assert schema_location(avro, decoder).aspect == "1"
