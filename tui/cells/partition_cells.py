@@ -72,6 +72,7 @@ class BrokerStates:
     stalls: Stalls | None = None
     lacks: str | None = None
     """What the cluster needs before it can elect a leader, if anything."""
+    _has_saved_configs: bool = False
 
     @staticmethod
     def from_snapshot(snapshot: ClusterSnapshot) -> BrokerStates:
@@ -86,6 +87,7 @@ class BrokerStates:
             stopping=brokers_in(snapshot, NodeCondition.SHUTTING_DOWN),
             stalls=Stalls.from_snapshot(snapshot),
             lacks=lacks if snapshot.is_metadata_frozen else None,
+            _has_saved_configs=snapshot._configs_read_at is not None,
         )
 
     @staticmethod
@@ -254,11 +256,13 @@ def describe_impact(
     if which is PartitionClass.OFFLINE:
         return describe_cause(partition, which, states, topic)
     if which is PartitionClass.UNDER_MIN_ISR:
-        return "acks=all writes rejected"
+        return "probably rejects writes" if states._has_saved_configs else "acks=all writes rejected"
     if states.stall(topic, partition.index):
         return "acks=all writes time out" if states.lacks else "acks=all writes may stall"
     if which is PartitionClass.AT_MIN_ISR:
         return "next failure: offline" if len(partition.isr) == 1 else "next failure blocks writes"
+    if which is PartitionClass.UNDER_REPLICATED and len(partition.isr) == 1:
+        return "may reject writes"  # With a known min ISR, the partition would be at or under it.
     return "replica out of sync" if which is PartitionClass.UNDER_REPLICATED else ""
 
 

@@ -14,7 +14,7 @@ from ktui.adapters.common.shell_words import join_ktui_args
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 from ktui.frozen import frozen
 from ktui.tui.problems._commands import cli_arguments, voter_steps
-from ktui.tui.problems._partition_counts import MAY_REJECT, PROBABLY_UNDER, impact_counts
+from ktui.tui.problems._partition_counts import MAY_REJECT, PROBABLY_UNDER, impact_counts, under_min_isr
 from ktui.tui.text._saved_configs import probably_rejects_writes
 from ktui.tui.text.formats import age, number, rate
 from ktui.tui.text.names import short_name
@@ -196,7 +196,9 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
         f"mirroring from {safe(problem.about.place or '')} has stopped"
     ),
     ProblemKind.PARTITIONS_OFFLINE: _topic_title("is offline", "more topics are offline"),
-    ProblemKind.UNDER_MIN_ISR: _topic_title("is under min ISR", "more topics are under min ISR"),
+    ProblemKind.UNDER_MIN_ISR: lambda problem: _topic_title(
+        f"is {under_min_isr(problem.effect)}", f"more topics are {under_min_isr(problem.effect)}"
+    )(problem),
     ProblemKind.UNDER_REPLICATED: _topic_title("is under-replicated", "more topics are under-replicated"),
     ProblemKind.UNCLEAN_ELECTION: lambda problem: _unclean_election_title(problem),
     ProblemKind.INTERNAL_TOPIC_MISSING: lambda problem: (

@@ -12,6 +12,7 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.tui.problems._partition_counts import under_min_isr
 from ktui.tui.problems.descriptions import (
     MIN_NAME_WIDTH,
     SEVERITY_SIGN,
@@ -91,12 +92,13 @@ def _cause_and_impact(problem: Problem, others: str, topics: TopicMap, width: in
     """Return as much as fits of a headline such as `broker 2 is down: audit is offline`. The cause stays longest."""
     effect, cause = problem.effect, fit_problem_title(problem, 0)
     short, blocked = cause.replace(" is ", " "), effect.offline + effect.refuse_writes
-    forms = [f"{each}: {counted(blocked, 'partition')} blocked" for each in (cause, short)]
+    state = "blocked" if effect.offline or effect.config_age_s is None else "probably blocked"
+    forms = [f"{each}: {counted(blocked, 'partition')} {state}" for each in (cause, short)]
     if not (effect.offline and effect.refuse_writes):
         impact = headline(problem, LOCAL, 0.0, width, _is_partial=_is_partly_offline(problem, topics))
-        count = f"{counted(blocked, 'partition')} {'offline' if effect.offline else 'under min ISR'}"
+        count = f"{counted(blocked, 'partition')} {'offline' if effect.offline else under_min_isr(effect)}"
         forms[:0] = f"{cause}: {impact}", f"{short}: {impact.replace(' is ', ' ')}", f"{short}: {count}"
-    forms.append(f"{short}: {number(blocked)} blocked")
+    forms.append(f"{short}: {number(blocked)} {state}")
     candidates = (*(form + others for form in forms), forms[-1], cause)
     return next((text for text in candidates if text_width(text) <= width), cut(short, width))
 
@@ -131,7 +133,7 @@ def _brief_headline(
         return f"{fact}: {label}{others}"
     if has_name and (blocked := effect.offline or effect.refuse_writes):
         # Without a subject, `offline` would seem to describe the cluster.
-        fact = f"{number(blocked)} {'offline' if effect.offline else 'under min ISR'}"
+        fact = f"{number(blocked)} {'offline' if effect.offline else under_min_isr(effect)}"
     return fact + others if text_width(fact + others) <= width else cut(fact, width)
 
 
@@ -189,7 +191,7 @@ def headline(
     blocked, singular, plural = (
         (effect.offline, "is offline", "are offline")
         if effect.offline
-        else (effect.refuse_writes, "is under min ISR", "are under min ISR")
+        else (effect.refuse_writes, f"is {under_min_isr(effect)}", f"are {under_min_isr(effect)}")
     )
     if effect.topic is not None:
         return f"{cut_start(safe(effect.topic), most - len(singular) - 1)} {singular}"

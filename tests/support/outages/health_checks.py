@@ -119,12 +119,12 @@ def header(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iterator
     state = next((state for state in _LOSSES[:2] if totals(partitions)[state]), None)
     if not truth.has_majority():
         return
-    if total := re.search(r"(\d+) (?:partitions? )?blocked", screen.partition("\n")[0]):
+    if total := re.search(r"(\d+) (?:partitions? )?(?:probably )?blocked", screen.partition("\n")[0]):
         real = sum(totals(partitions)[each] for each in _LOSSES[:2])
         yield from _expect("the header's count", {"blocked": int(total[1])}, {"blocked": real})
         return
     shown = re.search(
-        r"(?:(\d+) partitions?|(\S+)) (?:is |are )?(?:partly )?(offline|under min ISR)",
+        r"(?:(\d+) partitions?|(\S+)) (?:is |are )?(?:partly |probably )?(offline|under min ISR)",
         screen.partition("\n")[0],
     )
     blocked = [each for each in partitions if each.health == state]

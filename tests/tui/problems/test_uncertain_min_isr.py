@@ -10,14 +10,17 @@ from ktui.adapters.cluster.model import (
     ClusterSnapshot,
     ReadFailure,
 )
+from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Severity
 from ktui.tui.cells.loss_lines import _loss_lines
+from ktui.tui.cells.partition_cells import BrokerStates, describe_impact
 from ktui.tui.lists.impact import ImpactScanner
 from ktui.tui.problems.descriptions import describe_effect
 from ktui.tui.problems.lines import short_effect
+from ktui.tui.problems.verdict import health_verdict
 from tests.adapters.cluster.clusters import broker, topic
 
 SAVED = (ReadFailure(TOPIC_CONFIGS, "cluster", "saved", 0.0, kind=FailureKind.NOT_REFRESHED),)
@@ -72,3 +75,32 @@ def test_saved_configs_leave_a_cluster_with_full_isrs_healthy():
 
     assert not found[1].counted_problems
     assert found[1].not_known == found[0].not_known
+
+
+@pytest.mark.parametrize("faults", [(), SAVED])
+@pytest.mark.parametrize("missing", [[], [3]])
+@pytest.mark.parametrize("width", [14, 22, 40, 80])
+def test_header_says_probably_only_for_saved_configs(faults, missing, width):
+    seen = replace(snapshot(topic("orders", 1, isr=(1, 2), min_isr=3), missing=missing), faults=faults)
+    header = health_verdict(seen, ProblemDetector().check(seen, now=130), title_width=width).words
+
+    has_verdict = width >= 40 or "under min ISR" in header or "blocked" in header
+    assert not has_verdict or ("probably" in header) == bool(faults)
+
+
+@pytest.mark.parametrize(
+    ("isr", "min_isr", "faults", "expected"),
+    [
+        ((1,), 2, (), "writes rejected"),
+        ((1,), 2, SAVED, "probably rejects"),
+        ((1,), None, (), "may reject"),
+        ((1,), 1, (), "next failure"),
+        ((1, 2), None, (), "out of sync"),
+    ],
+)
+def test_impact_cell_is_as_certain_as_min_isr(isr, min_isr, faults, expected):
+    orders = topic("orders", 1, isr=isr, min_isr=min_isr)
+    states = BrokerStates.from_snapshot(replace(snapshot(orders), faults=faults))
+    partition = partition_at(orders.table, 0)
+
+    assert expected in describe_impact(partition, orders.class_of(partition), states)

@@ -25,7 +25,8 @@ def how_to_end_wait() -> str:
     """Return the advice for a route that seems down."""
     command = suggest("config", "get", "--topic", "TOPIC")
     return (
-        f"If ZooKeeper is up, wait up to {OUTAGE_WAIT_HOURS} hours, or run this once for any topic: {command}"
+        f"Unless ZooKeeper hangs, ktui stops assuming an outage after {OUTAGE_WAIT_HOURS} hours. "
+        f"If ZooKeeper is up, run this once for any topic: {command}"
     )
 
 

@@ -72,6 +72,16 @@ async def test_evident_outage_never_expires(lab, status, fault, monkeypatch):
     assert await status() == WITHHELD
 
 
+async def test_advice_for_a_hang_promises_no_expiry_and_ends_the_wait(lab, status, monkeypatch):
+    inject("hung", lab, monkeypatch)
+    async with lab.process(Role.COMMAND) as lookup:
+        assert "Unless ZooKeeper hangs" in (await discovered_ensemble_lines(lookup.pool, lookup.target))[-1]
+    assert await status(24) == WITHHELD
+    async with lab.process(Role.COMMAND) as lookup:
+        await KafkaClient(lookup.pool, timeout_s=PROCESS_PATIENCE_S).topic_configs("orders")
+    assert await status() == FROM_BROKER
+
+
 async def test_lack_of_access_saved_by_0_5_0_still_applies(lab, status, monkeypatch):
     StoredDocument(CLUSTER_ID, "reach").save(readable=False)
     inject("refused", lab, monkeypatch)
