@@ -11,12 +11,13 @@ from typing import Final
 from ktui.tui._subject import Kind, Ref
 from ktui.tui.lists._matching import Matcher, has_state
 from ktui.tui.lists._query import PLAIN, STATE, Term
-from ktui.tui.lists._relations import PROBLEM
+from ktui.tui.lists._relations import BLOCKED, PROBLEM
 from ktui.tui.text.sanitise import safe
 
 _PARTITION_STATES: Final = (
     "offline",
     "under-min-isr",
+    BLOCKED,
     "at-min-isr",
     "under-replicated",
     "stalled",

@@ -30,6 +30,8 @@ PROBLEM: Final = "problem"
 """The state of everything that `z` keeps."""
 _ELECTION_PROTOCOLS: Final = ("connect", "sr")
 """The protocols of groups that only elect a leader: Kafka Connect and Schema Registry."""
+BLOCKED: Final = "blocked"
+"""The header's word for partitions that are offline or under min ISR."""
 SINGLE_REPLICA: Final = "single-replica"
 _UNHEALTHY: Final = tuple(each for each in PartitionClass if each is not PartitionClass.OK)
 _HARMLESS: Final = (State.OK, State.REASSIGNING, State.NOT_LOADED, State.ISR_UNKNOWN)
@@ -49,6 +51,8 @@ def topics_on_broker(topics: TopicMap, broker: int) -> Iterator[Topic]:
 def state_words(*states: State) -> tuple[str, ...]:
     """Return the states as screens and JSON spell them, the first one as it is displayed."""
     words = tuple(word for state in states for word in (STATE_TEXTS[state].text, state.value))
+    if State.OFFLINE in states or State.UNDER_MIN_ISR in states:
+        words = (*words, BLOCKED)
     return words if all(state in _HARMLESS for state in states) else (*words, PROBLEM)
 
 

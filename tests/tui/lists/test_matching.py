@@ -96,6 +96,15 @@ async def test_the_end_of_a_name_finds_a_partition_only_if_no_name_matches():
         assert await listed(ui, "topics", "!topic:~(") == set()
 
 
+async def test_blocked_lists_the_partitions_that_are_offline_or_under_min_isr():
+    rows = [partition(0, [2]), partition(1, [1, 2]), partition(2, [1, 2, 3]), partition(3, [1, 3])]
+    async with console(without_broker_2(kraft([topic("a", rows), topic("b", 1)]))) as ui:
+        assert await listed(ui, "partitions", "is:blocked") == {("a", 0), ("a", 1)}
+        assert await listed(ui, "topics", "is:blocked") == {"a"}
+        assert await listed(ui, "topics", "blocked") == set()
+        await ui.until(lambda: "/is:blocked" in ui.text)
+
+
 async def test_qualifiers_agree_with_the_metadata():
     dice = random.Random(94)
     snapshot = without_broker_2(
