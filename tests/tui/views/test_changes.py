@@ -19,7 +19,7 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigSource
-from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.cluster.model import BrokerState, ReadFailure
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails
@@ -211,12 +211,14 @@ async def test_cloning_a_topic_needs_consent_when_the_source_configs_cannot_be_r
     cluster: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def fetch(pool: Any, args: Any, *, timeout_s: float) -> TopicDetails:
-        return TopicDetails(configs=None)
+        fault = ReadFailure("configuration", "payments", "ZooKeeper is down", 0.0)
+        return TopicDetails(configs=None, faults=(fault,))
 
     monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
     async with topics(cluster) as ui:
         await opened(ui, "G", "N")
         assert "Could not read the configs of" in ui.text
+        assert "ZooKeeper is down" in ui.text
         await ui.press("enter")
         assert "Create a topic like" not in ui.text
         await opened(ui, "N")

@@ -58,6 +58,8 @@ class SourceTopic:
     topic: Topic
     overrides: Mapping[str, str] | None = None
     """The topic's config overrides, or None if they could not be read."""
+    failure: str = ""
+    """The reason why the overrides could not be read, if it is known."""
 
 
 MAX_COMMAND_LENGTH: Final = 120
