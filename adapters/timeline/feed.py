@@ -123,7 +123,9 @@ class TimelineFeed(ReducerObserver):
         source = event.stamp.source
         is_stale = self.held.is_stale(source, "topics") and bool(self.held._in_use([source]))
         view = self.held.views.get(source)
-        if is_stale is not (source in self._stale) and view is not None and view.is_complete:
+        # The end of one failure does not start an outage, even if another remains from before the first load.
+        has_changed = not is_stale if source in self._stale else is_stale and event.reason is not None
+        if has_changed and view is not None and view.is_complete:
             self._stale ^= {source}
             self.timeline.source_stale(event.stamp, event.reason if is_stale else None)
         self.topics(event.stamp, {})

@@ -103,6 +103,18 @@ def test_timeline_reports_no_zookeeper_outage_if_zookeeper_was_never_reachable()
     assert scripted.entries == []
 
 
+def test_failures_from_before_the_first_load_end_without_an_event() -> None:
+    scripted = ScriptedCluster(POLL)
+    parts = ("brokers", "topics")
+    for what in parts:
+        scripted.apply(SourceState(scripted.stamp(POLL), what, "cluster", "timed out", blocks=True))
+    scripted.load(A)
+    for what in parts:
+        scripted.apply(SourceState(scripted.stamp(POLL), what, "cluster", None))
+    scripted.wait(3)
+    assert scripted.lines() == []
+
+
 def test_switching_between_the_metadata_log_and_polling_reports_no_broker_restart() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, brokers=())
