@@ -72,6 +72,8 @@ class _Assessment(NamedTuple):
     detail: GroupDetail
     problems: tuple[Problem, ...] = ()
     parts: tuple[GroupPartition, ...] = ()
+    is_undecided: bool = False
+    """Whether a group that must run appears to have stopped, but has not been observed for long enough."""
 
 
 class _ExplainedAssessment(NamedTuple):
@@ -135,9 +137,9 @@ class GroupProblems:
         """Return whether all groups have been read well enough to rule out hidden problems."""
         self._has_seen_all = view.is_listed and (self._has_seen_all or len(view.details) >= len(view.by_name))
         is_incomplete = not self._has_seen_all or bool(view.stale_coordinators or view.offline)
-        return not is_incomplete and not any(
-            _may_hide_problem(detail, view) for detail in view.details.values()
-        )
+        if is_incomplete or any(entry.found.is_undecided for entry in self._assessments.values()):
+            return False
+        return not any(_may_hide_problem(detail, view) for detail in view.details.values())
 
 
 def _may_hide_problem(detail: GroupDetail, view: GroupsSnapshot) -> bool:
@@ -188,6 +190,7 @@ def assess_group(
     """
     progress, parts, has_stopped = run_steps_sync(judge(detail, watched_s, must_run=must_run))
     found = list(_lost_record_problems(detail, must_run=must_run))
+    is_undecided = False
     if has_stopped:
         # One sample cannot tell a dead job from one that works through a backlog without joining.
         is_certain = watched_s is not None or any(
@@ -197,13 +200,15 @@ def assess_group(
             found.append(_no_consumers_problem(detail, parts))
         elif not found:
             found += _stopped_group_notes(detail, parts)
+            is_undecided = must_run
     elif progress is GroupProgress.STALLED:
         found += _stall_problems(detail, parts)
     elif progress is GroupProgress.LOSING_GROUND:
         found.append(_lag_problem(detail, parts))
     if has_members(detail) or (not has_stopped and consumed_partitions(detail)):
         found += _other_topic_notes(detail)
-    return _assessments(found, detail, parts or consumed_partitions(detail), before)
+    assessment = _assessments(found, detail, parts or consumed_partitions(detail), before)
+    return assessment._replace(is_undecided=is_undecided)
 
 
 def _assessments(
