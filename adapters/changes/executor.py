@@ -511,16 +511,22 @@ class ChangeExecutor:
     def _unplanned_intent(self, change: Change) -> AuditIntent:
         """Build the audit entry for a change that was refused before it could be planned."""
         operation, cluster_id = operation_for(change), self.snapshot().cluster_id
+        profile = self._audited_profile(cluster_id)
         return AuditIntent(
-            operation.name, operation.subject(change), {}, cluster_id, self._target.name, self._principal
+            operation.name, operation.subject(change), {}, cluster_id, profile, self._principal
         )
 
     def _planned_intent(self, plan: ChangePlan) -> AuditIntent:
         """Build the audit entry for a plan."""
         parameters = OPERATIONS_BY_NAME[plan.operation].parameters(plan, plan.change)
+        profile = self._audited_profile(plan.cluster_id)
         return AuditIntent(
-            plan.operation, plan.subject, parameters, plan.cluster_id, self._target.name, self._principal
+            plan.operation, plan.subject, parameters, plan.cluster_id, profile, self._principal
         )
+
+    def _audited_profile(self, cluster_id: str | None) -> str | None:
+        """Return the name of the connection's profile, or else of the profile that the cluster is recognized by."""
+        return self._target.name or next((one.name for one in recognize(self._target, cluster_id)), None)
 
 
 class _StageTracker:

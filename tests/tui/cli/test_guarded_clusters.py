@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from contextlib import nullcontext
 from dataclasses import replace
 
@@ -14,8 +15,10 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError, GuardError
+from ktui.adapters.live import diagnostics
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.cli._guarded_clusters import for_reading, with_known_profiles
+from ktui.tui.cli.cluster.doctor import _check_brokers
 from ktui.tui.cli.console import run_console
 from ktui.tui.profiles.config import config_path, read_config
 from tests.adapters.changes.examples import EXAMPLES
@@ -90,6 +93,26 @@ async def test_only_enforced_safeguards_refuse_a_change(profiles, options, guard
     with pytest.raises(GuardError) if guards else nullcontext():
         await executor.apply(replace(plan, refusals=()), typed="orders")
     assert ("orders" in admin.topics) is bool(guards)
+
+
+@pytest.mark.parametrize(("cluster", "expected"), [(ID, "p0"), (ID.replace("-a", "-b"), None)])
+async def test_audit_log_names_the_recognized_profile(cluster, expected, tmp_path):
+    EXAMPLES["delete-topic"].prepare(admin := FakeAdmin())
+    executor = executor_for(admin, target_with(cluster + PRODUCTION), tmp_path)
+    await executor.apply(await executor.plan(DeleteTopic("orders")), typed="orders")
+    lines = (tmp_path / "audit.jsonl").read_text().splitlines()
+    assert [json.loads(line)["cluster"] for line in lines] == [expected] * 2
+
+
+@pytest.mark.parametrize(("profile", "state"), [(ID, "not active"), (ENFORCED, "safeguards apply")])
+async def test_doctor_names_the_recognized_profile(profile, state, monkeypatch):
+    async def diagnose(*_):
+        yield diagnostics.ClusterPermissionsCheck("cluster-a", 1, None, "timed out")
+
+    monkeypatch.setattr(diagnostics, "diagnose_cluster", diagnose)
+    target, lines = ConnectionConfig(target_with(profile + PRODUCTION).bootstrap_servers), []
+    await _check_brokers(target, lines.append, retry_zookeeper=False)
+    assert any("p0" in line and state in line for line in lines)
 
 
 @pytest.mark.parametrize(

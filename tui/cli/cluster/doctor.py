@@ -172,7 +172,9 @@ async def _check_brokers(
     """Check the broker connections, the permissions and the internal topics, print the findings and return the
     exit code.
     """
+    from ktui.adapters.client.connections._guarded_profiles import recognize
     from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, diagnose_cluster
+    from ktui.tui.cli._guarded_clusters import with_known_profiles
     from ktui.tui.cli.cluster.doctor_text import finding_lines
     from ktui.tui.cli.cluster.doctor_topics import check_topics
 
@@ -182,6 +184,8 @@ async def _check_brokers(
         for line in finding_lines(finding, is_coloured=supports_colour()):
             emit(line)
         if isinstance(finding, ClusterPermissionsCheck) and finding.cluster_id is not None:
+            for profile in recognize(with_known_profiles(target), finding.cluster_id):
+                emit(f"  {'profile':<10} {profile.notice}")
             _report_withheld(finding.cluster_id, emit, retry=retry_zookeeper)
     return await check_topics(target, emit) if is_healthy else ExitCode.NO_CONNECTION
 
