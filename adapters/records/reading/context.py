@@ -117,6 +117,7 @@ class TailContext:
         self._measured_bytes = self._measured_offsets = 0
         self._byte_meter, self._record_meter = ThroughputMeter(), ThroughputMeter()
         self._notes: list[str] = []
+        self._filter_notes: set[str] = set()
 
     @property
     def filter(self) -> Filter:
@@ -213,6 +214,8 @@ class TailContext:
     def _clear_losses(self) -> None:
         """Clear the record of deleted, corrupt and undecodable data, which reading again will find again."""
         self.lost, self.damaged, self.has_undecoded = 0, 0, False
+        while self._filter_notes:
+            self._withdraw_note(self._filter_notes.pop())
         for cursor in self.cursors.values():
             cursor.lost, cursor.damaged, cursor.was_truncated = 0, 0, False
             cursor._offsets, cursor._is_start_compacted = OffsetAccount(), False
@@ -285,6 +288,12 @@ class TailContext:
         """Add a note for the user, unless it is already in the list."""
         if sentence not in self._notes:
             self.note(sentence)
+
+    def _note_for_filter(self, text: str) -> None:
+        """Add a note about data that the filter cannot inspect. It lasts until the records are read again."""
+        if text not in self._notes:
+            self.note(text)
+            self._filter_notes = {text, *self._filter_notes.intersection(self._notes)}
 
     def _withdraw_note(self, text: str) -> None:
         """Remove a note that no longer holds."""

@@ -495,7 +495,7 @@ class BrokerReader:
         if spec.start == Offset(fetched.offset):
             cursor._is_start_compacted = account_for_offsets(fetched, fetched.offset + 1).compacted > 0
         if fetched.batches and fetched.batches[0].has_no_time and context.filter.has_time_range:
-            context.note_once(NO_TIME)
+            context._note_for_filter(NO_TIME)
         job = ScanJob(
             spec.topic,
             cursor.partition,

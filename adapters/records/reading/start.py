@@ -321,7 +321,7 @@ def make_filter_adapter(
     def report_undecoded(message: str) -> None:
         """Add a note, and mark the search as inconclusive unless the value was simply not JSON."""
         run.has_undecoded |= message != NO_JSON
-        run.note_once(message)
+        run._note_for_filter(message)
 
     masks, matcher = Masks(target.mask_rules), DisplayMatcher
     if target._visitor_masks is not None and target.mask_rules:

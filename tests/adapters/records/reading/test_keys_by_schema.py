@@ -241,3 +241,16 @@ def test_single_schema_encoded_key_is_detected_among_keyless_records() -> None:
         ]
         data = batch(made)
         assert has_schema_keys(data, job(data).batches[0], None) is (at > 0)
+
+
+@pytest.mark.parametrize(("text", "note"), [(".id == 1", NO_JSON), ("key=c42", KEYS_AS_BYTES)])
+async def test_note_about_a_filter_lasts_until_the_records_are_read_again(text: str, note: str) -> None:
+    run = TailContext(TailSpec("t"), RecordBuffer(1 << 20, None))
+    adapt = make_filter_adapter(None, run)
+    run.note("The leader changed.")
+    for wanted in (text, "", text):
+        run.rewind()
+        run.spec = TailSpec("t", filter=adapt(parse_filter(wanted, 0)))
+        list(scan(job(batches(0)), run))
+        assert (note in run.view().notes) is bool(wanted)
+        assert "The leader changed." in run.view().notes
