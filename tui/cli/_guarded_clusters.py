@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shlex
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
@@ -48,6 +49,19 @@ def for_reading(
         if any(is_pattern or matches(rule.topic, name) for rule in missing for name in names):
             warn(f"Records are not masked. {profile.notice}")
     return target
+
+
+def warn_of_unmasked_visitors(target: ConnectionConfig) -> None:
+    """Name each profile whose masks the web view may bypass. The server never connects, so it cannot be sure."""
+    # With a broken config file no console starts, so nothing is exposed.
+    target = with_known_profiles(target, lambda _: None)
+    is_identified = target.name or target.expect_cluster_id
+    for profile in recognize(target, target.expect_cluster_id) if is_identified else target._guarded_profiles:
+        if not set(profile.mask_rules) <= set(with_masks(target, profile.cluster_id or "").mask_rules):
+            print_note(
+                f"If this is the cluster of profile {profile.name}, visitors can read the data that the profile "
+                f"masks. To apply the masks, use --profile {shlex.quote(profile.name)}."
+            )
 
 
 async def settle_masks(brokers: BrokerLookup, topics: str, warn: Warn = print_note) -> ConnectionConfig:

@@ -15,6 +15,7 @@ from ktui.adapters.common._extras import requires_extra
 from ktui.adapters.common._relaunch import module_command
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli._guarded_clusters import warn_of_unmasked_visitors
 from ktui.tui.cli._public_url import parse_public_url
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.help_pages import CliCommand
@@ -94,6 +95,7 @@ def serve(host: str, port: int, *, allow_remote: bool, public_url: str | None = 
         from ktui.tui.cli.web_server import ConsoleServer
     except ImportError:
         raise ConfigError(f"The web view {requires_extra('serve')}") from None
+    warn_of_unmasked_visitors(target)
     try:
         # The consoles inherit the environment. Passed as options, its values would override the profile.
         command = shlex.join(visitor_command(without_environment(connection | given)))
