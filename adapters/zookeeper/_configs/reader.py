@@ -160,16 +160,12 @@ class TopicConfigReader:
         return link if chosen is None else _redirect(link, chosen[1])
 
     async def registered_brokers(self, link: Link) -> frozenset[int] | None:
-        ids = await self._with_session(
-            link, lambda session: asyncio.wait_for(session.children(BROKER_IDS), self._timeout_s)
-        )
+        ids = await self._with_session(link, lambda session: self._with_timeout(session.children(BROKER_IDS)))
         return None if ids is None else frozenset(int(broker) for broker in ids if broker.isdecimal())
 
     async def controller_znode(self, link: Link) -> ControllerNode | None:
         """Return the holder of `/controller`, or None if there is none or ZooKeeper is not readable."""
-        node = await self._with_session(
-            link, lambda session: asyncio.wait_for(session.get(CONTROLLER), self._timeout_s)
-        )
+        node = await self._with_session(link, lambda session: self._with_timeout(session.get(CONTROLLER)))
         return None if node is None else parse_controller(node.data)
 
     async def changed_topics(self, link: Link) -> set[str]:
@@ -178,7 +174,7 @@ class TopicConfigReader:
         if self.reach is Reach.READABLE:
             announced = await self._with_session(
                 link,
-                lambda session: asyncio.wait_for(self._notifications.read_topics(session), self._timeout_s),
+                lambda session: self._with_timeout(self._notifications.read_topics(session)),
             )
             changed.update(announced or ())
         return changed
@@ -203,6 +199,11 @@ class TopicConfigReader:
     @property
     def _timeout_s(self) -> float:
         return RESPONSE_TIMEOUT_S + self._pool.network.allowance_s(None)
+
+    async def _with_timeout(self, read: Awaitable[T]) -> T:
+        # In Python 3.11, `asyncio.wait_for` loses a cancellation that coincides with the result.
+        async with asyncio.timeout(self._timeout_s):
+            return await read
 
     async def _locate(self, link: Link) -> None:
         if self.defaults is None and not self._is_disabled:
