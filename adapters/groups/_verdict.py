@@ -144,6 +144,8 @@ def _trend(detail: GroupDetail, behind: Sequence[GroupPartition], *, is_one_off:
     activity, has_just_committed = detail._activity, any(part.standing is None for part in behind)
     if not (has_members(detail) or is_recently_active(detail) or activity.losing_ground):
         return GroupProgress.UNKNOWN
+    if activity.was_slow and activity.awaits_commit and has_finished_run(detail):
+        return GroupProgress.PROGRESSING  # It caught up while ktui was not running.
     is_running = detail.steady_since is not None or bool(activity.losing_ground)
     has_evidence = has_just_committed or (is_running and not activity.was_slow)
     if activity.is_settling or not has_evidence or (activity.awaits_commit and not is_one_off):

@@ -95,3 +95,16 @@ def test_alert_of_a_job_resolves_after_its_run_even_if_the_watcher_restarts(tmp_
     (page,) = simulate(world, tmp_path, uses_sockets=False)
 
     assert 1_920 < page.resolved_at < 2_200
+
+
+def test_job_that_finishes_while_the_watcher_restarts_raises_no_alert(tmp_path: Path) -> None:
+    group = Group(
+        "export", 1, partitions=2, per_s=0.5, commit_s=30, timestamp_shift_s=-22 * MINUTE, allowance_s=900
+    )
+    group.reset(-MINUTE, 0)
+    for at in range(331, 5_400, 600):
+        group.run(at, 60)
+        group.stop(at + 120)
+    runs = [WatcherRun(38, 4_632, 60, False), WatcherRun(4_683, 5_400, 30, False)]
+
+    assert simulate(World({group.name: group}, runs=runs), tmp_path, uses_sockets=False) == []
