@@ -87,7 +87,7 @@ def live_brokers(request, prod, workload, env):
 
 def with_json(words):
     """Add `--json` if the command has that option."""
-    if words[:2] == ["partition", "elect"]:  # Only unclean elections have JSON.
+    if words[:2] == ["partition", "elect"]:  # In 0.5.0, only unclean elections have JSON.
         return words
     command = command_line()
     for word in words:
@@ -116,6 +116,10 @@ def test_exit_code_and_json_differ_only_as_expected(live_brokers, command, pair,
     if words[:2] == ["topic", "traffic"]:
         wait_until(lambda: time.time() % 60 < 50, 60, "both runs can end in the same one-minute step")
     old, new = pair.run(words, env)
+    if re.search(r"No such option\W+--json", old.stderr):
+        code_with_json, words = new.code, with_profile(command)
+        old, new = pair.run(words, env)
+        assert new.code == code_with_json, new.stderr
     assert not re.search(r"--help\)|internal error", new.stderr), new.stderr
     found = unexpected(words, old, new, pair.old_version)
     assert not found, "\n".join([*map(str, found[:20]), old.stderr, new.stderr])
