@@ -42,6 +42,8 @@ async def test_no_unclean_election_is_offered_if_no_replica_is_alive() -> None:
         await ui.until(lambda: "Next: start broker 3" in ui.text)
         assert "Last resort" not in ui.text
         assert "elect-unclean" not in ui.app.dispatch.offered()
+        await ui.press("O")
+        await ui.until(lambda: "No running replica" in ui.text)
 
 
 @pytest.mark.parametrize(("offline", "is_offered"), [((3, 1), False), ((3,), True), (None, True)])
