@@ -20,6 +20,7 @@ from typing import Final
 
 import pytest
 
+from ktui.adapters.rates.smoothing import WINDOW_S
 from ktui.adapters.sandbox.spec import FaultAction, NodeStatus
 from tests.integration.fault_topologies import SEED, TOPOLOGIES
 from tests.integration.real import NO_LIMIT, Real
@@ -397,7 +398,9 @@ class Drill:
             found = [mismatch for check in wanted for mismatch in check(self.truth, screen)]
             if not found:
                 return
-            if attempt >= MIN_ATTEMPTS and time.monotonic() > deadline:
+            # A rate is the mean of up to a minute, and the writers take a while to settle after a fault.
+            extra_s = WINDOW_S if all(each.startswith("throughput: ") for each in found) else 0.0
+            if attempt >= MIN_ATTEMPTS and time.monotonic() > deadline + extra_s:
                 self.record(f"{name}: {'; '.join(found)}", screen)
                 return
             if name in COMMANDS and name != "exporter":
