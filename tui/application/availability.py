@@ -122,23 +122,10 @@ def _applies(shown: ConsoleContext, command: Command, offers: frozenset[str]) ->
     )
 
 
-def _lacks_replica_to_elect(shown: ConsoleContext) -> bool:
-    """Return whether the selected topic, or else the cluster, has offline partitions without any running replica."""
-    from ktui.adapters.cluster.leaderless import has_electable_replica
-    from ktui.adapters.cluster.model import BrokerState
-
-    snapshot = shown.state.snapshot
-    scope = snapshot.topics.get(shown.pages.view.current_topic() or "") or snapshot.topics
-    up = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP}
-    return bool(scope.health.offline and up) and not has_electable_replica(scope, up)
-
-
 def not_available_message(shown: ConsoleContext, command: Command) -> str:
     """Return a message that says the command is not available here and where to find it."""
     if (reason := shown.pages.view.why_unavailable(command.name)) is not None:
         return reason
-    if command.name == "elect-unclean" and _lacks_replica_to_elect(shown):
-        return "No running replica can be elected. Start a broker that has the offline partition."
     message, where = f"{command.display_name} is not available here.", command.where
     if where is None:
         return message

@@ -186,7 +186,8 @@ class BrokersView(DetailedTableView):
         height = self.size.height - sum(
             max(1, each.outer_size.height) + each.styles.margin.height for each in others if each.display
         )
-        rows = HEADER_HEIGHT + max(2, self.table.listed_rows.count) + SPACER_HEIGHT
+        lines = self.table.listed_rows.count or 1 + len(self.table.empty_text.splitlines())
+        rows = HEADER_HEIGHT + max(2, lines) + SPACER_HEIGHT
         unused = height - self._map.full_height - SPACER_HEIGHT - _details_height(height)
         table = min(rows, max(round(_TABLE_SHARE_ABOVE_MAP * height), unused))
         free = height - table
