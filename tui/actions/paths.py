@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Final
 from urllib.parse import parse_qs, quote, unquote
 
-from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.resource_types import KINDS
 from ktui.tui.actions.screens import BY_NAME, BY_WORD, SCREENS
 
@@ -29,7 +29,8 @@ def parse_location(path: str) -> Location | None:
         place = None if screen.takes_no_subject else screen.location_for(unquote(name))
     except ValueError:
         return None
-    if place is not None and place.screen == ScreenName.TAIL and (filters := parse_qs(query).get("filter")):
+    # A screen that starts a new read from its location has a filter as its aspect.
+    if place is not None and screen.begins_anew and (filters := parse_qs(query).get("filter")):
         return replace(place, aspect=" ".join(filters))
     return place
 
@@ -43,7 +44,7 @@ def location_path(place: Location) -> str:
     word = screen.under if screen.name in _DETAIL_SCREENS.values() else screen.name
     exact = f"/{word}/{quote(str(place.subject), safe='')}"
     if place.subject is not None and parse_location(exact) == Location(place.screen, place.subject):
-        if place.screen == ScreenName.TAIL and place.aspect:
+        if screen.begins_anew and place.aspect:
             return f"{exact}?filter={quote(place.aspect, safe='=', errors='replace')}"
         return exact
     return f"/{screen.name if parse_location(screen.name) else screen.under}"

@@ -313,8 +313,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         keymap, offered = self.state.settings.keymap, self.dispatch.offered()
         if self.state.snapshot.is_metadata_frozen:  # An election needs the controller, so do not suggest one.
             offered = frozenset(name for name in offered if not BY_NAME[name].needs_leaders)
-        if self.pages.view._awaits_broker:
-            offered -= {"elect"}
+        offered -= self.pages.view._premature_commands()
         self.key_bar.show(
             keys.key_bar_entries(
                 offered,

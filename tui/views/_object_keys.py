@@ -47,6 +47,8 @@ KEYS: Final[Mapping[Kind, Mapping[str, str]]] = {
 }  # fmt: skip
 """The commands of each type, with the label that names the target when it is not the selected row."""
 
+AFTER_RECOVERY: Final = frozenset({"elect"})
+"""The commands that help only once a failed broker is back."""
 IRREVERSIBLE: Final = frozenset(
     {"delete", "delete-group", "delete-records", "add-partitions", "reset-offsets", "elect-unclean"}
 )
@@ -179,3 +181,20 @@ def selection_for(command: str, target: Ref, shown: Selection) -> Selection:
             return replace(shown, resource=None)
         return replace(shown, topics=shown.topics or tuple(shown.partitions), resource=None)
     return shown if own.topics and shown.topics and shown.resource is None else own
+
+
+def why_unavailable(command: str, state: ConsoleState, topic: str | None) -> str | None:
+    """Explain why the state of the cluster rules out a command, or return None if it does not."""
+    if command == "elect-unclean" and _lacks_replica_to_elect(state, topic):
+        return "No running replica can be elected. Start a broker that has the offline partition."
+    return None
+
+
+def _lacks_replica_to_elect(state: ConsoleState, topic: str | None) -> bool:
+    """Return whether the topic, or else the cluster, has offline partitions, but none with a running replica."""
+    from ktui.adapters.cluster.leaderless import has_electable_replica
+    from ktui.adapters.cluster.model import BrokerState
+
+    scope = state.snapshot.topics.get(topic or "") or state.snapshot.topics
+    up = {broker.id for broker in state.snapshot.brokers if broker.state is BrokerState.UP}
+    return bool(scope.health.offline and up) and not has_electable_replica(scope, up)

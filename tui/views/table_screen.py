@@ -179,7 +179,7 @@ class TableScreen(View):
             "reverse": "This table cannot be sorted.",
             "unmark": "No rows are marked.",
             "open": "This row has nothing to open.",
-        }.get(command)
+        }.get(command) or super().why_unavailable(command)
 
     # Filtering
 

@@ -267,7 +267,11 @@ class View(Vertical):
 
     def why_unavailable(self, command: str) -> str | None:
         """Explain why a command does not apply right now, or return None for the general message."""
-        return None
+        return _object_keys.why_unavailable(command, self.state, self.current_topic())
+
+    def _premature_commands(self) -> frozenset[str]:
+        """Return the commands that the key bar should not suggest until a broker is back."""
+        return _object_keys.AFTER_RECOVERY if self._awaits_broker else frozenset()
 
     # Hooks for subclasses
 
