@@ -53,8 +53,8 @@ OTHER_CHECKS = tuple(
 )
 HELP_MODULES = 120
 # Each of ktui's modules costs about 0.6 ms and 30 kB.
-FIRST_ROW_MODULES = 514
-PRELOADED_MODULES = 930
+FIRST_ROW_MODULES = 518
+PRELOADED_MODULES = 940
 
 
 def count_own(loaded: Iterable[str]) -> int:

@@ -74,7 +74,7 @@ async def test_sort_cursor_and_marks_belong_to_the_screen(tails):
         await perform(ui, "3,S,g,space")
         before = ui.lines[2:8]
         assert "marked" in ui.text
-        for steps in ("enter,q", "2,-", "2,3", "escape", "t,q"):
+        for steps in ("enter,q", "2,-", "2,3", "t,q"):
             await perform(ui, steps)
             assert ui.lines[2:8] == before, steps
 

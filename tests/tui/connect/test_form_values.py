@@ -144,6 +144,6 @@ def test_connect_form_does_not_read_a_file_while_its_name_is_being_typed(
 
 def test_connect_form_rejects_a_ca_file_that_does_not_exist() -> None:
     with pytest.raises(
-        ConfigError, match=r"connection form: ssl\.truststore\.location: /nowhere\.pem cannot be read"
+        ConfigError, match=r"connection form: ssl\.ca\.location: /nowhere\.pem cannot be read"
     ):
         form_tls_settings({"ca": "/nowhere.pem"})
