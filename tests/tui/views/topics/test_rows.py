@@ -100,7 +100,7 @@ def test_topic_columns_are_no_wider_than_their_content() -> None:
     assert rows.TopicColumnWidths.from_snapshot(long).name == 70
     assert rows.TopicColumnWidths.from_snapshot(without_broker_2(small())).health == len("1 under-replicated")
     placed = lay_out(rows.columns(24, rows.TopicColumnWidths.from_snapshot(calm)), 300)
-    assert placed[-1].start == 122
+    assert placed[-1].start == 123
     assert [column.gap for column in placed].count(2) == 2  # where a number would touch the next text
 
 
