@@ -9,6 +9,6 @@ import sys
 from ktui.aliases import OldNames, old_names_of
 
 __all__ = ["OldNames", "old_names_of"]
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 
 sys.meta_path.insert(0, OldNames)
