@@ -313,6 +313,11 @@ def command_bench_peers(arguments: list[str]) -> None:
     exec_module("tests.benchmarks.peers", *arguments)
 
 
+def command_release_check(arguments: list[str]) -> None:
+    """Run or resume the release gate (takes a night; --status shows the results so far)"""
+    exec_module("tests.tools.release_check", *arguments)
+
+
 def command_mutate(arguments: list[str]) -> None:
     """Check that the tests notice a seeded sample of faults in the safety code"""
     with locked_venv():
@@ -456,7 +461,7 @@ def command_clean(arguments: list[str]) -> None:
     with (ROOT / ".venv.lock").open("a") as lock:
         acquire_lock(lock.fileno(), fcntl.LOCK_EX)
         caches = [ROOT / f".{tool}_cache" for tool in ("mypy", "ruff", "pytest", "import_linter", "mutation")]
-        caches += [ROOT / ".commits"]
+        caches += [ROOT / ".commits", ROOT / ".release-check"]
         caches += [path for path in ROOT.rglob("__pycache__") if VENV not in path.parents]
         for path in [DIST, ROOT / ".peers", *caches, *([VENV] if VENV_MARKER.exists() else [])]:
             shutil.rmtree(path, ignore_errors=True)
@@ -466,7 +471,7 @@ def command_help(arguments: list[str]) -> None:
     """Show this help"""
     print("usage: python3 dev.py COMMAND [arguments for the underlying tool]\n")
     for command, handler in COMMANDS.items():
-        print(f"  {command:11} {handler.__doc__}")
+        print(f"  {command:14} {handler.__doc__}")
 
 
 COMMANDS = {

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.repository import commit
 from tests.tools.ktui_at import ROOT
 
 pytestmark = pytest.mark.skipif(shutil.which("git") is None, reason="git is not on PATH")
@@ -23,15 +24,6 @@ def main():
                       "state": os.environ["XDG_STATE_HOME"], "click": click.__file__}))
     return 3
 """
-
-
-def commit(repository, files):
-    for name, text in files.items():
-        (repository / name).parent.mkdir(parents=True, exist_ok=True)
-        (repository / name).write_text(text)
-    git = ["git", "-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "commit.gpgsign=false"]
-    for arguments in (["init"], ["add", *files], ["commit", "-m", "Change"]):
-        subprocess.run([*git, *arguments], cwd=repository, capture_output=True, check=True)
 
 
 @pytest.fixture

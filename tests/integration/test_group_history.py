@@ -27,6 +27,7 @@ from tests.integration.single_node import single_node
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.share_and_streams_members import ShareMember, StreamsMember
 from tests.support.live import target
+from tests.support.skips import skip_inapplicable
 
 pytestmark = [pytest.mark.integration]
 PARTITIONS = 11
@@ -124,7 +125,7 @@ def test_lag_in_the_group_history_matches_the_lag_that_the_consumer_measured_at_
 ) -> None:
     """The consumer reads, stalls and catches up. The history is read only after it has left."""
     if protocol == "consumer" and mode is SandboxMode.ZOOKEEPER:
-        pytest.skip("these brokers do not know the protocol")
+        skip_inapplicable("these brokers do not know the protocol")
     topic = group = f"watched-{uuid4()}"
     real.client.create(topic, 2)
     settings = {

@@ -20,6 +20,7 @@ from tests.support.clients.independent import Librdkafka, ObservedPartition, wai
 from tests.support.clients.ledger import RECORD_BYTES, Ledger
 from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.skips import skip_inapplicable
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
@@ -151,7 +152,7 @@ def outage(sandbox: Sandbox, tmp_path: Path) -> Iterator[Outage]:
 @pytest.fixture
 def with_elr(sandbox: Sandbox) -> None:
     if sandbox.zookeeper:
-        pytest.skip("only KRaft has eligible leader replicas")
+        skip_inapplicable("only KRaft has eligible leader replicas")
 
 
 def test_advice_recovers_a_topic_that_needs_all_its_replicas(outage: Outage) -> None:
@@ -234,7 +235,7 @@ def test_reassignment_is_not_cancelled_while_that_would_elect_a_stale_replica(ou
 def test_only_in_sync_replica_is_not_dropped_with_its_reassignment(outage: Outage) -> None:
     real, move = outage.real, ("partition", "reassign", "--no-wait", "--execute", *NO_LIMIT, "--move")
     if not real.cluster.zookeeper:
-        pytest.skip("a KRaft controller refuses this by itself")
+        skip_inapplicable("a KRaft controller refuses this by itself")
     outage.create([2, 3], min_isr=1)
     outage.lose_broker(2, FaultAction.STOP)
     real.done(*move, f"{outage.topic}:0=1:2")  # This waits for broker 2.

@@ -42,6 +42,7 @@ from tests.support.clients.unhealthy_groups import Transaction
 from tests.support.clusters.factory import discard
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
+from tests.support.skips import skip_inapplicable
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
@@ -202,7 +203,7 @@ def test_every_documented_read_permission_is_covered_by_a_test() -> None:
 @pytest.mark.parametrize("use", probed(), ids=lambda use: use.what)
 def test_each_read_operation_needs_its_documented_permission(guest: Guest, use: DataAccess) -> None:
     if ("KRaft" in use.what or use.what == "group configs") and guest.secured.mode is SandboxMode.ZOOKEEPER:
-        pytest.skip(NEVER)
+        skip_inapplicable(NEVER)
     guest.rights.set(())
     output = PROBES[use.what](guest)
     assert output is not None
@@ -307,7 +308,7 @@ def test_each_admin_change_needs_its_documented_permission(
     """A principal that can read everything gets an error naming the permission, and succeeds with it."""
     secured = guest.secured
     if "group configs" in use.what and secured.mode is SandboxMode.ZOOKEEPER:
-        pytest.skip(NEVER)
+        skip_inapplicable(NEVER)
     spare = use.what.replace(" ", "-")
     secured.client.create(spare, 2, 1)
     write(secured, spare)

@@ -23,6 +23,7 @@ from tests.support.clients.independent import (
 )
 from tests.support.live import Live, is_fully_loaded, target
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.skips import skip_inapplicable
 
 pytestmark = pytest.mark.dedicated_controllers
 
@@ -90,7 +91,7 @@ def test_cluster_state_read_from_brokers_or_zookeeper_matches_what_librdkafka_re
     cluster: Sandbox, topic: str, way: str
 ) -> None:
     if way == "zookeeper" and cluster.zookeeper is None:
-        pytest.skip("a KRaft cluster has no ZooKeeper")
+        skip_inapplicable("a KRaft cluster has no ZooKeeper")
     of = target(cluster.bootstrap_servers) if way == "brokers" else target(zookeeper=cluster.zookeeper)
     with Live(of) as live:
         snapshot = live.wait(is_fully_loaded)

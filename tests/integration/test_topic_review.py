@@ -32,6 +32,7 @@ from tests.support.clients.independent import wait_until
 from tests.support.clients.share_and_streams_members import ShareMember
 from tests.support.clusters.factory import running_sandbox
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.skips import skip_inapplicable
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(900)]
 
@@ -255,7 +256,7 @@ def test_topic_review_reports_compaction_as_blocked_until_an_open_transaction_co
 @pytest.mark.usefixtures("review")
 def test_topic_review_counts_a_share_group_as_a_consumer(kafka: Cluster) -> None:
     if kafka.version != "4.4.0":
-        pytest.skip("share groups need Kafka 4")
+        skip_inapplicable("share groups need Kafka 4")
     Writer(kafka.real).topic("queue", ages_s=[0] * 5)
     assert findings(kafka.review("queue"), "queue").keys() == {"no-consumer-seen"}
     coordinator = kafka.real.client.topic("__consumer_offsets")[0].leader

@@ -1,0 +1,1 @@
+"""The release gate: `python3 dev.py release-check`."""
