@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.changes._validate_only import EARLY_KRAFT
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.plan import ChangePlan
@@ -20,8 +21,6 @@ NO_VALIDATION: Final = "Kafka has no way to validate this kind of change"
 _NO_VERDICT: Final = frozenset(
     {ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_CONTROLLER, ErrorCode.THROTTLING_QUOTA_EXCEEDED}
 )
-_EARLY_KRAFT: Final = ("2.8", "3.0", "3.1", "3.2")
-"""The releases whose KRaft controllers apply some requests despite validateOnly (KAFKA-13324, KAFKA-13861)."""
 
 
 async def validate_if_possible(executor: ChangeExecutor, plan: ChangePlan) -> str | None:
@@ -49,7 +48,7 @@ async def _obstacle(executor: ChangeExecutor, plan: ChangePlan) -> str | None:
     release = None if plan.mode is Mode.UNKNOWN else (await executor.admin.identity()).release
     if release in (None, KAFKA_COMPATIBLE):
         return "a server other than Apache Kafka might apply it instead"
-    if plan.mode is Mode.KRAFT and release in _EARLY_KRAFT:
+    if plan.mode is Mode.KRAFT and release in EARLY_KRAFT:
         return f"Kafka {release} in KRaft mode might apply it instead"
     if executor.snapshot().has_no_controller:
         return "the cluster has no active controller"

@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
 from typing import Final, TypeVar
 
+from ktui.adapters.changes._validate_only import EarlyKRaftError, require_validation
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults, TopicWriter
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.groups.coordinators import find_group
@@ -213,6 +214,8 @@ class BrokerAdmin:
         """Send CreateTopics to the controller and return the topic's result."""
 
         async def send(link: Link) -> ChangeResult:
+            if validate_only:
+                await require_validation(link, ApiKey.CREATE_TOPICS)
             results = await create_topics(
                 link,
                 [_to_new_topic(spec)],
@@ -259,7 +262,12 @@ class BrokerAdmin:
         if self._pending_deletions is not None and (pending := await self._pending_deletions()) is not None:
             return name in pending
         # A dry run is refused while the name is marked: `AdminZkClient.validateTopicCreate` reads ZooKeeper itself.
-        response = await self.create(CreateTopic(name, 1, 1), validate_only=True, timeout_s=self._timeout_s)
+        try:
+            response = await self.create(
+                CreateTopic(name, 1, 1), validate_only=True, timeout_s=self._timeout_s
+            )
+        except EarlyKRaftError:
+            return False
         if response.code == ErrorCode.TOPIC_ALREADY_EXISTS:
             return True
         return False if response.code in (0, ErrorCode.POLICY_VIOLATION) else None

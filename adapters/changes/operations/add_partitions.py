@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from ktui.adapters.changes._preconditions import Preconditions
 from ktui.adapters.changes._user_warnings import read_partition_warnings
+from ktui.adapters.changes._validate_only import require_validation
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
@@ -32,6 +33,7 @@ from ktui.adapters.changes.topics.remote_metadata import (
     remote_metadata_warnings,
 )
 from ktui.adapters.changes.waiting import wait_for_creation
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -224,6 +226,8 @@ async def _send_request(
     """Send CreatePartitions to the controller and return its result."""
 
     async def send(link: Link) -> ChangeResult:
+        if validate_only:
+            await require_validation(link, ApiKey.CREATE_PARTITIONS)
         return await create_partitions(
             link,
             change.topic,

@@ -12,6 +12,7 @@ from ktui.adapters.backups.backup import backup_warnings
 from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
 from ktui.adapters.backups.retention import cleanup_policies
 from ktui.adapters.backups.verification import VerifiedBackup
+from ktui.adapters.changes._validate_only import EarlyKRaftError
 from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.inherited_configs import read_new_topic_defaults
@@ -160,6 +161,8 @@ class RestorePlanner:
         while not self._context.target.is_read_only:
             try:
                 await _CREATE.validate(self._context.admin, create, self._context.target.timeout_s)
+                break
+            except EarlyKRaftError:
                 break
             except RequestError as error:
                 unknown = match[1] if (match := _UNKNOWN_CONFIG.search(str(error))) else ""

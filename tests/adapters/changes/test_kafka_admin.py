@@ -3,6 +3,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -110,6 +111,7 @@ def context(monkeypatch: pytest.MonkeyPatch) -> FakeResponses:
         return made.header()
 
     monkeypatch.setattr(kafka_admin, "create_topics", create)
+    monkeypatch.setattr(kafka_admin, "require_validation", AsyncMock())
     monkeypatch.setattr(kafka_admin, "delete_topics", delete)
     monkeypatch.setattr(kafka_admin, "api_versions", versions)
     monkeypatch.setattr(client, "read_mode", mode)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
@@ -26,7 +27,7 @@ from ktui.adapters.cluster._fenced import fenced_brokers
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.console.feed_calls import run_on_feed
@@ -207,7 +208,8 @@ async def _create_topic(cluster: LiveCluster, spec: CreateTopic) -> ChangeOutcom
     """Plan, validate and apply the creation of a topic, and wait until every partition has a leader."""
     plan = await cluster.operator.plan(spec)
     if not plan.refusals:
-        await cluster.operator.validate(spec)
+        with suppress(NotSupportedError):
+            await cluster.operator.validate(spec)
     return await cluster.operator.apply(plan)
 
 
