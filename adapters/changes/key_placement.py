@@ -23,6 +23,7 @@ if TYPE_CHECKING:
 
 AUTO: Final = "auto"
 _SAMPLED_PARTITIONS: Final = 8
+"""The most partitions whose keys are sampled, so that the check stays cheap on a large topic."""
 _SAMPLED_OFFSETS: Final = 64
 _NAME_A_PARTITIONER: Final = "Set --partitioner to murmur2 (Java), crc32 (librdkafka) or fnv1a (Sarama)"
 

@@ -12,6 +12,7 @@ from ktui.adapters.common._suggestions import unbroken
 from ktui.adapters.common.atomic_file import write_atomically
 
 _MAX_AGE_S: Final = 30 * 86_400
+"""The age after which an interrupted attempt is too old to be worth mentioning."""
 
 
 class LastAttempt:

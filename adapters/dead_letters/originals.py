@@ -19,6 +19,7 @@ ORIGINAL_IS_NEWER: Final = (
     "the record at the source offset is newer than the dead letter (the topic may have been recreated)"
 )
 _CLOCK_SKEW_MS: Final = 2_000
+"""How much newer than its dead letter an original may appear, because different clocks stamp the two."""
 _MAX_BLOCKS: Final = 256
 _MAX_CACHE_BYTES: Final = 32 << 20
 """The memory limit for the decoded records of all cached blocks."""

@@ -16,11 +16,15 @@ from ktui.adapters.latency.model import SLOW_MS, Activity, BrokerLatency, Cause,
 from ktui.adapters.rates.request_counters import Phase
 
 _PEER_FACTOR: Final = 5
+"""How many times its peers' delay a broker must have. A delay that they share points to the network or the load."""
 _MIN_DELAYED_RESPONSES: Final = 3
 _MIN_REQUESTS: Final = 5
 _EXHAUSTED_IDLE: Final = 0.1
+"""The idle ratio below which request handlers have so little reserve that no other evidence is needed."""
 _LOW_IDLE: Final = 0.3
+"""The idle ratio below which threads are blamed if a queue builds up too. Alone, it only shows a busy broker."""
 _MAX_GC_SHARE: Final = 0.25
+"""The share of time in garbage collection that makes a broker slow by itself, since pauses delay every request."""
 _NOTICEABLE_MS: Final = 10.0
 """The delay that counts if other evidence agrees. A request that waits holds back the rest of its connection, which
 the broker does not time, so a mean understates stalls.

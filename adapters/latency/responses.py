@@ -11,8 +11,10 @@ from ktui.adapters.latency.probe import Probe
 MIN_SAMPLES: Final = 5
 _WINDOW_S: Final = 40.0
 _WINDOW_PERIODS: Final = 20
+"""The number of probe intervals that are judged, so that a rarely probed broker still has enough samples."""
 _VERY_SLOW_MS: Final = 1_000.0
 _BASELINE_MINUTES: Final = 30
+"""The period whose fastest response is the baseline. It is limited so that a longer route becomes the new normal."""
 _HISTORY_LENGTH: Final = 60
 _QUOTA_WINDOW_S: Final = 11.0
 """How long a broker remembers a client's usage by default, and so may throttle the connection again."""

@@ -13,7 +13,9 @@ from ktui.adapters.review.log_config import LogConfig
 from ktui.adapters.review.model import Finding, FindingKind, Footprint, LargePartition, UnevenReplicas
 
 _BLOATED_SEGMENTS: Final = 10
+"""The size in segments above which an offsets partition is bloated. A working cleaner leaves only a few."""
 _EXCESS_SEGMENTS: Final = 2
+"""The segments by which replicas may differ, because each broker rolls and cleans its log at its own time."""
 
 
 def find_compaction_problems(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[Finding]:

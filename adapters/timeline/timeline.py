@@ -32,6 +32,7 @@ from ktui.adapters.timeline.reassignments import ReassignmentDetector, Reassignm
 from ktui.aliases import method_aliases
 
 LIMIT_BYTES: Final = 32 * 1024 * 1024
+"""The memory limit for events. The oldest are dropped, so that repeated failures cannot exhaust memory."""
 BURST_S: Final = 1.0
 """The longest gap between config, ACL or feature changes that still form one event group."""
 QUORUM: Final = "quorum"

@@ -13,6 +13,7 @@ from typing import Final
 from ktui.adapters.groups.causes.facts import Roster
 
 WINDOW_S: Final = 600.0
+"""The period in which departures are counted, so that separate deployments do not add up to churn."""
 _MIN_DEPARTURES: Final = 3
 """The number of departures that counts as churn. A deployment causes one, and a rollback another."""
 _RECENT_S: Final = 60.0

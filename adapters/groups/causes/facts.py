@@ -26,6 +26,7 @@ MIN_STALL_TIMEOUT_S: Final = 10.0
 """The shortest stall timeout. Clients commit every 5 s by default."""
 MAX_STALL_TIMEOUT_S: Final = 600.0
 _PAUSE_FACTOR: Final = 3.0
+"""The multiple of the usual commit interval that counts as a stall, so that one slow batch does not."""
 DEFAULT_SESSION_TIMEOUT_S: Final = 45.0
 """Kafka's default session timeout, which is assumed when a member's own is unknown."""
 _USUAL_PAUSE_S: Final = 5.0

@@ -38,6 +38,7 @@ MAX_SEARCH_LOOKUPS: Final = 12_000
 GRACE_MS: Final = 60_000
 """A group is behind if records of this age are uncommitted. The limit is extended if commits are rare."""
 _COMMITS_MISSED: Final = 3
+"""The number of usual commit intervals that a record may wait, so that rare commits do not look like lag."""
 _FIRST_STEP_MS: Final = 300_000
 """The first step of the backward search. Each further step is twice as long."""
 _BISECTION_STEPS: Final = 6

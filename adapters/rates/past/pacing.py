@@ -23,10 +23,12 @@ _FIRST_BATCH: Final = 25
 _BACK_OFF_FROM_S: Final = 0.2
 """The response time, without the network's share, that suggests reads from disk or a busy broker."""
 _AUTOMATIC_BUDGET_S: Final = 0.5
+"""The total response time that automatic lookups may cost a broker. It is small, because every console spends it."""
 _CALM_CPU_S: Final = 0.008
 """The CPU time in a tenth of a second up to which this process is not busy."""
 _MAX_PAUSE_S: Final = 5.0
 _SLOW_FROM_S: Final = 1.0
+"""The response time from which a broker counts as slow, so that automatic lookups do not add to its load."""
 _SLOW_FOR_S: Final = 30.0
 """How long a broker counts as slow after one slow or missing response."""
 

@@ -33,6 +33,7 @@ from ktui.adapters.tunnels.web import NoRedirects, create_opener
 T = TypeVar("T")
 
 TIMEOUT_S: Final = 60.0
+"""The time limit for a scrape. The JMX exporter can be very slow on a broker with many partitions."""
 MAX_RESPONSE_BYTES: Final = 30_000_000
 PERIOD_S: Final = 5.0
 _POLL_WAIT_S: Final = 4.0

@@ -17,7 +17,9 @@ log = logging.getLogger(__name__)
 
 MAX_BYTES: Final = 4 << 20
 MAX_RUNS: Final = 100
+"""The number of runs that are kept per cluster, which bounds the files that a console reads at startup."""
 MAX_CLUSTERS: Final = 50
+"""The number of clusters that are kept, since every recreated test cluster has a new ID."""
 
 
 class RunStore:

@@ -17,6 +17,7 @@ WINDOW_S: Final = 60.0
 """The time over which rates are averaged. Throttled brokers send in bursts, with up to 11 seconds between them."""
 MIN_EVIDENCE_S: Final = 12.0
 _MIN_STALL_S: Final = 30.0
+"""How long a backlog must grow before a warning. It also grows between the bursts of a throttled broker."""
 _MINUTE_S: Final = 60
 
 
