@@ -99,8 +99,9 @@ def status(
     Lists problems, worst first, followed by the mode, controller, brokers and partitions.
 
     Exits 0 if the cluster is healthy. Exits 1 if partitions are offline or under min ISR, there is no active
-    controller, a broker is missing, refuses connections or advertises another's address, or a connector has failed
-    (with --kafka-connect). Problems that the profile ignores and missing brokers without replicas do not count.
+    controller, or a connector has failed (with --kafka-connect). Also exits 1 if a broker is down, refuses
+    connections, is cut off from the controller or advertises another's address. Problems that the profile ignores do
+    not count, nor does a broker that is down but has no replicas.
 
     Exits 2 if ktui cannot connect, no broker is reachable at its advertised address, or the check times out. With
     --strict, also exits 2 if ZooKeeper may be down.
