@@ -13,7 +13,7 @@ from ktui.adapters.client.requests.describe_producers import describe_producers
 from ktui.adapters.cluster.topics import Topic
 
 _SAMPLED_PARTITIONS: Final = 3
-"""The number of partitions to check. A transactional producer usually writes to all of them."""
+"""The number of partitions to check. A few suffice, because most producers write to the whole topic."""
 _RECENT_MS: Final = 120_000
 
 

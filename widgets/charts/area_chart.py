@@ -36,7 +36,7 @@ _ESTIMATE: Final = {Glyphs.BLOCKS: " ⢀⢄⢔░", Glyphs.ASCII: " ,;//"}
 _SPIKE_SAMPLES: Final = 3
 """The number of samples that may always be clipped. More may be, within both of the following limits."""
 _MAX_SPIKE_S: Final = 20.0
-"""The longest peak that is clipped. A longer one is real traffic, which the scale must show."""
+"""The total duration of the highest samples that may be clipped, so that sustained traffic sets the scale."""
 _MAX_SPIKE_SHARE: Final = 0.2
 _OUTLIER_FACTOR: Final = 3.0
 _HEADROOM: Final = 1.5

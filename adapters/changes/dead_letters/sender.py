@@ -58,7 +58,7 @@ from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 _POLL_INTERVAL_S: Final = 0.25
 _MAX_BATCH_RECORDS: Final = 500
 _BATCHES_PER_SECOND: Final = 4
-"""The rate is divided into this many batches, which keeps bursts and an aborted batch small."""
+"""Each second's records are divided into this many batches, which keeps bursts and an aborted batch small."""
 _MAX_LISTED_RECORDS: Final = 5
 RESUME_HINT: Final = "Run the same command again to send the rest."
 _NO_COORDINATOR_HINT: Final = (

@@ -30,7 +30,7 @@ T = TypeVar("T")
 MAX_TOPICS: Final = 100
 """The number of topics that are worth comparing. A longer list would triple a large download."""
 _VIEWS: Final = 3
-"""The number of brokers that are compared. Three is the fewest in which a majority can outvote a stale one."""
+"""The number of brokers that are compared. With three, a witness remains if one is silent or stale."""
 _PAUSES_S: Final = (0.05, 0.1, 0.25, 0.6)
 """The pauses before brokers that differ are compared again. A change normally reaches them within milliseconds."""
 _MAX_REPLACEMENTS: Final = 2
