@@ -1,4 +1,4 @@
-"""`@frozen` classes behave like the standard library's frozen dataclasses."""
+"""`@frozen` and `@mutable` classes behave like the standard library's dataclasses."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import Any, ClassVar
 
 import pytest
 
-from ktui.frozen import frozen
+from ktui.frozen import frozen, mutable
 
 MAKERS = [frozen, partial(dataclass, frozen=True, slots=True)]
 
@@ -93,6 +93,21 @@ def test_frozen_decorator_behaves_like_the_standard_librarys_frozen_dataclass(
     shape: int, given: tuple[Any, ...], named: dict[str, Any]
 ) -> None:
     ours, theirs = (observe(shapes(make)[shape], *given, **named) for make in MAKERS)
+    assert ours == theirs
+
+
+@pytest.mark.parametrize("shape", range(4))
+def test_mutable_decorator_behaves_like_the_standard_librarys_dataclass(shape: int) -> None:
+    def observe_changes(cls: type[Any]) -> list[object]:
+        value, other = cls(1), cls(1)
+        seen = [cls.__hash__, repr(value), value == other, value == 1, hasattr(value, "__dict__")]
+        if hasattr(value, "z"):
+            value.z = [3]
+        seen += [value == other, repr(copy.deepcopy(value)), repr(replace(value, x=7))]
+        value.x = [value]
+        return [*seen, value == other, repr(value), cls.__hash__]
+
+    ours, theirs = (observe_changes(shapes(make)[shape]) for make in (mutable, dataclass(slots=True)))
     assert ours == theirs
 
 

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.aliases import method_aliases
+from ktui.frozen import mutable
 
 _DOWN_STATES: Final = {BrokerState.MISSING, BrokerState.FENCED}
 _STARTING_S: Final = 2.0
@@ -41,7 +42,7 @@ def _merge_polled_broker(broker: Broker, polled: Broker | None) -> Broker:
 
 
 @method_aliases(call="update")
-@dataclass(slots=True)
+@mutable
 class BrokerRegistry:
     """A registry of every broker seen so far, which reports expected brokers as missing when they disappear."""
 

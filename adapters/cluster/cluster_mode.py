@@ -6,15 +6,16 @@ Brokers see only one side of a migration, whereas ZooKeeper sees both.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
 from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot, Migration, Mode
 from ktui.aliases import method_aliases
+from ktui.frozen import mutable
 
 
 @method_aliases(told="to_events")
-@dataclass(slots=True)
+@mutable
 class ClusterModeTracker:
     """A tracker of the cluster ID, mode and migration state that each source last reported."""
 

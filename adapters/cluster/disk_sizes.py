@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from ktui.adapters.cluster.disks.growth import DiskGrowth
 from ktui.adapters.cluster.disks.reassignment_progress import ReassignmentProgressTracker
@@ -13,10 +13,11 @@ from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic, TopicMap, changed_topics
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.aliases import method_aliases
+from ktui.frozen import mutable
 
 
 @method_aliases(told="latest_reports")
-@dataclass(slots=True)
+@mutable
 class SizeStore:
     """A store of each broker's latest log directory sizes. A topic's size is the sum of its leader replicas."""
 

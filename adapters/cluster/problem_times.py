@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final
 
 from ktui.adapters.cluster.health import ALL_HEALTHY, PartitionClass
 from ktui.adapters.cluster.reducer_checkpoint import UnhealthyPartition
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings, changed_topics
 from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.frozen import mutable
 
 KnownProblems = dict[int, tuple[PartitionClass, float | None]]
 """The class of each unhealthy partition and the time when it was first seen, by partition index."""
@@ -105,7 +106,7 @@ class ProblemsSince(Mapping[tuple[str, int], float]):
         return sum(1 for _ in self)
 
 
-@dataclass(slots=True)
+@mutable
 class PartitionProblemTracker:
     """A tracker of when partitions became unhealthy. `current` is replaced only when an unhealthy topic changes."""
 

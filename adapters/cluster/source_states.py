@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Final
 
 from ktui.adapters.cluster.events import SourceName, SourceState
@@ -11,11 +11,12 @@ from ktui.adapters.cluster.model import LEFT_ZOOKEEPER, NO_BROKER, Broker, Broke
 from ktui.adapters.cluster.source_topics import SourceTopics
 from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.frozen import mutable
 
 SOURCE_PRIORITY: Final = (SourceName.METADATA_LOG, SourceName.ZOOKEEPER, SourceName.POLL)
 
 
-@dataclass(slots=True)
+@mutable
 class SourceStateStore:
     """A store of the topics, registered brokers and read failures that each source has reported."""
 

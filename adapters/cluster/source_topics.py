@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from types import MappingProxyType
 from typing import Final, NamedTuple, TypeVar
 
@@ -31,6 +31,7 @@ from ktui.adapters.cluster.partitions import (
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, Topic, TopicMap, TopicSettings, _table_to_count
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.aliases import method_aliases
+from ktui.frozen import mutable
 
 T = TypeVar("T")
 
@@ -49,7 +50,7 @@ class TopicDiff(NamedTuple):
 
 
 @method_aliases(told="to_event")
-@dataclass(slots=True)
+@mutable
 class SourceTopics:
     """The topics that one source has reported. `is_complete` is set once it has reported all of them."""
 

@@ -7,7 +7,7 @@ better source can therefore fail and recover without anything being requested tw
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Final, assert_never
 
 from ktui.adapters.cluster._dual_write import without_lost_controller
@@ -58,13 +58,14 @@ from ktui.adapters.cluster.source_topics import TopicDiff
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.frozen import mutable
 
 CONTROLLER_SOURCE_PRIORITY: Final = ("quorum", "zookeeper", "metadata")
 ZOOKEEPER_CONTROLLER_SOURCE_PRIORITY: Final = ("zookeeper", "metadata", "quorum")
 _CANNOT_ASK: Final = (FailureKind.UNSUPPORTED, FailureKind.DENIED)
 
 
-@dataclass(slots=True)
+@mutable
 class _ControllerReport:
     """The active controller according to one origin: the quorum, ZooKeeper or broker metadata."""
 

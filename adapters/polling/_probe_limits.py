@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from math import inf
 from typing import Final
+
+from ktui.frozen import mutable
 
 MIN_INTERVAL_S: Final = 1.0
 _MAX_BACKOFF_S: Final = 120.0
 """This exceeds the pool's idle timeout, so that the end of one probe's connection cannot keep causing the next."""
 
 
-@dataclass(slots=True)
+@mutable
 class ProbeLimit:
     """The recent probes of one broker. Times are monotonic."""
 

@@ -7,7 +7,7 @@ import logging
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from math import ceil, inf
 from time import monotonic
 from typing import Final
@@ -27,6 +27,7 @@ from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseErr
 from ktui.adapters.polling.log_coverage import LogCoverage
 from ktui.adapters.polling.scope import LIVE, Scope
 from ktui.aliases import method_aliases
+from ktui.frozen import mutable
 
 log = logging.getLogger(__name__)
 
@@ -46,7 +47,7 @@ QUICK_TIMEOUT_S: Final = 2.0
     troubled="fault_locations",
     works="clear_fault",
 )
-@dataclass(slots=True)
+@mutable
 class PollState:
     """The state that the pollers of one source share: connections, facts learned so far and the event sink."""
 

@@ -5,9 +5,11 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import StrEnum
 from typing import Final
+
+from ktui.frozen import mutable
 
 Sample = tuple[str, Mapping[str, str], float]
 """A metric's name, labels and value."""
@@ -46,7 +48,7 @@ _CONCURRENT_COLLECTORS: Final = ("Cycles", "ConcurrentMarkSweep")
 """The endings of collectors whose time includes work that does not pause the broker."""
 
 
-@dataclass(slots=True)
+@mutable
 class Timer:
     """The exported statistics of one phase. The mean and the sum cover the broker's whole lifetime."""
 
@@ -63,7 +65,7 @@ class Timer:
         return self.sum_ms
 
 
-@dataclass(slots=True)
+@mutable
 class RequestCounters:
     """One reading of a broker's latency metrics. Those that are not exported are None or absent."""
 

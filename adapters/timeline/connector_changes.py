@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final, NamedTuple, TypeAlias
 
 from ktui.adapters.cluster.events import Stamp
@@ -13,6 +13,7 @@ from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.incident_tracker import IncidentTracker
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.aliases import method_aliases
+from ktui.frozen import mutable
 
 CONNECTOR_ITSELF: Final = -1
 """The task ID that stands for the connector itself."""
@@ -34,7 +35,7 @@ class ConnectorTransition(NamedTuple):
 
 
 @method_aliases(follow="update")
-@dataclass(slots=True)
+@mutable
 class ConnectorChangeDetector:
     """A detector that compares the failed connectors and tasks with those of the previous poll.
 
@@ -118,7 +119,7 @@ def _sorted_task_ids(task_ids: Iterable[int]) -> tuple[int, ...]:
 
 
 @method_aliases(take="update")
-@dataclass(slots=True)
+@mutable
 class ConnectorIncidentTracker:
     """A tracker that groups connectors that fail together into one incident, until all of them have recovered."""
 

@@ -3,19 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import TypeAlias
 
 from ktui.adapters.cluster.model import Controller
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.aliases import method_aliases
+from ktui.frozen import mutable
 
 ControllerTransition: TypeAlias = tuple[EventKind, int | None, int | None, str | None]
 """The event kind, the previous and new controller IDs, and optional detail text."""
 
 
 @method_aliases(doubt="allow_epoch_reset", follow="update")
-@dataclass(slots=True)
+@mutable
 class ControllerChangeDetector:
     """A detector that compares each reported controller with the previous one."""
 

@@ -6,7 +6,7 @@ Every change is displayed immediately, but reporting it to listeners waits brief
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
@@ -19,6 +19,7 @@ from ktui.adapters.timeline.incident_store import IncidentStore
 from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
 from ktui.adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
 from ktui.aliases import method_aliases
+from ktui.frozen import mutable
 
 HOLD_S: Final = {SourceName.METADATA_LOG: 1.5, SourceName.ZOOKEEPER: 2.0, SourceName.POLL: 2.5}
 """The minimum wait by source. Leaders may drop a dead follower before its session expires."""
@@ -46,7 +47,7 @@ UNCLEAN_ELECTIONS: Final = "unclean elections"
 
 
 @method_aliases(note="extend", until="deadline")
-@dataclass(slots=True)
+@mutable
 class CauseWait:
     """A per-broker deadline that holds back a burst of changes until their cause can have arrived.
 

@@ -8,13 +8,13 @@ progress.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui.frozen import frozen, mutable
 
 
 @frozen
@@ -29,7 +29,7 @@ class ReassignmentTransition:
 
 
 @method_aliases(settled="drain_finished", steps="transitions")
-@dataclass(slots=True)
+@mutable
 class ReassignmentDetector:
     """A detector of started and finished reassignments, fed by one source at a time."""
 

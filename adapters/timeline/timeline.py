@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from base64 import urlsafe_b64encode
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from itertools import chain
 from typing import Final
 
@@ -30,6 +30,7 @@ from ktui.adapters.timeline.kinds import EventKind
 from ktui.adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
 from ktui.adapters.timeline.reassignments import ReassignmentDetector, ReassignmentTransition
 from ktui.aliases import method_aliases
+from ktui.frozen import mutable
 
 LIMIT_BYTES: Final = 32 * 1024 * 1024
 """The memory limit for events. The oldest are dropped, so that repeated failures cannot exhaust memory."""
@@ -314,7 +315,7 @@ def _format_topic_id(topic_id: bytes | None) -> str | None:
 
 
 @method_aliases(follow="update")
-@dataclass(slots=True)
+@mutable
 class TopicChangeDetector:
     """A detector of topic changes that handles a change of the source that owns topics.
 

@@ -2,7 +2,7 @@
 
 About two hundred such classes are defined before the first frame is drawn, and the standard library compiles
 six functions for each. Here a method is compiled on first use, because a command never instantiates most of the
-classes that it imports.
+classes that it imports. `@mutable` likewise replaces `@dataclass(slots=True)`.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import MISSING, Field, FrozenInstanceError, dataclass, field, fields
 from functools import wraps
+from reprlib import recursive_repr
 from typing import Any, TypeVar, dataclass_transform, overload
 
 T = TypeVar("T")
@@ -31,6 +32,19 @@ def frozen(cls: Any = None, /, *, eq: bool = True, kw_only: bool = False) -> Any
     return _build_class(cls, eq=eq, kw_only=kw_only)
 
 
+@dataclass_transform(field_specifiers=(field,))
+def mutable(cls: type[T], /) -> type[T]:
+    """Turn a class into a dataclass with slots, and compile only its `__init__` in advance."""
+    if cls.__doc__ is None:
+        cls.__doc__ = cls.__name__
+    new_class: Any = dataclass(repr=False, eq=False, slots=True)(cls)
+    methods = _lazy_comparisons(new_class) | {"__hash__": None, "__repr__": _recursive_repr}
+    for name, method in methods.items():
+        if name not in cls.__dict__:
+            setattr(new_class, name, method)
+    return new_class  # type: ignore[no-any-return]
+
+
 def _build_class(cls: type[Any], *, eq: bool, kw_only: bool) -> type[Any]:
     """Create the slotted dataclass, and add each generated method that the class does not define itself."""
     defined = dict(cls.__dict__)
@@ -46,7 +60,7 @@ def _build_class(cls: type[Any], *, eq: bool, kw_only: bool) -> type[Any]:
         "__setstate__": _setstate,
     }
     if eq:
-        methods |= _lazy_comparisons(new_class, [spec.name for spec in fields(new_class) if spec.compare])
+        methods |= _lazy_comparisons(new_class)
     for name, method in methods.items():
         # Python sets __hash__ to None in a class that defines its own __eq__.
         if defined.get(name) is None:
@@ -132,13 +146,14 @@ def _assignment_source(cls: type[Any], spec: Field[Any], namespace: dict[str, An
     yield f"set_{spec.name}(self, {value})"
 
 
-def _lazy_comparisons(cls: type[Any], names: Sequence[str]) -> dict[str, Callable[..., Any]]:
-    """Return `__eq__` and `__hash__` methods based on the named fields. Only instances of the same class are equal.
+def _lazy_comparisons(cls: type[Any]) -> dict[str, Callable[..., Any]]:
+    """Return `__eq__` and `__hash__` methods based on the fields. Only instances of the same class are equal.
 
     They are compiled on first use, because most classes are never compared.
     """
 
     def compiled() -> dict[str, Callable[..., Any]]:
+        names = [spec.name for spec in fields(cls) if spec.compare]
         self_fields, other_fields = (
             f"({''.join(f'{owner}.{name}, ' for name in names)})" for owner in ("self", "other")
         )
@@ -166,6 +181,9 @@ def _lazy_comparisons(cls: type[Any], names: Sequence[str]) -> dict[str, Callabl
 def _repr(self: Any) -> str:
     shown = (f"{spec.name}={getattr(self, spec.name)!r}" for spec in fields(self) if spec.repr)
     return f"{type(self).__qualname__}({', '.join(shown)})"
+
+
+_recursive_repr = recursive_repr()(_repr)
 
 
 def _frozen_setattr(self: object, name: str, value: object) -> None:

@@ -25,13 +25,14 @@ its records.
 from __future__ import annotations
 
 from collections.abc import Generator
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final, NamedTuple, TypeVar
 
 from ktui.adapters.client._fetching.excerpt import Excerpt
 from ktui.adapters.client.batches._verified import DamageKind
 from ktui.adapters.client.batches.record_batch import RecordBatch
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.frozen import mutable
 
 _PROBE_BYTES: Final = 1 << 14
 _RECOVERY_BYTES: Final = 1 << 20
@@ -80,7 +81,7 @@ class Boundary(NamedTuple):
         )
 
 
-@dataclass(slots=True)
+@mutable
 class LogEvidence:
     """What the earlier responses for a partition have shown."""
 

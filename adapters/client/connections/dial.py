@@ -7,7 +7,6 @@ import errno
 import socket
 from collections.abc import Callable
 from contextvars import ContextVar
-from dataclasses import dataclass
 from functools import partial
 from typing import Final
 
@@ -16,6 +15,7 @@ from ktui.adapters.client.connections.resolve import ResolvedAddresses, SockAddr
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from ktui.adapters.tunnels.sockets import enable_keepalive
+from ktui.frozen import mutable
 
 _STAGGER_S: Final = 0.25
 """The delay between connection attempts (RFC 8305, section 5)."""
@@ -23,7 +23,7 @@ _FAMILY_UNAVAILABLE_ERRNOS: Final = frozenset({errno.EADDRNOTAVAIL, errno.EAFNOS
 """The errors that mean that this machine has no address of that family."""
 
 
-@dataclass(slots=True)
+@mutable
 class DialProgress:
     """The step that a connection attempt has reached, for the error message if it times out."""
 

@@ -6,7 +6,6 @@ import asyncio
 import logging
 from collections.abc import AsyncIterator, Iterator, Mapping
 from contextlib import asynccontextmanager, contextmanager, nullcontext
-from dataclasses import dataclass
 from functools import partial
 from math import inf
 from typing import Final
@@ -32,7 +31,7 @@ from ktui.adapters.common.errors import (
     ProtocolError,
     RequestWithheldError,
 )
-from ktui.frozen import frozen
+from ktui.frozen import frozen, mutable
 
 __all__ = ["LaneConnection", "LaneRequest", "LaneTraffic", "OpenConnection"]
 
@@ -55,7 +54,7 @@ Leaving a screen abandons healthy requests.
 """
 
 
-@dataclass(slots=True)
+@mutable
 class LaneTraffic:
     """The traffic counters of one lane, summed over all nodes."""
 

@@ -8,11 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass
 from time import monotonic
 
+from ktui.frozen import mutable
 
-@dataclass(slots=True)
+
+@mutable
 class Timing:
     """The send and arrival times of one request, by `time.monotonic()`."""
 

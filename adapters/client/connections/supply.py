@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import partial
 from math import inf
 from typing import Final
@@ -19,6 +19,7 @@ from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.network_meter import NetworkMeter
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError
+from ktui.frozen import mutable
 
 OpenConnection = Callable[[Address, float], Awaitable[Connection]]
 
@@ -27,7 +28,7 @@ _SHARE_WAIT_ROUND_TRIPS: Final = 2.5
 _MIN_SHARE_WAIT_S: Final = 0.005
 
 
-@dataclass(slots=True)
+@mutable
 class ConnectPolicy:
     """The settings and measurements that all addresses of a pool share."""
 

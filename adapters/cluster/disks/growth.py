@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Final
 
 from ktui.adapters.cluster.model import LogDirUsage
 from ktui.aliases import method_aliases
+from ktui.frozen import mutable
 
 FORECAST_HORIZON_S: Final = 86_400.0
 """The forecast horizon. A disk that fills up later than this is not reported."""
@@ -23,7 +24,7 @@ FreeSpaceSamples = deque[tuple[float, int]]
 
 
 @method_aliases(judged="forecast")
-@dataclass(slots=True)
+@mutable
 class DiskGrowth:
     """A history of the free space in each log directory, used to predict when it will be full."""
 

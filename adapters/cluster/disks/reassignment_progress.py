@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final, TypeAlias
 
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.frozen import mutable
 
 STALLED_AFTER_S: Final = 600.0
 MAX_REPORT_AGE_S: Final = 300.0
@@ -18,7 +19,7 @@ ReplicaBytes: TypeAlias = Mapping[int, Mapping[str, Mapping[int, int]]]
 """The replica sizes in bytes, by broker, topic and partition."""
 
 
-@dataclass(slots=True)
+@mutable
 class ReassignmentProgressTracker:
     """A tracker of when the new replicas of each reassigning topic last changed in size."""
 

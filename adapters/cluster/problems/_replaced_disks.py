@@ -6,7 +6,7 @@ The broker looks healthy afterwards, so the problem describes the event and not 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from math import inf
 from typing import Final, NamedTuple
 
@@ -22,6 +22,7 @@ from ktui.adapters.cluster.replica_sets import intern_replicas
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.formats import first_few
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+from ktui.frozen import mutable
 
 _LOSS_KINDS: Final = (ProblemKind.UNCLEAN_ELECTION, ProblemKind.PARTITIONS_OFFLINE)
 _MAX_NAMED_PARTITIONS: Final = 5
@@ -36,7 +37,7 @@ class _Disk(NamedTuple):
     address: str | None = None
 
 
-@dataclass(slots=True)
+@mutable
 class _Replacement:
     old: _Disk
     new_directory_id: str

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final, NamedTuple, Protocol
 
 from ktui.adapters.client.connections.lane import Lane
@@ -22,6 +22,7 @@ from ktui.adapters.client.requests.offsets.wire import (
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
 from ktui.aliases import method_aliases
+from ktui.frozen import mutable
 
 RESPONSE_TIMEOUT_S: Final = 2.0
 FAILURE_EXPIRY_S: Final = 15.0
@@ -49,7 +50,7 @@ class RawOffsetsResponse(NamedTuple):
     """The uncertainty of `at` in either direction."""
 
 
-@dataclass(slots=True)
+@mutable
 class LeaderOffsetsRequest:
     """A ListOffsets request for partitions of one leader, encoded once per API version."""
 

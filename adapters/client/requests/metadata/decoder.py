@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Final
 
 from ktui.adapters.client.protocol.authorized_operations import AclOperation, decode_authorized_operations
@@ -18,7 +17,7 @@ from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui.frozen import frozen, mutable
 
 __all__ = ["MetadataDecoder", "NamedMetadata", "WholeMetadata", "run_steps", "strip_metadata_header"]
 
@@ -60,7 +59,7 @@ class NamedMetadata:
     """The principal's authorized operations by topic, if they were requested and reported."""
 
 
-@dataclass(slots=True)
+@mutable
 class _TopicCache:
     """The raw topic entries and errors of the previous full Metadata response."""
 

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.frozen import mutable
 
 
-@dataclass(slots=True)
+@mutable
 class MissingNames:
     """The topics omitted from a full Metadata response, split into deleted (`gone`) and unauthorized (`hidden`).
 
