@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import copy
+import inspect
 import pickle
 from collections.abc import Callable
 from dataclasses import KW_ONLY, FrozenInstanceError, dataclass, field, fields, replace
 from functools import partial
+from itertools import combinations, product
 from typing import Any, ClassVar
 
 import pytest
 
-from ktui.frozen import frozen, mutable
+from ktui.frozen import UNCOMPILED_INSTANCES, frozen, mutable
 
 MAKERS = [frozen, partial(dataclass, frozen=True, slots=True)]
 
@@ -109,6 +111,35 @@ def test_mutable_decorator_behaves_like_the_standard_librarys_dataclass(shape: i
 
     ours, theirs = (observe_changes(shapes(make)[shape]) for make in (mutable, dataclass(slots=True)))
     assert ours == theirs
+
+
+@pytest.mark.parametrize("make", [frozen, mutable])
+def test_init_treats_every_call_alike_before_and_after_it_is_compiled(make: Callable[..., Any]) -> None:
+    def outcome(cls: type[Any], count: int, names: tuple[str, ...]) -> object:
+        try:
+            value = cls(*range(count), **{name: name.upper() for name in names})
+        except TypeError as error:
+            return str(error)
+        return [getattr(value, spec.name) for spec in fields(value)]
+
+    standard = shapes(dataclass(slots=True))
+    keywords = [
+        names for size in range(3) for names in combinations(("x", "y", "z", "w", "seen", "instance"), size)
+    ]
+    for count, names in product(range(5), keywords):
+        for ours, theirs in zip(shapes(make), standard, strict=True):
+            outcomes = [outcome(ours, count, names) for _ in range(UNCOMPILED_INSTANCES + 2)]
+            assert outcomes == [outcome(theirs, count, names)] * len(outcomes)
+
+
+@pytest.mark.parametrize("make", [frozen, mutable])
+def test_init_is_compiled_only_for_a_class_with_many_instances(make: Callable[..., Any]) -> None:
+    plain = shapes(make)[0]
+    first = [plain(number) for number in range(UNCOMPILED_INSTANCES)]
+    assert first[0].z is not first[1].z
+    assert not inspect.isfunction(vars(plain)["__init__"])
+    assert plain(0) == first[0]
+    assert inspect.isfunction(vars(plain)["__init__"])
 
 
 def test_frozen_class_with_eq_false_compares_by_identity() -> None:

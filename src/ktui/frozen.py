@@ -1,19 +1,22 @@
 """A replacement for `@dataclass(frozen=True, slots=True)` that defines a class in a third of the time.
 
 About two hundred such classes are defined before the first frame is drawn, and the standard library compiles
-six functions for each. Here a method is compiled on first use, because a command never instantiates most of the
-classes that it imports. `@mutable` likewise replaces `@dataclass(slots=True)`.
+six functions for each. Here a method is compiled only when it is needed, because a command creates few or no instances
+of most classes that it imports. `@mutable` likewise replaces `@dataclass(slots=True)`. Neither supports `InitVar`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import MISSING, Field, FrozenInstanceError, dataclass, field, fields
-from functools import wraps
+from functools import partial, wraps
 from reprlib import recursive_repr
-from typing import Any, TypeVar, dataclass_transform, overload
+from typing import Any, Final, TypeVar, dataclass_transform, overload
 
 T = TypeVar("T")
+
+UNCOMPILED_INSTANCES: Final = 12
+"""The number of instances that a class creates before it compiles its `__init__`, which costs as much as dozens."""
 
 
 @overload
@@ -34,24 +37,18 @@ def frozen(cls: Any = None, /, *, eq: bool = True, kw_only: bool = False) -> Any
 
 @dataclass_transform(field_specifiers=(field,))
 def mutable(cls: type[T], /) -> type[T]:
-    """Turn a class into a dataclass with slots, and compile only its `__init__` in advance."""
-    if cls.__doc__ is None:
-        cls.__doc__ = cls.__name__
-    new_class: Any = dataclass(repr=False, eq=False, slots=True)(cls)
+    """Turn a class into a dataclass with slots."""
+    new_class = _with_slots_and_init(cls, kw_only=False, is_frozen=False)
     methods = _lazy_comparisons(new_class) | {"__hash__": None, "__repr__": _recursive_repr}
     for name, method in methods.items():
         if name not in cls.__dict__:
             setattr(new_class, name, method)
-    return new_class  # type: ignore[no-any-return]
+    return new_class
 
 
 def _build_class(cls: type[Any], *, eq: bool, kw_only: bool) -> type[Any]:
     """Create the slotted dataclass, and add each generated method that the class does not define itself."""
-    defined = dict(cls.__dict__)
-    if cls.__doc__ is None:
-        cls.__doc__ = cls.__name__  # Otherwise `dataclass` inspects the signature, which is slow.
-    new_class: Any = dataclass(init=False, repr=False, eq=False, slots=True, kw_only=kw_only)(cls)
-    new_class.__init__ = defined.get("__init__") or _LazyInit(new_class)
+    new_class = _with_slots_and_init(cls, kw_only=kw_only, is_frozen=True)
     methods: dict[str, Callable[..., Any]] = {
         "__repr__": _repr,
         "__setattr__": _frozen_setattr,
@@ -63,24 +60,69 @@ def _build_class(cls: type[Any], *, eq: bool, kw_only: bool) -> type[Any]:
         methods |= _lazy_comparisons(new_class)
     for name, method in methods.items():
         # Python sets __hash__ to None in a class that defines its own __eq__.
-        if defined.get(name) is None:
+        if cls.__dict__.get(name) is None:
             setattr(new_class, name, method)
-    return new_class  # type: ignore[no-any-return]
+    return new_class
+
+
+def _with_slots_and_init(cls: type[Any], *, kw_only: bool, is_frozen: bool) -> type[Any]:
+    if cls.__doc__ is None:
+        cls.__doc__ = cls.__name__  # Otherwise `dataclass` inspects the signature, which is slow.
+    new_class = dataclass(init=False, repr=False, eq=False, slots=True, kw_only=kw_only)(cls)
+    new_class.__init__ = cls.__dict__.get("__init__") or _LazyInit(new_class, is_frozen=is_frozen)
+    return new_class
 
 
 class _LazyInit:
-    """A descriptor that stands in for `__init__`, and compiles it when it is first called or inspected."""
+    """A descriptor that stands in for `__init__`, and compiles it once it is inspected or called often."""
 
-    def __init__(self, cls: type[Any]) -> None:
+    def __init__(self, cls: type[Any], *, is_frozen: bool) -> None:
         self._cls = cls
+        self._is_frozen = is_frozen
+        self._instances = 0
 
     def __get__(self, instance: object, owner: type[Any] | None = None) -> Any:
-        initialiser = self._cls.__init__ = _compile_init(self._cls)
+        if type(instance) is self._cls and self._instances < UNCOMPILED_INSTANCES:
+            self._instances += 1
+            return partial(self._initialise, instance)
+        initialiser = self._cls.__init__ = _compile_init(self._cls, is_frozen=self._is_frozen)
         return initialiser.__get__(instance, owner)
 
+    def _initialise(self, instance: Any, /, *args: object, **keywords: object) -> None:
+        specs = fields(self._cls)
+        given = _match_arguments(specs, args, keywords)
+        if given is None:  # The compiled method knows the old keywords, and raises the usual TypeError.
+            self.__get__(None, self._cls)(instance, *args, **keywords)
+            return
+        assign = object.__setattr__ if self._is_frozen else setattr
+        for spec in specs:
+            if spec.name in given:
+                assign(instance, spec.name, given[spec.name])
+            elif spec.default_factory is not MISSING:
+                assign(instance, spec.name, spec.default_factory())
+            elif spec.default is not MISSING:
+                assign(instance, spec.name, spec.default)
+        if hasattr(self._cls, "__post_init__"):
+            instance.__post_init__()
 
-def _compile_init(cls: type[Any]) -> Callable[..., None]:
-    """Generate and compile an `__init__` that writes its arguments directly to the slots."""
+
+def _match_arguments(
+    specs: Sequence[Field[Any]], args: Sequence[object], keywords: dict[str, object]
+) -> dict[str, object] | None:
+    """Return the arguments by field name, or None if one is missing, repeated or unknown."""
+    given = dict(zip([spec.name for spec in specs if spec.init and not spec.kw_only], args, strict=False))
+    for spec in specs:
+        if not spec.init or spec.name in given:
+            continue
+        if spec.name in keywords:
+            given[spec.name] = keywords[spec.name]
+        elif spec.default is MISSING and spec.default_factory is MISSING:
+            return None
+    return given if len(given) == len(args) + len(keywords) else None
+
+
+def _compile_init(cls: type[Any], *, is_frozen: bool) -> Callable[..., None]:
+    """Generate and compile an `__init__`. That of a frozen class writes its arguments directly to the slots."""
     namespace: dict[str, Any] = {"MISSING": MISSING}
     all_fields = fields(cls)
     arguments = [
@@ -90,7 +132,7 @@ def _compile_init(cls: type[Any]) -> Callable[..., None]:
         *_parameter_sources([spec for spec in all_fields if spec.init and spec.kw_only], namespace)
     ]:
         arguments += ["*", *keyword_only]
-    lines = [line for spec in all_fields for line in _assignment_source(cls, spec, namespace)]
+    lines = [line for spec in all_fields for line in _assignment_source(cls, spec, namespace, is_frozen)]
     if hasattr(cls, "__post_init__"):
         lines.append("self.__post_init__()")
     body = "\n ".join(lines or ["pass"])
@@ -131,7 +173,9 @@ def _parameter_sources(specs: Sequence[Field[Any]], namespace: dict[str, Any]) -
             yield spec.name
 
 
-def _assignment_source(cls: type[Any], spec: Field[Any], namespace: dict[str, Any]) -> Iterator[str]:
+def _assignment_source(
+    cls: type[Any], spec: Field[Any], namespace: dict[str, Any], is_frozen: bool
+) -> Iterator[str]:
     """Yield the line of `__init__` that sets a field, if one is needed, and add its helpers to the namespace."""
     namespace[f"set_{spec.name}"] = getattr(cls, spec.name).__set__
     value = spec.name
@@ -143,7 +187,7 @@ def _assignment_source(cls: type[Any], spec: Field[Any], namespace: dict[str, An
             return
         namespace[f"default_{spec.name}"] = spec.default
         value = f"default_{spec.name}"
-    yield f"set_{spec.name}(self, {value})"
+    yield f"set_{spec.name}(self, {value})" if is_frozen else f"self.{spec.name} = {value}"
 
 
 def _lazy_comparisons(cls: type[Any]) -> dict[str, Callable[..., Any]]:
