@@ -34,6 +34,7 @@ UNUSED_BY_ONE_SHOT_COMMANDS = (
     "adapters.changes.topic_spec", "adapters.changes.executor", "adapters.changes.operations",
     "adapters.common.masking",
     "adapters.authentication.client_properties", "tui.actions", "tui.resources", "tui.views.groups",
+    "adapters.authentication.kerberos", "adapters.placement", "adapters.restarts",
 )  # fmt: skip
 START_FEED = """
 import asyncio, os, sys
@@ -53,8 +54,9 @@ OTHER_CHECKS = tuple(
 )
 HELP_MODULES = 120
 # Each of ktui's modules costs about 0.6 ms and 30 kB.
-FIRST_ROW_MODULES = 518
-PRELOADED_MODULES = 940
+FIRST_ROW_MODULES = 503
+PRELOADED_MODULES = 892
+COMMAND_MODULES = {"topic list": 300, "topic describe orders": 323, "group list": 332, "status": 342}
 
 
 def count_own(loaded: Iterable[str]) -> int:
@@ -179,13 +181,21 @@ def test_status_command_does_not_import_adapters_that_it_does_not_need() -> None
 @pytest.mark.parametrize(
     ("command", "also_unused"),
     [
-        ("topic list", ("adapters.groups", "adapters.connectors", "adapters.live.problem_detector")),
+        (
+            "topic list",
+            (
+                "adapters.client.client",
+                "adapters.groups",
+                "adapters.connectors",
+                "adapters.live.problem_detector",
+            ),
+        ),
         (
             "topic describe orders",
             ("adapters.groups", "adapters.connectors", "adapters.live.problem_detector"),
         ),
         ("group list", ("adapters.groups.store", "adapters.connectors", "adapters.live.problem_detector")),
-        ("status", ("adapters.groups.store", "adapters.rates")),
+        ("status", ("adapters.groups.store", "adapters.groups.problems", "adapters.rates")),
     ],
 )
 def test_cli_command_imports_only_the_modules_that_it_uses(
@@ -199,6 +209,8 @@ def test_cli_command_imports_only_the_modules_that_it_uses(
     unused = tuple(f"ktui.{name}." for name in (*UNUSED_BY_ONE_SHOT_COMMANDS, *also_unused))
     assert {name for name in loaded if f"{name}.".startswith(unused)} == set()
     assert loaded.isdisjoint(("textual", "plotext", "kazoo", "kio"))
+    assert command == "group list" or loaded.isdisjoint(("rich", "decimal"))
+    assert count_own(loaded) < COMMAND_MODULES[command]
 
 
 def test_loading_the_codecs_for_describe_requests_does_not_import_the_kio_library() -> None:

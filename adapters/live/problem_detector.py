@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from math import inf
 from operator import is_
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters._mirror.incoming import MIRROR_FLOWS, NO_FLOWS
 from ktui.adapters.cluster.model import (
@@ -49,7 +49,6 @@ from ktui.adapters.cluster.problems.warnings import check_certificate_expiry, ch
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.adapters.connectors import problems as connector_problems
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
-from ktui.adapters.groups.problems import GroupProblems
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.latency.model import SlowBroker
 from ktui.adapters.latency.problems import check_slow_brokers
@@ -60,6 +59,9 @@ from ktui.adapters.problems.tracker import ProblemsSnapshot, ProblemTracker
 from ktui.adapters.transactions.model import NOT_SCANNED, TRANSACTIONS, TransactionsSnapshot
 from ktui.adapters.transactions.problems import TransactionProblems
 from ktui.aliases import method_aliases
+
+if TYPE_CHECKING:
+    from ktui.adapters.groups.problems import GroupProblems
 
 TIME_DEPENDENT_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (
     check_controllers,
@@ -106,7 +108,7 @@ class ProblemDetector:
         self._catching_up = CatchUpProblems()
         self._flapping = FlappingBrokers()
         self._disks = ReplacedDisks()
-        self._groups = GroupProblems()
+        self._groups: GroupProblems | None = None
         self._transactions = TransactionProblems()
         self._last_inputs: tuple[object, ...] = ()
         self.changes_at = inf
@@ -155,14 +157,26 @@ class ProblemDetector:
         expiries = (ages_at, self.unclean.changes_at, self._disks.changes_at, self._flapping.changes_at)
         self.changes_at = min(self.changes_at, self._catching_up.expires_at, *expiries)
         found += self._transactions.current(transactions, self.limits)
-        self._groups._limits = self.limits
-        found += self._groups.detect(groups, snapshot, connector_problems.problem_keys_by_group(connectors))
+        found += self._check_groups(snapshot, groups, connectors)
         gaps = [*_unchecked_parts(snapshot)]
-        gaps += () if self._groups.is_known else ("groups",)
+        gaps += () if self._groups is None or self._groups.is_known else ("groups",)
         gaps += () if connector_problems.are_connectors_known(connectors) else ("connectors",)
         gaps += (TRANSACTIONS,) if transactions.keeps_failing else ()
         gaps += () if self._flows.is_known(self.limits) else (MIRROR_FLOWS,)
         return self._tracker.take(self.limits.filter_problems(found, now), gaps, now)
+
+    def _check_groups(
+        self, snapshot: ClusterSnapshot, groups: GroupsSnapshot, connectors: ConnectorsSnapshot
+    ) -> list[Problem]:
+        """Return the problems of the groups. Their detector is imported only once groups are monitored."""
+        if self._groups is None:
+            if groups is EMPTY_GROUPS:
+                return []
+            from ktui.adapters.groups.problems import GroupProblems
+
+            self._groups = GroupProblems()
+        self._groups._limits = self.limits
+        return self._groups.detect(groups, snapshot, connector_problems.problem_keys_by_group(connectors))
 
     def _check_snapshot(self, snapshot: ClusterSnapshot, now: float) -> None:
         """Rerun the cluster and topic checks, unless only the quorum has changed since the last snapshot."""

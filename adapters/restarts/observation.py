@@ -2,18 +2,14 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
-from ktui.adapters.cluster.health import select_partitions_to_classify
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, QuorumReplica
-from ktui.adapters.cluster.partitions import can_elect_preferred, partition_at
+from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log
-from ktui.adapters.cluster.replica_sets import lookup_replicas
-from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.adapters.restarts.model import MissingEvidence, StopAssessment
 from ktui.adapters.restarts.rolling_restart import RestartNodeState
@@ -30,21 +26,6 @@ _OUT_OF_SYNC_KINDS: Final = (
     ProblemKind.BROKER_CATCHING_UP,
     ProblemKind.BROKER_ISOLATED,
 )
-
-
-def count_displaced_leaders(topics: TopicMap) -> Mapping[int, int]:
-    """Count, by broker, the partitions for which it is the in-sync preferred replica but not the leader."""
-    counts: Counter[int] = Counter()
-    for chunk in topics.chunks:
-        if not chunk.health.not_preferred_leader:
-            continue
-        tables = [topic.table for topic in chunk.topics if topic.health.not_preferred_leader]
-        _, kinds = select_partitions_to_classify(tables, is_strict=False)
-        for (leader, replicas, isr), count in Counter(kinds).items():
-            assigned = lookup_replicas(replicas)
-            if can_elect_preferred(leader, assigned, lookup_replicas(isr)):
-                counts[assigned[0]] += count
-    return counts
 
 
 def node_statuses(

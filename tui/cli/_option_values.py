@@ -24,6 +24,10 @@ def given_values(
 
 def _collect(ctx: click.Context, args: list[str]) -> tuple[dict[click.Option, set[object]], list[str]]:
     """Parse the arguments as if every option were repeatable, and return the values and the remaining words."""
+    if (
+        args and not ctx.allow_interspersed_args and not args[0].startswith("-")
+    ):  # All belong to a subcommand.
+        return {}, args
     parameters = [copy(parameter) for parameter in ctx.command.get_params(ctx)]
     options = [
         param

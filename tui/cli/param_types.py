@@ -13,9 +13,9 @@ class Seconds(click.FloatRange):
     name = "duration"
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
-        from ktui.adapters.parsing.durations import parse_duration_ms
-
         if _has_unit(value):
+            from ktui.adapters.parsing.durations import parse_duration_ms
+
             try:
                 value = parse_duration_ms(value) / 1000
             except ValueError as error:

@@ -7,7 +7,8 @@ from typing import Final
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.watching.day import HealthState
 from ktui.tui.clusters.summary import NEEDS_LOGIN, ClusterHealth, ClusterSummary, health_since
-from ktui.tui.problems.descriptions import describe_effect, fit_problem_title, problem_title
+from ktui.tui.problems._fitted_title import fit_problem_title
+from ktui.tui.problems.descriptions import describe_effect, problem_title
 from ktui.tui.problems.verdict import NOT_YET, format_unknown_areas, snoozed_root_problems
 from ktui.tui.text.formats import UNKNOWN, age, number
 from ktui.tui.text.sanitise import safe

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common._suggestions import naming_cluster
@@ -17,14 +16,11 @@ from ktui.tui.problems._commands import cli_arguments, voter_steps
 from ktui.tui.problems._partition_counts import MAY_REJECT, PROBABLY_UNDER, impact_counts, under_min_isr
 from ktui.tui.text._saved_configs import probably_rejects_writes
 from ktui.tui.text.formats import age, number, rate
-from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Tone
-from ktui.widgets.text.fitting import cut_start, text_width
 
 SEVERITY_TONE: Final = {Severity.RED: Tone.BAD, Severity.AMBER: Tone.WARN, Severity.NOTE: Tone.MUTED}
 SEVERITY_SIGN: Final = {Severity.RED: "✕", Severity.AMBER: "▲", Severity.NOTE: "·"}
-MIN_NAME_WIDTH: Final = 12
 """The minimum width of a shortened name."""
 
 
@@ -49,33 +45,6 @@ def subject_names(problems: Iterable[Problem]) -> tuple[str, ...]:
     """Return the names of the topics, groups and connectors that the problems are about."""
     subjects = (problem.about for problem in problems)
     return tuple(filter(None, (about.topic or about.group or about.connector for about in subjects)))
-
-
-def fit_problem_title(problem: Problem, width: int, among: tuple[str, ...] = ()) -> str:
-    """Return a problem's title, with its topic, group or connector name shortened to fit `width` where possible.
-
-    The name stays distinct from the names in `among`.
-    """
-    title, about = problem_title(problem), problem.about
-    excess = text_width(title) - width
-    if excess > 0 and about.peers:
-        return f"broker {about.broker} is not replicating"
-    name = about.topic or about.group or about.connector
-    if excess <= 0 or name is None:
-        return title
-    shorter = short_name(name, among, max(MIN_NAME_WIDTH, text_width(safe(name)) - excess), cut_start)
-    changed = replace(
-        about,
-        topic=about.topic and shorter,
-        group=about.group and shorter,
-        connector=about.connector and shorter,
-    )
-    # The label is already safe. In ASCII mode, sanitising it again would escape its ellipsis.
-    title = problem_title(replace(problem, about=changed)).replace(safe(shorter), shorter)
-    if about.connector is None or text_width(title) <= width:
-        return title
-    # The adjacent column says what failed.
-    return f"connector {short_name(name, among, max(MIN_NAME_WIDTH, width - len('connector ')), cut_start)}"
 
 
 def _topic_title(singular: str, plural: str) -> Callable[[Problem], str]:

@@ -10,13 +10,12 @@ from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.problems._commands import voter_steps
+from ktui.tui.problems._fitted_title import MIN_NAME_WIDTH, fit_problem_title
 from ktui.tui.problems._partition_counts import impact_counts
 from ktui.tui.problems.descriptions import (
-    MIN_NAME_WIDTH,
     SEVERITY_SIGN,
     SEVERITY_TONE,
     describe_effect,
-    fit_problem_title,
     next_step,
     problem_title,
     subject_names,

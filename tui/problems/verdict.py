@@ -12,14 +12,9 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.tui.problems._fitted_title import MIN_NAME_WIDTH, fit_problem_title
 from ktui.tui.problems._partition_counts import under_min_isr
-from ktui.tui.problems.descriptions import (
-    MIN_NAME_WIDTH,
-    SEVERITY_SIGN,
-    SEVERITY_TONE,
-    fit_problem_title,
-    problem_title,
-)
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, problem_title
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.names import short_name, short_topic
 from ktui.tui.text.sanitise import safe

@@ -6,8 +6,6 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Final
 
-from ktui.adapters.authentication._property_uses import account_for
-from ktui.adapters.authentication.client_properties import security_from_properties
 from ktui.adapters.authentication.property_aliases import (
     FILE_PROPERTIES,
     HOST_CHECK,
@@ -42,6 +40,10 @@ def parse_client_security(
 
     Raises ConfigError with the file, line and setting. The message never contains a secret.
     """
+    # Imported lazily, because only a profile with a client table needs the readers of keystores and JAAS.
+    from ktui.adapters.authentication._property_uses import account_for
+    from ktui.adapters.authentication.client_properties import security_from_properties
+
     entries: dict[str, PropertyEntry] = {}
     as_written: dict[str, PropertyEntry] = {}
     table = with_dotted_names(table)

@@ -18,7 +18,6 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.plain_messages import WireMessage
 from ktui.adapters.client.protocol.polled_messages import MESSAGES_BY_API_KEY
 from ktui.adapters.client.protocol.primitive_types import decoding
-from ktui.adapters.client.protocol.response_check import check_lengths
 from ktui.adapters.common.errors import NotSupportedError, ProtocolError, VersionMismatchError
 
 Fields = Mapping[str, object]
@@ -157,6 +156,8 @@ def _kio_codec(api: ApiKey, version: int) -> RequestCodec:
     from kio.index import load_request_schema, load_response_schema
     from kio.serial import entity_reader, entity_writer
     from kio.serial.errors import SerialError
+
+    from ktui.adapters.client.protocol.response_check import check_lengths
 
     request, response = load_request_schema(api, version), load_response_schema(api, version)
     _allow_unknown_error_codes(response)

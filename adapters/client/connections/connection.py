@@ -21,7 +21,6 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.authentication.certificate_validity import CertificateValidity, client_certificate_validity
 from ktui.adapters.authentication.credential_reloader import CredentialReloader
-from ktui.adapters.authentication.kerberos import retry_keytab_now
 from ktui.adapters.authentication.login_encoding import LoginEncodingResolver
 from ktui.adapters.authentication.login_limiter import ClusterLoginLimiter
 from ktui.adapters.authentication.oauth import TokenRejectedError
@@ -157,6 +156,8 @@ class ConnectionOpener:
         self._rereading.retry_now()
         self._tls_reloader.retry_now()
         if isinstance(self.security.login, KerberosLogin):
+            from ktui.adapters.authentication.kerberos import retry_keytab_now
+
             retry_keytab_now(self.security.login)
         if self.tokens is not None:
             self.tokens.retry_now()

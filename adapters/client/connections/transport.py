@@ -11,10 +11,9 @@ import weakref
 from collections.abc import Awaitable, Callable
 from functools import partial
 from math import inf
-from typing import Any, Final, Protocol
+from typing import TYPE_CHECKING, Any, Final, Protocol
 
 from ktui.adapters.authentication.certificate_validity import CertificateValidity, parse_validity
-from ktui.adapters.authentication.kerberos import KerberosAuthenticator
 from ktui.adapters.authentication.oauth import OAuthAuthenticator, TokenError, token_expiry
 from ktui.adapters.authentication.security import KerberosLogin, PasswordLogin, Security
 from ktui.adapters.authentication.token_source import TokenSource
@@ -40,6 +39,9 @@ from ktui.adapters.common.errors import ConnectStep, FailureKind, ProtocolError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.tunnels.tunnel import TunnelError
 from ktui.aliases import method_aliases
+
+if TYPE_CHECKING:
+    from ktui.adapters.authentication.kerberos import KerberosAuthenticator
 
 MAX_RESPONSE_BYTES: Final = 256 << 20
 """The maximum size of a response. Metadata for a million partitions is about 45 MB."""
@@ -214,6 +216,8 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     def authenticator_gssapi(self) -> KerberosAuthenticator:
         """Return the authenticator that aiokafka uses for Kerberos."""
+        from ktui.adapters.authentication.kerberos import KerberosAuthenticator
+
         login = self._connector.security.login
         assert isinstance(login, KerberosLogin)
         self.kerberos = KerberosAuthenticator(login, self._host)

@@ -31,7 +31,8 @@ from ktui.tui.cli.groups.listing import list_groups
 from ktui.tui.cli.groups.reading import describe_groups
 from ktui.tui.cli.records.produce_runner import produce_lines
 from ktui.tui.cli.records.tail_runner import tail_topic
-from ktui.tui.cli.topics.reading import TopicListOptions, describe_topics, list_topics
+from ktui.tui.cli.topics._describing import describe_topics
+from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 from tests.support.network.simulated_cluster import BROKERS, GROUP, HOST, RECORDS, TOPICS, SimulatedCluster
 
 SASL_PLAIN = """

@@ -10,7 +10,7 @@ import pytest
 
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.tui.console.settings import ConsoleAppearance
-from ktui.tui.problems.descriptions import fit_problem_title
+from ktui.tui.problems._fitted_title import fit_problem_title
 from ktui.tui.text import sanitise
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.charset import Charset, detect_charset

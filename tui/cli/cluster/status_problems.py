@@ -19,7 +19,6 @@ from ktui.tui.problems._commands import next_command
 from ktui.tui.problems._severity_words import SEVERITY_WORDS
 from ktui.tui.problems._stopped_groups import stopped_groups_notice
 from ktui.tui.problems.descriptions import SEVERITY_TONE, describe_effect, problem_title, shell_step
-from ktui.tui.problems.document import problem_document
 from ktui.tui.problems.recovery import describe_recovery
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
@@ -38,6 +37,8 @@ def problems_document(view: ProblemsSnapshot, not_looked_at: Sequence[str]) -> d
     `not_known` lists the areas whose check failed, so that an empty problem list is not mistaken for a healthy
     cluster.
     """
+    from ktui.tui.problems.document import problem_document  # not needed for text
+
     return {
         "wrong": list(map(problem_document, view.problems)),
         "not_looked_at": list(not_looked_at),

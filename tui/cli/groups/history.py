@@ -26,6 +26,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.tty.charset import Charset, detect_charset
 from ktui.tui.views.group_history import rows
+from ktui.tui.views.group_history._lag_chart import LagChartSize
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Line
 
@@ -65,7 +66,7 @@ def history_lines(history: GroupHistory, width: int) -> Iterator[str]:
     """Yield the summary, the lag chart and a table of events for a group's history."""
     times = TimeFormatter(is_utc=True)
     is_ascii = output_width() is not None and detect_charset() is not Charset.UNICODE
-    size = rows.LagChartSize(width, _CHART_ROWS, Glyphs.ASCII if is_ascii else Glyphs.BLOCKS)
+    size = LagChartSize(width, _CHART_ROWS, Glyphs.ASCII if is_ascii else Glyphs.BLOCKS)
     yield from map(_plain_text, rows.summary_lines(history, times))
     yield from map(_plain_text, rows.history_lag_chart(history, times, size))
     table = [

@@ -85,7 +85,7 @@ def describe_topics(
     target: ConnectionConfig, topics: tuple[str, ...], *, if_exists: bool, as_json: bool
 ) -> None:
     """Show a topic's partitions, replicas, ISR, offsets and configs."""
-    from ktui.tui.cli.topics.reading import describe_topics
+    from ktui.tui.cli.topics._describing import describe_topics
 
     require_address(target)
     run_command(lambda: describe_topics(target, topics, as_json=as_json, if_exists=if_exists))

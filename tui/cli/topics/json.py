@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.cluster._partition_states import described_partitions, partition_state, summarize_topic
@@ -12,9 +12,11 @@ from ktui.adapters.cluster.partitions import Partition, partitions
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.rates.keys import MeasuredRate, RateMethod
 from ktui.tui.cli.cluster.status_json import fault_documents
+
+if TYPE_CHECKING:
+    from ktui.adapters.polling.topic_details import TopicDetails
 
 Json = dict[str, Any]
 

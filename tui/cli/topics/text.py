@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING
 
 from ktui.adapters.client.requests.topic_settings import settings_from_configs
 from ktui.adapters.cluster._partition_states import described_partitions
@@ -11,7 +12,6 @@ from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import counted
-from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.rates.keys import BytesRate, MeasuredRate
 from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cli.cluster._partition_table import format_broker_ids, format_leader, partition_table
@@ -22,6 +22,9 @@ from ktui.tui.text.formats import UNKNOWN, number, rate, size, size_with_unit, t
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topic.deletion_status import describe_deletion
 from ktui.widgets.text.cells import TextRun, Tone, plain
+
+if TYPE_CHECKING:
+    from ktui.adapters.polling.topic_details import TopicDetails
 
 _LIST_TITLES = ("TOPIC", "PARTITIONS", "RF", "MIN ISR", "SIZE", "HEALTH")
 _RATE_TITLES = ("MSG/S", "BYTES/S")

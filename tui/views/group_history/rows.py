@@ -3,20 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from typing import Final
 
 from ktui.adapters.common.formats import and_more, counted
 from ktui.adapters.groups.history.events import GroupEvent, GroupEventKind, group_events, members_at
 from ktui.adapters.groups.history.lag import GroupHistory, LagPeriod
-from ktui.adapters.groups.model import PAST_STEP_S, LagTimeline, Member
+from ktui.adapters.groups.model import Member
 from ktui.tui.cells.values import time_cell
 from ktui.tui.text.formats import UNKNOWN, age, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
-from ktui.widgets.charts.area_chart import AreaData, Points, area_chart
-from ktui.widgets.charts.chart_axes import short_number
+from ktui.tui.views.group_history._lag_chart import LagChartSize, draw_lag_chart
 from ktui.widgets.charts.marks import ChartEvent
-from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
@@ -28,14 +26,6 @@ COLUMNS: Final = (
 _MAX_LISTED_MEMBERS: Final = 3
 """The maximum number of members named in one line."""
 _MAX_CHART_MARKERS: Final = 6
-
-
-class LagChartSize(NamedTuple):
-    """The size of a lag chart in cells, and the glyph set used to draw it."""
-
-    width: int
-    height: int
-    glyphs: Glyphs = Glyphs.BLOCKS
 
 
 def summary_lines(
@@ -115,24 +105,7 @@ def _format_lag_start(period: LagPeriod, times: TimeFormatter, now: float) -> st
 def history_lag_chart(history: GroupHistory, times: TimeFormatter, size: LagChartSize) -> tuple[Line, ...]:
     """Draw a group's lag over time, with markers where it fell behind and where members joined or left."""
     points = [(point.at_ms / 1000, point.lag) for point in history.points]
-    return _draw_lag_chart(points, _chart_markers(history), times, size)
-
-
-def observed_lag_chart(past: LagTimeline, times: TimeFormatter, size: LagChartSize) -> tuple[Line, ...]:
-    """Draw a group's lag over time from the samples that the console has collected itself."""
-    return _draw_lag_chart([(float(step * PAST_STEP_S), lag) for step, lag in past], (), times, size)
-
-
-def _draw_lag_chart(
-    points: Points, marks: Sequence[ChartEvent], times: TimeFormatter, size: LagChartSize
-) -> tuple[Line, ...]:
-    """Draw lag samples as a titled area chart, or return no lines if no sample shows any lag."""
-    if not any(lag for _, lag in points):
-        return ()
-    start, end = points[0][0], points[-1][0]
-    data = AreaData(points, end, max(1.0, end - start), short_number, times.shown_zone, tuple(marks))
-    chart = area_chart(data, size.width, size.height, size.glyphs)
-    return ((TextRun("Total lag", Tone.TITLE),), *chart)
+    return draw_lag_chart(points, _chart_markers(history), times, size)
 
 
 def _chart_markers(history: GroupHistory) -> Sequence[ChartEvent]:

@@ -20,6 +20,7 @@ from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views._page_tab import PageTabView
 from ktui.tui.views.group_history import rows
+from ktui.tui.views.group_history._lag_chart import LagChartSize, observed_lag_chart
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.table_screen import TableScreen
@@ -156,13 +157,13 @@ class GroupHistoryView(PageTabView, TableScreen):
     def _show_lag_chart(self, history: GroupHistory | None) -> None:
         """Draw the lag chart from the history or, if that could not be read, from the console's own samples."""
         height = max(_MIN_CHART_HEIGHT, int(self.app.size.height * _CHART_HEIGHT_SHARE))
-        size = rows.LagChartSize(self.available_width - 2, height, self.state.glyphs)
+        size = LagChartSize(self.available_width - 2, height, self.state.glyphs)
         detail = self.state.groups.details.get(self._group)
         lines: Sequence[Line] = ()
         if history is not None and history.past.whole_from is not None:
             lines = rows.history_lag_chart(history, self.state.times, size)
         elif history is not None and detail is not None:
-            lines = rows.observed_lag_chart(detail.past, self.state.times, size)
+            lines = observed_lag_chart(detail.past, self.state.times, size)
         self._chart_panel.display = bool(lines)
         self._chart_panel.show(lines)
 

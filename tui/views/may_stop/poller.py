@@ -16,11 +16,11 @@ from textual.widget import Widget
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.describe_quorum import describe_quorum
+from ktui.adapters.cluster._displaced_leaders import count_displaced_leaders
 from ktui.adapters.cluster.model import ClusterSnapshot, Quorum, ReadFailure
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.restarts.judge import assess_stop, combine_verdicts
 from ktui.adapters.restarts.model import StopAssessment, StopVerdict
-from ktui.adapters.restarts.observation import count_displaced_leaders
 from ktui.adapters.restarts.probes import StopProbes
 from ktui.adapters.restarts.stop_check import MAX_CHECK_AGE_S, RECHECK_DELAY_S, StopCheck, as_unconfirmed
 from ktui.aliases import method_aliases

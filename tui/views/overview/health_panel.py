@@ -13,15 +13,10 @@ from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Su
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.loss_lines import _loss_lines
+from ktui.tui.problems._fitted_title import fit_problem_title
 from ktui.tui.problems._stopped_groups import stopped_groups_notice
 from ktui.tui.problems.all_clear import no_problems_message
-from ktui.tui.problems.descriptions import (
-    SEVERITY_SIGN,
-    SEVERITY_TONE,
-    describe_effect,
-    fit_problem_title,
-    problem_title,
-)
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, describe_effect, problem_title
 from ktui.tui.problems.lines import (
     impact_lines,
     next_step_line,

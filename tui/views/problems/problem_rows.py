@@ -11,13 +11,8 @@ from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.values import time_cell
 from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.problems.descriptions import (
-    SEVERITY_SIGN,
-    SEVERITY_TONE,
-    fit_problem_title,
-    problem_title,
-    subject_names,
-)
+from ktui.tui.problems._fitted_title import fit_problem_title
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, problem_title, subject_names
 from ktui.tui.problems.lines import HintLookup, next_step_runs, short_effect
 from ktui.tui.text.formats import UNKNOWN, age
 from ktui.tui.text.sanitise import safe

@@ -32,10 +32,11 @@ from ktui.adapters.common.errors import ConfigError, GuardError, NoResponseError
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.tui.cli.changes import run_change
 from ktui.tui.cli.changes.change_command import parse_field_values
-from ktui.tui.cli.topics import reading as topic_reading
+from ktui.tui.cli.topics import _describing
+from ktui.tui.cli.topics._describing import describe_topics
 from ktui.tui.cli.topics.changing import delete_topics
 from ktui.tui.cli.topics.commands import create_topic
-from ktui.tui.cli.topics.reading import TopicListOptions, describe_topics, list_topics
+from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.programs.commands import run_command
 from tests.tui.cli.topics.topic_stage import ID, Stage, stage
@@ -139,7 +140,7 @@ async def fake_details(pool: object, topics: list[Topic], *, timeout_s: float) -
 async def test_topic_describe_json_includes_partitions_and_configs_and_any_failed_requests(
     stage: Stage, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(topic_reading, "fetch_details_of_topics", fake_details)
+    monkeypatch.setattr(_describing, "fetch_details_of_topics", fake_details)
     assert await describe_topics(stage.target, ["orders", "orders"], as_json=True) == 0
     document = json.loads(capsys.readouterr().out)
     (topic,) = document["topics"]
@@ -168,7 +169,7 @@ async def test_topic_describe_json_includes_partitions_and_configs_and_any_faile
 async def test_topic_describe_escapes_control_characters_and_hides_secrets(
     stage: Stage, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(topic_reading, "fetch_details_of_topics", fake_details)
+    monkeypatch.setattr(_describing, "fetch_details_of_topics", fake_details)
     assert await describe_topics(stage.target, ["orders", "no\x1b[2Jpe"], as_json=False) == 1
     captured = capsys.readouterr()
     assert "1,234" in captured.out
@@ -181,7 +182,7 @@ async def test_topic_describe_escapes_control_characters_and_hides_secrets(
 async def test_topic_describe_names_the_streams_application_that_owns_the_topic(
     stage: Stage, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(topic_reading, "fetch_details_of_topics", fake_details)
+    monkeypatch.setattr(_describing, "fetch_details_of_topics", fake_details)
     gaps = (Gap(Check.SCHEMA_REGISTRY, "refused"),)
     owner = TopicUser(UserKind.STREAMS, Role.OWNER, "app\x1b", "the topic's name", True, "changelog")
     stage.users |= {"orders": TopicUsers((owner,), gaps), "short": TopicUsers((), gaps)}

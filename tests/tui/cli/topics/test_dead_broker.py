@@ -12,7 +12,8 @@ import pytest
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import OpenCluster
 from ktui.tui.cli.cluster.status import _run_status
-from ktui.tui.cli.topics.reading import TopicListOptions, describe_topics, list_topics
+from ktui.tui.cli.topics._describing import describe_topics
+from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 from tests.support.clusters.foreign import refusing
 
 INVALID_REQUEST = 42

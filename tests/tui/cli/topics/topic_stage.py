@@ -20,6 +20,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode, ReadFa
 from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
 from ktui.tui.cli.changes import run_change
+from ktui.tui.cli.topics import _describing
 from ktui.tui.cli.topics import changing as topic_changing
 from ktui.tui.cli.topics import reading as topic_reading
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -90,7 +91,7 @@ def stage(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Stage:
             ChangeExecutor(made.admin, target, paths=paths, patience=patience, snapshot=lambda: SNAPSHOT)
         )
 
-    for module in (run_change, topic_changing, topic_reading):
+    for module in (run_change, topic_changing, topic_reading, _describing):
         monkeypatch.setattr(module, "open_cluster", open_cluster)
     monkeypatch.setattr(quick, "find_topic_users", AsyncMock(return_value=made.users))
     return made
