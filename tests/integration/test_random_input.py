@@ -15,7 +15,7 @@ from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from ktui.tui.actions.screens import SCREENS
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.factory import running_sandbox
-from tests.support.patience import PROCESS_PATIENCE_S, SERVER_PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.random_input import Run
 from tests.support.shards import TESTS
 
@@ -54,7 +54,7 @@ def play(sandbox, topic, directory, **options):
         ports=ports,
         topic=topic,
         group=fill(address, topic),
-        freeze_s=PROCESS_PATIENCE_S,
+        freeze_s=SERVER_PATIENCE_S,
         **options,
     )
     directory.mkdir()

@@ -109,4 +109,4 @@ def test_watch_command_reports_a_cluster_as_down_if_its_advertised_addresses_are
     with WatchProcess(tmp_path, config=profile("a", server.address)) as watch:
         problem = 'ktui_problem{key="cluster-unreachable",kind="cluster-unreachable",severity="red"}'
         watch.wait_for({"ktui_up": 0, problem: 1})
-        assert f"advertises 127.0.0.1:{server.elsewhere[1]}" in watch.printed
+        watch.wait_for_output(f"advertises 127.0.0.1:{server.elsewhere[1]}")

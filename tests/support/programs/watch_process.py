@@ -17,7 +17,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any, Final, NamedTuple, Self
 
-from tests.support.clients.independent import wait_until
+from tests.support.clients.independent import becomes_true, wait_until
 from tests.support.patience import PROCESS_PATIENCE_S, patient
 
 ROOT: Final = Path(__file__).resolve().parents[3]
@@ -104,6 +104,10 @@ class WatchProcess:
     @property
     def printed(self) -> str:
         return (self.home / "printed").read_text()
+
+    def wait_for_output(self, text: str) -> None:
+        """Wait for a line. The metrics can show a change before it is printed."""
+        assert becomes_true(lambda: text in self.printed, PROCESS_PATIENCE_S), self.printed
 
     def samples(self, path: str = "/metrics") -> Mapping[str, float]:
         return samples(fetch(self.port, path))
