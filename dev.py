@@ -303,9 +303,8 @@ def command_test_all(arguments: list[str]) -> None:
 
 
 def command_bench(arguments: list[str]) -> None:
-    """Run the benchmarks (takes two hours)"""
-    rerun = ("--reruns", "1", "--only-rerun", "^LimitExceededError")
-    exec_module("pytest", "-m", "bench", *rerun, "tests/benchmarks", *arguments)
+    """Compare counted costs with those of the last release (takes a few minutes; --help lists the scenarios)"""
+    exec_module("tests.benchmarks.counted", *arguments)
 
 
 def command_bench_peers(arguments: list[str]) -> None:

@@ -1,0 +1,125 @@
+"""The scenarios that run one-shot commands."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable
+from math import inf
+from typing import Final
+
+from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.benchmarks.counted.brokers import BOOTSTRAP, BusyCluster
+from tests.benchmarks.counted.logs import order, stored_topic, text_key
+from tests.benchmarks.counted.process import Counts, Process, Scenario
+from tests.support.key_searches.wrappers import WRAPPERS, register_schemas
+
+RECORDS: Final = 6_000
+WANTED: Final = 123
+"""The order that the searches look for."""
+FEW: Final = 1_200
+_FIRST_ID: Final = 100_000_000
+
+
+def _wrapped(name: str) -> Callable[[int], bytes]:
+    return lambda number: WRAPPERS[name].write(str(_FIRST_ID + number))
+
+
+# The faster a search is, the more copies of the records it needs to outweigh the command's fixed cost.
+_TOPICS: Final = {
+    "large": (text_key, 300),
+    "text": (text_key, 8),
+    "long": (_wrapped("long"), 100),
+    "avro": (_wrapped("avro"), 30),
+    "binary": (_wrapped("bare-protobuf-pair"), 8),
+}
+_CONFIG: Final = f"""
+[profiles.masked]
+bootstrap_servers = ["{BOOTSTRAP[1]}"]
+masks = {{ few = [".card.number"] }}
+"""
+
+
+def cluster_with_records() -> BusyCluster:
+    topics = {name: stored_topic(key, RECORDS, copies) for name, (key, copies) in _TOPICS.items()}
+    return BusyCluster(stored={**topics, "few": stored_topic(text_key, FEW)})
+
+
+def _size(topic: str) -> int:
+    key, copies = _TOPICS[topic]
+    return sum(log.end(inf) for log in stored_topic(key, RECORDS, copies))
+
+
+def command(words: str, pattern: str, matches: int = 1) -> Scenario:
+    """Return a scenario that runs a command, including its imports."""
+
+    def run(ktui: Process) -> Counts:
+        with ktui.measure(round_trips=True) as counts:
+            output = ktui.run(*words.split(), *BOOTSTRAP)
+        ktui.check(len(re.findall(pattern, output)) == matches, f"{matches} of {pattern!r} in {output[:500]}")
+        return counts
+
+    return run
+
+
+def _tail(ktui: Process, topic: str, *options: str, code: int = 0) -> tuple[Counts, str]:
+    """Measure a tail without the imports that all tails need."""
+    ktui.run("tail", "few", "--key", text_key(1).decode(), "--json", *BOOTSTRAP)
+    with ktui.measure(round_trips=True) as counts:
+        output = ktui.run("tail", topic, *options, *(() if "-p" in options else BOOTSTRAP), code=code)
+    return counts, output
+
+
+def search(topic: str, *options: str) -> Scenario:
+    """Return a scenario that finds the wanted order at the end of its partition."""
+
+    def run(ktui: Process) -> Counts:
+        counts, output = _tail(ktui, topic, *options, "--json")
+        values = [json.loads(line)["value"] for line in output.splitlines()]
+        ktui.check(values == [order(WANTED).decode()], f"one match in {output[:500]}")
+        return counts
+
+    return run
+
+
+def search_avro_key(ktui: Process) -> Counts:
+    with StubRegistry() as registry:
+        register_schemas(registry)
+        return search("avro", "--key", f'{{"id":"{_FIRST_ID + WANTED}"}}', "--schema-registry", registry.url)(
+            ktui
+        )
+
+
+def miss_binary_key(ktui: Process) -> Counts:
+    """Search for a text that is no key, but is a part of every key."""
+    counts, output = _tail(ktui, "binary", "--key", "10000", "--all-partitions", "--json")
+    ktui.check(not output, "no match")
+    ktui.expect(str(_size("binary")))
+    return counts
+
+
+def print_json(ktui: Process) -> Counts:
+    counts, output = _tail(ktui, "few", "--json")
+    ktui.check(output.count("4111-") == FEW, "every record")
+    return counts
+
+
+def print_masked(ktui: Process) -> Counts:
+    config = ktui.home / ".config/ktui/config.toml"
+    config.parent.mkdir(parents=True)
+    config.write_text(_CONFIG)
+    counts, output = _tail(ktui, "few", "--json", "-p", "masked")
+    ktui.check(
+        output.count("A. Customer") == FEW and "4111-" not in output, "every record, and no card number"
+    )
+    return counts
+
+
+def count_by_field(ktui: Process) -> Counts:
+    counts, output = _tail(ktui, "text", "--count-by", ".status", "--csv")
+    rows = {line.split(",")[0]: int(line.split(",")[1]) for line in output.splitlines()[1:]}
+    ktui.check(
+        rows.keys() == {"paid", "failed"} and sum(rows.values()) == _size("text"),
+        f"a count of all records in {output}",
+    )
+    return counts

@@ -1,0 +1,83 @@
+"""The contents of the simulated partitions."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import cache
+from typing import Final
+
+from aiokafka.partitioner import murmur2
+
+from tests.adapters.records.reading.batch_builders import SampleRecord, batch
+from tests.benchmarks.counted.inside.lockstep import EPOCH
+
+BATCH: Final = 100
+CREATED_AT: Final = EPOCH - 86_400
+
+
+def text_key(number: int) -> bytes:
+    return b"order-%07d" % number
+
+
+def order(number: int) -> bytes:
+    """Return a JSON value. One order in a hundred has failed."""
+    status = b"paid" if number % 100 else b"failed"
+    return b'{"id":%d,"status":"%s","amount":%d,"card":{"number":"4111-%04d","holder":"A. Customer"}}' % (
+        number, status, number % 997, number % 10_000,
+    )  # fmt: skip
+
+
+@dataclass(frozen=True)
+class GrowingLog:
+    """A partition that has received records at a constant rate for a day. With a rate of zero, it is empty."""
+
+    rate: int
+
+    def end(self, at: float) -> int:
+        return max(0, int(self.rate * (at - CREATED_AT)))
+
+    def timestamp(self, offset: int) -> int:
+        return int(1_000 * (CREATED_AT + (offset + 1) / self.rate))
+
+    def read(self, offset: int, max_bytes: int, at: float) -> bytes:
+        offsets = range(offset, min(self.end(at), offset + 1 + max_bytes // 150, offset + 5 * BATCH))
+        records = [
+            SampleRecord(each, self.timestamp(each), text_key(each), order(each), []) for each in offsets
+        ]
+        return batch(records) if records else b""
+
+
+@dataclass(frozen=True)
+class StoredLog:
+    """A partition that no longer grows."""
+
+    batches: list[bytes]
+
+    def end(self, at: float) -> int:
+        return BATCH * len(self.batches) if at > CREATED_AT else 0
+
+    def timestamp(self, offset: int) -> int:
+        return int(1_000 * CREATED_AT)
+
+    def read(self, offset: int, max_bytes: int, at: float) -> bytes:
+        first = offset // BATCH
+        chosen = self.batches[first : first + max(1, max_bytes // len(self.batches[0]))]
+        # The checksum does not cover the base offset.
+        return b"".join((BATCH * index).to_bytes(8) + data[8:] for index, data in enumerate(chosen, first))
+
+
+@cache
+def stored_topic(key: Callable[[int], bytes], records: int, copies: int = 1) -> list[StoredLog]:
+    """Return three partitions that Java's partitioner has filled with orders.
+
+    All batches are repeated, except that with the lowest numbers, which comes last.
+    """
+    partitions: list[list[SampleRecord]] = [[], [], []]
+    number, each = 0, records // 3
+    while min(map(len, partitions)) < each:
+        chosen = partitions[(murmur2(key(number)) & 0x7FFFFFFF) % 3]
+        chosen.append(SampleRecord(len(chosen), int(1_000 * CREATED_AT), key(number), order(number), []))
+        number += 1
+    batches = ([batch(one[at : at + BATCH]) for at in range(0, each, BATCH)] for one in partitions)
+    return [StoredLog([*rest * copies, first]) for first, *rest in batches]

@@ -1,0 +1,192 @@
+"""Drives one version of ktui in its own process, on virtual time, and reads its counts."""
+
+from __future__ import annotations
+
+import marshal
+import os
+import re
+import socket
+import subprocess
+import termios
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, closing, contextmanager
+from pathlib import Path
+from select import select
+from tempfile import TemporaryDirectory
+from typing import Any, Final, Literal
+
+import pyte
+
+from tests.benchmarks.counted.brokers import BusyCluster
+from tests.benchmarks.counted.network import Network
+from tests.tools.ktui_at import ROOT
+
+Mode = Literal["calls", "instructions", "functions"]
+"""What a process counts. Counting calls takes instructions, so those need a run of their own."""
+Counts = dict[str, int]
+Scenario = Callable[["Process"], Counts]
+"""A function that does some work, checks its result and returns its counts."""
+
+COLUMNS, LINES = 120, 40
+KEY_INTERVAL_S: Final = 0.1
+VIRTUAL_LIMIT_S: Final = 60
+REAL_LIMIT_S: Final = 900
+"""The time after which a process that does not become idle is considered hung."""
+_VALGRIND: Final = ("valgrind", "--tool=cachegrind", "--cache-sim=no", "--log-file=valgrind.log")
+_ENVIRONMENT: Final = {
+    "PYTHONPATH": str(ROOT),
+    "PYTHONHASHSEED": "0",
+    "LC_ALL": "C.UTF-8",
+    "TERM": "xterm-256color",
+    "TZ": "UTC",
+    # Only `.venv` has the import hook of setuptools.
+    "SETUPTOOLS_USE_DISTUTILS": "stdlib",
+    # Valgrind would count one instruction for each byte that `rep movsb` copies.
+    "GLIBC_TUNABLES": "glibc.cpu.hwcaps=-ERMS",
+}
+
+
+class ScenarioError(Exception):
+    """A scenario did not do its work, so its counts mean nothing."""
+
+
+class Process(ExitStack):
+    """An interpreter with its own home directory, terminal and cluster. It runs only while a method waits for it."""
+
+    def __init__(self, python: Path, cluster: BusyCluster, mode: Mode = "calls") -> None:
+        super().__init__()
+        self._python, self._cluster, self._mode = python, cluster, mode
+        self.home = Path(self.enter_context(TemporaryDirectory(prefix="ktui-bench-")))
+        self.network = self.enter_context(closing(Network(cluster, self.home)))
+        self._screen = pyte.Screen(COLUMNS, LINES)
+        self._emulator = pyte.ByteStream(self._screen)
+        self._drawn, self._emulated, self._text = bytearray(), 0, ""
+
+    def launch(self, *, is_piped: bool) -> None:
+        """Start the interpreter in a terminal. Only with `is_piped` does `run` return standard output."""
+        self._terminal, terminal = os.openpty()
+        self.callback(os.close, self._terminal)
+        self.callback(os.close, terminal)
+        termios.tcsetwinsize(terminal, (LINES, COLUMNS))
+        self._channel, channel = map(self.enter_context, socket.socketpair())
+        wrapper = _VALGRIND if self._mode == "instructions" else ()
+        with channel, (self.home / "output").open("w") as output:
+            child = subprocess.Popen(
+                [*wrapper, self._python, "-Pm", f"{__package__}.inside", str(channel.fileno()), self._mode],
+                env={**_ENVIRONMENT, "HOME": str(self.home), "PATH": os.environ["PATH"]},
+                cwd=self.home,
+                stdin=terminal,
+                stdout=output if is_piped else terminal,
+                stderr=terminal,
+                pass_fds=[channel.fileno()],
+                start_new_session=True,
+            )
+        self.callback(child.wait)
+        self.callback(child.kill)
+        self._output = self.enter_context((self.home / "output").open(errors="replace"))
+        self._now, self._deadline, self._is_busy = self._receive()
+
+    @contextmanager
+    def measure(
+        self, *, traffic: bool = True, round_trips: bool = False, memory: bool = False
+    ) -> Iterator[Counts]:
+        """Provide a dictionary that has the block's counts once the block has ended."""
+        counts: Counts = {}
+        before, began = self._totals(traffic), self._now
+        yield counts
+        before["longest callback"] = 0
+        counts |= {name: total - before.get(name, 0) for name, total in self._totals(traffic).items()}
+        if round_trips and self._mode == "calls":
+            counts["round trips"] = round((self._now - began) / self._cluster.round_trip_s)
+        if memory and self._mode == "calls":
+            counts["memory"] = self._query("memory")
+
+    def _totals(self, traffic: bool) -> Counts:
+        if self._mode == "functions":
+            self._query("dump_functions")
+            return marshal.loads((self.home / "functions").read_bytes())
+        if self._mode == "instructions":
+            report = self.home / f"cachegrind.out.{self._query('dump_instructions')}"
+            return {"instructions": int(report.read_bytes().rpartition(b"summary:")[2])}
+        calls, longest = self._query("calls")
+        return {
+            "calls": calls,
+            "longest callback": longest,
+            **(self.network.totals if traffic else {}),
+            "terminal bytes": len(self._drawn),
+        }
+
+    def start(self, *job: object) -> None:
+        """Start a method of the `Probe` on the main thread."""
+        self._query("submit", *job)
+        self._resume(self._now)
+
+    def call(self, *job: object) -> Any:
+        self.start(*job)
+        self._until(lambda: not self._is_busy, f"the end of {job}")
+        return self._query("result")
+
+    def run(self, *arguments: str, code: int = 0) -> str:
+        """Run a ktui command, check its exit code and return its output."""
+        actual, output = self.call("ktui", *arguments), self._output.read()
+        self.check(actual == code, f"exit code {code}, but got {actual} after {output[-500:]!r}")
+        return output
+
+    def press(self, *keys: str) -> None:
+        for key in keys:
+            os.write(self._terminal, key.encode())
+            self._resume(self._now)
+            self.wait(KEY_INTERVAL_S)
+
+    def wait(self, seconds: float) -> None:
+        end = self._now + seconds
+        while self._now < end:
+            self._advance(end)
+
+    def wait_for(self, pattern: str) -> None:
+        self._until(lambda: self.shows(pattern), f"{pattern!r} on the screen")
+
+    def shows(self, pattern: str) -> bool:
+        return re.search(pattern, self.screen()) is not None
+
+    def expect(self, pattern: str) -> None:
+        self.check(self.shows(pattern), f"{pattern!r} on the screen")
+
+    def check(self, holds: bool, expected: str) -> None:
+        if not holds:
+            raise ScenarioError(f"expected {expected}\n{self.screen()}")
+
+    def screen(self) -> str:
+        if data := bytes(self._drawn[self._emulated :]):
+            self._emulator.feed(data)
+            self._emulated = len(self._drawn)
+            self._text = "\n".join(line.rstrip() for line in self._screen.display).rstrip()
+        return self._text
+
+    def _until(self, condition: Callable[[], bool], expected: str) -> None:
+        end = self._now + VIRTUAL_LIMIT_S
+        while not condition():
+            self.check(self._now < end, expected)
+            self._advance(end)
+
+    def _advance(self, limit: float) -> None:
+        now = max(self._now, min(limit, self._deadline, self.network.receive(self._now)))
+        self.network.deliver(now)
+        self._resume(now)
+
+    def _resume(self, now: float) -> None:
+        self._now, self._deadline, self._is_busy = self._query("resume", now)
+
+    def _query(self, *message: object) -> Any:
+        self._channel.sendall(marshal.dumps(message))
+        return self._receive()
+
+    def _receive(self) -> Any:
+        while self._terminal in (ready := select([self._terminal, self._channel], [], [], REAL_LIMIT_S)[0]):
+            self._drawn += os.read(self._terminal, 1 << 16)
+        # The process may have drawn more between the kernel's checks of the two files.
+        while select([self._terminal], [], [], 0)[0]:
+            self._drawn += os.read(self._terminal, 1 << 16)
+        message = self._channel.recv(1 << 16) if ready else b""
+        self.check(bool(message), "a response, but the process has ended or hangs")
+        return marshal.loads(message)

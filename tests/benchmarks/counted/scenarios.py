@@ -1,0 +1,111 @@
+"""The list of scenarios. A name that ends in `-10x` has ten times the size of the name without it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from functools import partial
+from typing import Final, NamedTuple
+
+from tests.benchmarks.counted import commands, screens
+from tests.benchmarks.counted.brokers import BusyCluster
+from tests.benchmarks.counted.commands import command, search
+from tests.benchmarks.counted.process import Counts, Process, Scenario
+
+
+class Session(NamedTuple):
+    """Scenarios that run in order in one process, which saves a start for each."""
+
+    scenarios: Mapping[str, Scenario]
+    cluster: Callable[[], BusyCluster] = BusyCluster
+    with_instructions: int = 0
+    """The number of leading scenarios that also run under valgrind, which is slow."""
+    is_console: bool = False
+
+
+def workload(name: str, size: int) -> Scenario:
+    """Return a scenario that runs a generator from `inside/workloads.py`."""
+
+    def run(ktui: Process) -> Counts:
+        ktui.call("prepare", name, size)
+        with ktui.measure(memory=True) as counts:
+            ktui.call("step")
+        ktui.call("step")
+        return counts
+
+    return run
+
+
+SMALL, USUAL, LARGE = (partial(BusyCluster, topics) for topics in (20, 160, 1_600))
+
+SESSIONS: Final = (
+    Session({"start-status": command("status", "200 in 20 topics")}, SMALL, with_instructions=1),
+    Session({"start-topic-list": command("topic list", r"events .* ok", 20)}, SMALL, with_instructions=1),
+    Session({"groups-lag": command("group list --lag", screens.GROUP_WITH_LAG, 40)}, USUAL),
+    Session({"start-help": command("--help", r"\n +status ")}),
+    Session(
+        {
+            "metadata-status": command("status", "16,?000 in 1,?600 topics"),
+            "metadata-topic-list": command("topic list", r"events .* ok", 1_600),
+        },
+        LARGE,
+        with_instructions=1,
+    ),
+    Session(
+        {
+            "start-console": screens.first_row,
+            "settle": screens.settle,
+            "idle-topics": screens.idle("3", screens.TOPIC_WITH_RATE),
+            "idle-overview": screens.idle("1", r"Messages per second +14\.\dk"),
+            "idle-groups": screens.idle("6", screens.GROUP_WITH_LAG),
+            "idle-brokers": screens.idle("2", r"(?s)3 127.0.0.1:3 +up.*Placement"),
+            "table-scroll": screens.scroll,
+            "table-sort": screens.sort,
+            "type-filter": screens.type_filter,
+            "broker-failure": screens.fail_broker,
+            "type-command": screens.type_command,
+            "tail-screen": screens.follow_records,
+        },
+        USUAL,
+        is_console=True,
+    ),
+    Session(
+        {
+            "start-console-10x": screens.first_row,
+            "settle-10x": screens.settle,
+            "idle-topics-10x": screens.idle("3", screens.TOPIC_WITH_RATE),
+            "idle-groups-10x": screens.idle("6", screens.GROUP_WITH_LAG),
+            "table-sort-10x": screens.sort,
+            "type-filter-10x": screens.type_filter,
+            "type-command-10x": screens.type_command,
+            "broker-failure-10x": screens.fail_broker,
+        },
+        LARGE,
+        is_console=True,
+    ),
+    Session(
+        {
+            "search-key": search("large", "--key", "order-0000123"),
+            "search-regex": search("text", "--key-regex", r"[0x][1x][2x][3x]$"),
+            "search-long": search("long", "--key", "100000123"),
+            "search-avro": commands.search_avro_key,
+            "search-binary-miss": commands.miss_binary_key,
+            "search-text": search("text", "--where", "4111-0123"),
+            "tail-json": commands.print_json,
+            "tail-masked": commands.print_masked,
+            "tail-count": commands.count_by_field,
+        },
+        commands.cluster_with_records,
+        with_instructions=8,
+    ),
+    Session(
+        {
+            "metadata-log": workload("metadata_log", 200),
+            "metadata-log-10x": workload("metadata_log", 2_000),
+            "fault-history": workload("fault_history", 15),
+            "metrics-response": workload("metrics_response", 300),
+            "planner": workload("planner", 500),
+            "planner-10x": workload("planner", 5_000),
+        },
+        with_instructions=1,
+    ),
+)

@@ -1,0 +1,74 @@
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from tests.benchmarks.counted import __main__ as bench
+from tests.benchmarks.counted.commands import command
+from tests.benchmarks.counted.process import ScenarioError
+from tests.benchmarks.counted.scenarios import SMALL, Session
+from tests.tools.ktui_at import ROOT
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the benchmarks need Linux")
+
+THREADS = """
+import queue, threading, time
+from tests.benchmarks.counted.inside.lockstep import START, Lockstep
+
+def work(hours, steps):
+    time.sleep(3_600 * hours)
+    for _ in range(steps):
+        pass
+    results.put(steps)
+
+Lockstep(lambda now, deadline: deadline).install()
+results = queue.SimpleQueue()
+for each in (2, 0), (1, 500_000), (1, 1):
+    threading.Thread(target=work, args=each).start()
+print(results.get(), results.get(), results.get(), round(time.monotonic() - START))
+"""
+
+
+def count(scenario):
+    return bench.count(Session({"one": scenario}, SMALL), {"one"}, Path(sys.executable), ["calls"])["one"]
+
+
+def test_threads_take_turns_by_virtual_time_however_long_they_compute():
+    output = subprocess.check_output([sys.executable, "-c", THREADS], cwd=ROOT, text=True)
+    assert output.split() == ["500000", "1", "0", "7200"]
+
+
+def test_counts_of_a_command_repeat():
+    first, second = (count(command("topic list", "events", 20)) for _ in range(2))
+    assert first == pytest.approx(second, rel=0.001)
+    assert first["calls"] > first["longest callback"] > 0
+    assert first["bytes"] > first["requests"] > first["round trips"] > 0
+
+
+def test_scenario_fails_if_its_work_was_not_done():
+    with pytest.raises(ScenarioError, match="events"):
+        count(command("--version", "events"))
+
+
+@pytest.mark.parametrize(("calls", "code"), [(100, 0), (110, 1), (None, 1)])
+def test_run_fails_for_a_regression_or_a_broken_scenario(monkeypatch, capsys, calls, code):
+    def scripted(session, wanted, python, modes):
+        if calls is None:
+            raise ScenarioError
+        return {"one": {"calls": 100 if python == "release" else calls}}
+
+    monkeypatch.setattr(bench, "SESSIONS", [Session({"one": None})])
+    monkeypatch.setattr(bench, "Commit", lambda _: SimpleNamespace(python=lambda: "release"))
+    monkeypatch.setattr(bench, "count", scripted)
+    monkeypatch.setenv("PATH", "")
+    assert bench.main([]) == code
+    assert "install valgrind" in capsys.readouterr().out
+
+
+def test_unknown_scenario_is_a_usage_error():
+    with pytest.raises(SystemExit, match="2"):
+        bench.main(["start-*", "nothing"])
