@@ -288,7 +288,7 @@ def command_test(arguments: list[str]) -> None:
         "all tests take about 15 minutes on two cores. To run fewer, name a file or directory, as in "
         "`python3 dev.py test tests/widgets`"
     )
-    markers = "not thorough and not matrix and not bench"
+    markers = "not thorough and not matrix"
     exec_tests("--durations=40", "-m", markers, *arguments)
 
 
@@ -299,7 +299,7 @@ def command_unit(arguments: list[str]) -> None:
 
 def command_test_all(arguments: list[str]) -> None:
     """Run all but the soak tests on all Kafka versions and setups (--shard NAME runs one part)"""
-    exec_tests("-m", "not bench", *arguments)
+    exec_tests("-m", "matrix or not matrix", *arguments)  # Without -m, tests on servers are left out.
 
 
 def command_bench(arguments: list[str]) -> None:
@@ -307,8 +307,13 @@ def command_bench(arguments: list[str]) -> None:
     exec_module("tests.benchmarks.counted", *arguments)
 
 
+def command_bench_clusters(arguments: list[str]) -> None:
+    """Time ktui beside the last release on real clusters (needs an idle machine)"""
+    exec_module("tests.benchmarks.timed", *arguments)
+
+
 def command_bench_peers(arguments: list[str]) -> None:
-    """Benchmark ktui against other tools (takes half an hour)"""
+    """Measure ktui and other tools for the manual (can take over an hour)"""
     exec_module("tests.benchmarks.peers", *arguments)
 
 

@@ -38,9 +38,9 @@ pytest_plugins = [
     "tests.support.thorough",
 ]
 
-REAL_SERVERS = ("integration", "matrix", "bench")
+REAL_SERVERS = ("integration", "matrix")
 REAL_SERVERS_TIMEOUT_S = 1800
-PHASES = ("kraft", "combined", "zookeeper", "own clusters", "no servers", "benchmarks")
+PHASES = ("kraft", "combined", "zookeeper", "own clusters", "no servers")
 """The order of the tests, which keeps those that share a cluster together."""
 HIDDEN_PREFIXES = ("KTUI_", "TEXTUAL", "CLICOLOR", "KAFKA_OPTS", "KAFKA_HOME", "CONFLUENT_HOME")
 HIDDEN = ("NO_COLOR", "FORCE_COLOR", "COLORTERM", "COLORFGBG", "COLUMNS", "LINES")
@@ -101,8 +101,6 @@ def phase_of(item: pytest.Item) -> str:
     """Return the phase in which a test runs, which is one of `PHASES`."""
     if not needs_servers(item):
         return "no servers"
-    if item.get_closest_marker("bench"):
-        return "benchmarks"
     if "[combined" in item.name:
         return "combined"
     kraft, zookeeper = item.get_closest_marker("kraft"), item.get_closest_marker("zookeeper")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
@@ -60,9 +59,8 @@ def three_clusters(directory: Path) -> Iterator[list[Sandbox]]:
             discard(sandbox)
 
 
-def fail_and_recover(three: list[Sandbox], directory: Path) -> dict[str, tuple[float, float]]:
-    """Check the list after each event. Return each expected text, with the seconds that it took and their limit."""
-    times: dict[str, tuple[float, float]] = {}
+def fail_and_recover(three: list[Sandbox], directory: Path) -> None:
+    """Check the list after each event."""
     loses, sticks, away = three
     Librdkafka(loses.bootstrap_servers).create("orders", 4, 2, settings={"min.insync.replicas": "1"})
     names = ("loses", "sticks", "away")
@@ -81,11 +79,9 @@ def fail_and_recover(three: list[Sandbox], directory: Path) -> dict[str, tuple[f
         terminals = [stack.enter_context(Terminal(ktui(), columns=w, rows=h, env=env)) for w, h in SIZES]
 
         def expect(limit_s: float, words: str, *rows: str) -> None:
-            began = time.monotonic()
             for terminal in terminals:
                 terminal.wait_for(listed(*rows), 2 * limit_s)
                 terminal.wait_for(words)
-            times[words] = time.monotonic() - began, limit_s
 
         expect(60, "all healthy", "● away", "● loses", "● sticks")
         loses.inject_fault(FaultAction.KILL, "broker-2")
@@ -96,4 +92,3 @@ def fail_and_recover(three: list[Sandbox], directory: Path) -> dict[str, tuple[f
         expect(REPORTED_WITHIN_S, "not responding since", "✕ sticks", "▲ loses", "? away")
         away.up()
         expect(REPORTED_WITHIN_S, "healthy again", "✕ sticks", "▲ loses", "● away")
-    return times

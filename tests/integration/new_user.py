@@ -33,12 +33,12 @@ def new_user_shell(home: Path) -> Iterator[Terminal]:
         yield terminal
 
 
-def clone_and_use(shell: Terminal) -> tuple[float, float]:
-    """Create, tail and delete a topic. Return the seconds from cloning to a live cluster and to the end."""
+def clone_and_use(shell: Terminal) -> None:
+    """Clone ktui, and then create, tail and delete a topic."""
     assert "\n    python3 dev.py run " in (ROOT / "README.md").read_text()
-    began = shell.press(f"git clone -q {ROOT} ktui && cd ktui", "enter")
+    shell.press(f"git clone -q {ROOT} ktui && cd ktui", "enter")
     shell.press("python3 dev.py run", "enter")
-    live = shell.wait_for("● OK", 600, since=began)
+    shell.wait_for("● OK", 600)
     shell.wait_for("live")
 
     shell.press("n")
@@ -67,8 +67,7 @@ def clone_and_use(shell: Terminal) -> tuple[float, float]:
     shell.wait_for("records will be lost", 15)
     shell.send(TOPIC.encode())
     shell.press("enter")
-    whole = shell.wait_for(f"Deleted {TOPIC}", 60, since=began)
+    shell.wait_for(f"Deleted {TOPIC}", 60)
 
     shell.send(b":quit\r")
     shell.wait_for(lambda lines: not shell.emulator.is_alternate, 30)
-    return live, whole

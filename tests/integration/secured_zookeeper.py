@@ -24,8 +24,8 @@ from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
 from ktui.adapters.zookeeper.connection.zk_config import parse_zk_config
 from ktui.adapters.zookeeper.source import ZooKeeperSource
-from tests.benchmarks.observed_source import ObservedSource
 from tests.support.clients.raw_zookeeper import RawZooKeeper, state
+from tests.support.observed_source import ObservedSource
 
 CERTIFICATES: Final = Path(__file__).parents[1] / "support" / "certificates"
 START_S: Final = 60.0

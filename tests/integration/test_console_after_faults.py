@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
-from tests.benchmarks.process_costs import resident_mb
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.big_cluster import FIRST_SIMULATED_ID, BigCluster
 from tests.support.clusters.factory import running_sandbox
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.process_costs import resident_mb
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft, pytest.mark.timeout(3600)]

@@ -1,4 +1,4 @@
-"""Pytest plugin that collects benchmark results and prints them as one table at the end."""
+"""Pytest plugin that collects the figures that tests measure, and prints them as one table at the end."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ class Report(Protocol):
 
 @pytest.fixture(scope="session")
 def report(request: pytest.FixtureRequest) -> Report:
-    """Provide a function that records a benchmark result."""
+    """Provide a function that records a figure."""
     rows = request.config.stash.setdefault(figures, [])
 
     def note(what: str, value: str, limit: str = "") -> None:
@@ -27,7 +27,7 @@ def report(request: pytest.FixtureRequest) -> Report:
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    """Print the benchmark results."""
+    """Print the figures."""
     rows = config.stash.get(figures, [])
     if not rows:
         return

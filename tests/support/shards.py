@@ -21,7 +21,6 @@ def integration(names: str) -> tuple[str, ...]:
 
 SHARDS: Final = {
     # Everything outside `tests/integration`.
-    # Of `benchmarks/`, `test-all` selects only the tests of the harness: the rest is marked `bench`.
     "unit": ("test_*", "adapters/*", "benchmarks/*", "tui/*", "widgets/*"),
     # The acceptance test; changes to topics, configs, users and quotas; lost responses; crossed cluster addresses.
     "changes": integration(
@@ -65,6 +64,8 @@ SHARDS: Final = {
     "transitions": integration("migration_phases broker_transitions dead_broker"),
     # Ten consoles and twenty runs of `status` during a ZooKeeper outage, judged from the broker's side.
     "footprint": integration("footprint"),
+    # Memory, requests and terminal output: when idle, and with many partitions, groups or records.
+    "scale": integration("idle_console scale_*"),
     # Hanging transactions, unclean leader elections and broker log levels.
     "incidents": integration("elect_unclean election_advice hanging_transactions log_levels"),
     # Outages that are ended by following ktui's advice, and changes that are unsafe during one.

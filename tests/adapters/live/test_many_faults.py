@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.rates.store import MEMORY_BYTES
+from ktui.adapters.timeline import timeline
 from tests.support.clusters.faults import FaultyCluster
 from tests.support.retained_memory import retained_bytes
 
@@ -25,3 +27,12 @@ def test_memory_stays_bounded_while_brokers_repeatedly_fail_and_recover() -> Non
     assert retained_bytes(cluster.scripted.reducer, cluster.rates) < 1.05 * full
     assert len(cluster.picture.timeline.stories) <= event_groups
     assert cluster.picture.timeline.dropped, "the limit was reached"
+
+
+@pytest.mark.matrix
+def test_memory_stays_below_40_mb_with_the_default_limits() -> None:
+    cluster = FaultyCluster(timeline_bytes=timeline.LIMIT_BYTES, rates_bytes=MEMORY_BYTES)
+    for number in range(2_000):
+        cluster.fault(number)
+    assert cluster.picture.timeline.dropped, "the limit was reached"
+    assert retained_bytes(cluster.scripted.reducer, cluster.rates) < 40e6

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from dataclasses import replace
+from random import Random
 
 import pytest
 
@@ -13,6 +14,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.placement.balance import plan_balance
 from ktui.adapters.placement.model import BalanceGoal, ClusterLayout, PartitionState
 from tests.adapters.placement.layouts import (
+    MIB,
     after_bytes,
     applied,
     build,
@@ -264,3 +266,15 @@ def test_balance_planning_reports_rising_progress_and_can_be_cancelled() -> None
 
     with pytest.raises(InterruptedError):
         plan_balance(layout, EVEN, cancel)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("new_brokers", [1, 6])
+def test_balance_plan_evens_out_thirty_brokers_in_three_racks(new_brokers: int) -> None:
+    random, racks = Random(1), [range(first, 31 - new_brokers, 3) for first in (1, 2, 3)]
+    entries = [
+        (random.randint(50 * MIB, 100 * MIB), tuple(map(random.choice, random.sample(racks, 3))))
+        for _ in range(3_000)
+    ]
+    plan = plan_balance(build(entries, dict.fromkeys(range(1, 31), 60_000 * MIB), "abc" * 10), BalanceGoal())
+    assert max(after_bytes(plan)) < 1.11 * min(after_bytes(plan))

@@ -8,6 +8,7 @@ import shutil
 import time
 from collections.abc import Iterable
 from contextlib import ExitStack
+from cProfile import Profile
 from dataclasses import replace
 from pathlib import Path
 
@@ -254,3 +255,16 @@ def test_wall_clock_jump_does_not_shorten_an_alert_pending_period(monkeypatch: p
         return times
 
     assert run_virtual(alert_times(), monkeypatch) == [pytest.approx(62, abs=2)]
+
+
+@pytest.mark.thorough
+async def test_work_per_delivered_alert_does_not_grow_with_the_number_of_alerts() -> None:
+    async def calls_per_alert(count: int) -> float:
+        with ScriptedWatcher(pager := Pager(), name=f"with-{count}") as watcher:
+            watcher.show(failed_disks(count), 60)
+            with Profile() as profile:
+                async with watcher.delivering():
+                    await pager.wait_for(count)
+        return sum(entry.callcount for entry in profile.getstats()) / count
+
+    assert await calls_per_alert(800) < 2.5 * await calls_per_alert(100)

@@ -12,11 +12,11 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.sandbox.spec import SandboxMode
-from tests.benchmarks.peers import baselines, commands, consoles, exporters, fan_out, remote
+from tests.benchmarks.peers import baselines, broker_cpu, commands, consoles, exporters, fan_out, remote
 from tests.benchmarks.peers.clusters import BENCH_CLUSTERS, BenchCluster
 from tests.benchmarks.peers.curves import CURVES, chart_svg
-from tests.benchmarks.peers.figures import Figures
-from tests.benchmarks.peers.table import lines, with_figures
+from tests.benchmarks.peers.figures import TRIALS, Figures
+from tests.benchmarks.peers.table import headlines, lines, with_figures
 from tests.benchmarks.peers.tools import KTUI, PEERS_DIR, Tool, find_tools, kaskade
 from tests.support.programs.terminal import ROOT
 
@@ -33,6 +33,9 @@ def main() -> None:
         sys.stderr.write(f"{time.monotonic() - began:6.0f} s  {text}\n")
         sys.stderr.flush()
 
+    if options.broker_cpu:
+        broker_cpu.main()
+        return
     if options.startup:
         compare_startup(log)
         return
@@ -72,9 +75,9 @@ def measure(
 ) -> None:
     """Run every measurement that applies to this cluster."""
     figures.begin(cluster)
-    runs = 5 if cluster.is_small else 3
+    runs = 5 if cluster.is_small else TRIALS
     if cluster.rtt_s:
-        remote.measure(tools, cluster, figures, 3)
+        remote.measure(tools, cluster, figures, TRIALS)
         return
     if not cluster.servers:
         baselines.compare_zookeeper_load(cluster, figures, runs)
@@ -85,10 +88,10 @@ def measure(
         baselines.compare_status(tools["ktui"], cluster, figures, runs)
     else:
         commands.controller(tools, cluster, figures)
-        commands.dead_address(tools, cluster, figures, 3)
+        commands.dead_address(tools, cluster, figures, TRIALS)
     if cluster.is_small and cluster.mode is SandboxMode.KRAFT:
         log(f"{cluster.name}: a key among {commands.RECORDS:,} records")
-        commands.search(tools, cluster, figures, 2)
+        commands.search(tools, cluster, figures, TRIALS)
         baselines.compare_search(tools["ktui"], cluster, figures, 7)
         baselines.compare_offsets(figures)
     log(f"{cluster.name}: consoles")
@@ -104,7 +107,7 @@ def write(measured: Path) -> None:
     """Write the results and their charts into the manual."""
     document = json.loads(measured.read_text("utf-8"))
     FIGURES.write_text(measured.read_text("utf-8"), "utf-8")
-    PAGE.write_text(with_figures(PAGE.read_text("utf-8"), document), "utf-8")
+    PAGE.write_text(with_figures(PAGE.read_text("utf-8"), headlines(document)), "utf-8")
     for curve in CURVES:
         (ROOT / "screenshots" / f"{curve.file}.svg").write_text(chart_svg(document, curve), "utf-8")
 
@@ -121,6 +124,9 @@ def _arguments() -> argparse.Namespace:
     mode.add_argument("--write", action="store_true", help="also update the manual")
     mode.add_argument(
         "--startup", action="store_true", help="compare only start-up and memory, with kaskade on 200 topics"
+    )
+    mode.add_argument(
+        "--broker-cpu", action="store_true", help="measure only the CPU that idle consoles cost a broker"
     )
     return parser.parse_args()
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import os
 import socket
-import statistics
 import subprocess
 import threading
 import time
@@ -16,15 +15,15 @@ from typing import Final
 from ktui.adapters.tunnels.parse import parse_via
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.tui.tty.terminal import tune_for_responsiveness
-from tests.benchmarks.observed_source import loaded_source
-from tests.benchmarks.offsets_sweep import NEWEST, Sweep
 from tests.benchmarks.peers.clusters import BenchCluster
 from tests.benchmarks.peers.commands import SEARCHED, listings, tail
 from tests.benchmarks.peers.figures import BASELINE, Figures
+from tests.benchmarks.peers.offsets_sweep import NEWEST, Sweep
 from tests.benchmarks.peers.runs import Command, RunCost, run
 from tests.benchmarks.peers.tools import Tool
 from tests.support.network.non_kafka_servers import black_hole
 from tests.support.network.recorded_traffic import PART, RecordingProxy
+from tests.support.observed_source import loaded_source
 from tests.support.programs.terminal import ROOT
 
 PARTITIONS_A_TOPIC: Final = 20
@@ -70,10 +69,9 @@ def _compare_with_baseline(
                 ours.append(ran.seconds - _until_connecting(command.words, cluster))
                 baseline.append(proxy.time_replay()[0])
     if isinstance(ran, str):
-        figures.note(row, "ktui", ran)
-    else:
-        figures.note(row, "ktui", ours)
-        figures.note(row, BASELINE, baseline)
+        raise RuntimeError(f"{row}: {ran}")
+    figures.note(row, "ktui", ours)
+    figures.note(row, BASELINE, baseline)
 
 
 def _until_connecting(words: Sequence[str], cluster: BenchCluster) -> float:
@@ -106,8 +104,8 @@ def compare_offsets(figures: Figures) -> None:
         sweep.run()
         ours.append(1000 * (time.monotonic() - began))
         baseline.append(1000 * seconds_to_receive(sweep.answers))
-    figures.note("offsets", "ktui", statistics.median(ours))
-    figures.note("offsets", BASELINE, statistics.median(baseline))
+    figures.note("offsets", "ktui", ours)
+    figures.note("offsets", BASELINE, baseline)
 
 
 def seconds_to_receive(answers: Sequence[bytes]) -> float:

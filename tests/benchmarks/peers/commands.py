@@ -130,7 +130,7 @@ def controller(tools: Mapping[str, Tool], cluster: BenchCluster, figures: Figure
     }
     for name, ask in questions.items():
         if name in tools:
-            right = sum(ask() == true_controller(cluster) for _ in range(QUESTIONS))
+            right = [ask() == true_controller(cluster) for _ in range(QUESTIONS)]
             figures.note("controller", name, right)
 
 

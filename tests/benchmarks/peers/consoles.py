@@ -22,11 +22,10 @@ from typing import Final, Self
 import psutil
 
 from tests.benchmarks.peers.clusters import BenchCluster
-from tests.benchmarks.peers.figures import Figures
-from tests.benchmarks.peers.runs import ONCE_S
+from tests.benchmarks.peers.figures import TRIALS, Figures, Value
 from tests.benchmarks.peers.tools import Tool
-from tests.benchmarks.process_costs import speed
 from tests.support.clients.independent import time_listing, wait_until
+from tests.support.programs.process_costs import speed
 from tests.support.programs.terminal import NeverShown, Terminal
 
 WAIT_S: Final = 60.0
@@ -40,6 +39,9 @@ DEATH_S: Final = 45.0
 MOST_MB: Final = 6_000.0
 """A console that uses more is killed, before the machine runs out of memory."""
 SEEN_TO_DIE: Final = 3
+
+Trial = Mapping[Tool, Mapping[str, Value]]
+"""The results of one trial, by tool and row."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -126,24 +128,38 @@ def measure(tools: Sequence[Tool], cluster: BenchCluster, figures: Figures, runs
     """Measure the consoles on one cluster, skipping those that failed on a smaller cluster."""
     spared = [tool for tool in tools if figures.has_failed_below(cluster.partitions, "first_row", tool.name)]
     for tool in spared:  # The broker would work for minutes on what such a console leaves behind.
-        figures.note("first_row", tool.name, "not tried")
+        figures.skip("first_row", tool.name)
     able = _first_rows([tool for tool in tools if tool not in spared], cluster, figures, runs)
-    for tool in able:
-        with _settled_console(tool, cluster) as terminal:
-            figures.note("memory", tool.name, _memory_mb(terminal.pid))
-            figures.note("idle", tool.name, _idle_percent(terminal.pid))
-            keys = _key_latencies(terminal)
-            figures.note("key", tool.name, 1000 * statistics.median(keys))
-            figures.note("slowest_key", tool.name, 1000 * max(keys))
+    _note_trials(figures, [{tool: _session(tool, cluster) for tool in able} for _ in range(TRIALS)])
     if cluster.is_small:
-        _measure_broker_failure(able, cluster, figures)
+        _note_trials(figures, [_broker_failure(able, cluster) for _ in range(TRIALS)])
+
+
+def _note_trials(figures: Figures, trials: Sequence[Trial]) -> None:
+    for tool, rows in trials[0].items():
+        for row in rows:
+            figures.note(row, tool.name, [trial[tool][row] for trial in trials])
+
+
+def _session(tool: Tool, cluster: BenchCluster) -> dict[str, Value]:
+    with _settled_console(tool, cluster) as terminal:
+        memory, idle, keys = _memory_mb(terminal.pid), _idle_percent(terminal.pid), _key_latencies(terminal)
+    return {
+        "memory": memory,
+        "idle": idle,
+        "key": 1000 * statistics.median(keys),
+        "slowest_key": 1000 * max(keys),
+    }
 
 
 def measure_startup(tools: Sequence[Tool], cluster: BenchCluster, figures: Figures, runs: int) -> None:
     """Measure only the start-up times and the memory."""
     for tool in _first_rows(tools, cluster, figures, runs):
-        with _settled_console(tool, cluster) as terminal:
-            figures.note("memory", tool.name, _memory_mb(terminal.pid))
+        sizes = []
+        for _ in range(TRIALS):
+            with _settled_console(tool, cluster) as terminal:
+                sizes.append(_memory_mb(terminal.pid))
+        figures.note("memory", tool.name, sizes)
 
 
 @contextmanager
@@ -155,34 +171,24 @@ def _settled_console(tool: Tool, cluster: BenchCluster) -> Iterator[Terminal]:
 
 
 def _first_rows(tools: Sequence[Tool], cluster: BenchCluster, figures: Figures, runs: int) -> list[Tool]:
-    """Time the first row in turns, after a warm-up round, and return the tools that showed it."""
-    frames: dict[str, list[float]] = {tool.name: [] for tool in tools}
-    taken: dict[str, list[float]] = {tool.name: [] for tool in tools}
-    able = list(tools)
-    for turn in range(runs + 1):
-        for tool in tuple(able):
-            if taken[tool.name] and taken[tool.name][0] > ONCE_S:
-                continue
-            with open_console(tool, cluster) as terminal, ResourceLimiter(terminal) as bounds:
-                try:
-                    frame = terminal.wait_for(_has_text, WAIT_S, since=terminal.started_at)
-                    seconds = until_first_row(tool, cluster, terminal)
-                except NeverShown:
-                    figures.note("first_row", tool.name, bounds.reason or "it ended by itself")
-                    able.remove(tool)
-                    wait_until(
-                        partial(_is_responsive, cluster.servers),
-                        FREE_S,
-                        "the broker has done what it was left with",
-                    )
-                    continue
-            if turn or seconds > ONCE_S:
-                frames[tool.name].append(frame)
-                taken[tool.name].append(seconds)
-    for tool in able:
-        figures.note("first_frame", tool.name, frames[tool.name])
-        figures.note("first_row", tool.name, taken[tool.name])
-    return able
+    """Time the first row in turns, after a warm-up round, and return the tools that always showed it."""
+    trials = [{tool: _start(tool, cluster) for tool in tools} for _ in range(runs + 1)][1:]
+    _note_trials(figures, trials)
+    return [tool for tool in tools if not any(isinstance(each[tool]["first_row"], str) for each in trials)]
+
+
+def _start(tool: Tool, cluster: BenchCluster) -> dict[str, Value]:
+    times: dict[str, Value] = {}
+    with (
+        open_console(tool, cluster) as terminal,
+        ResourceLimiter(terminal) as bounds,
+        contextlib.suppress(NeverShown),
+    ):
+        times["first_frame"] = terminal.wait_for(_has_text, WAIT_S, since=terminal.started_at)
+        times["first_row"] = until_first_row(tool, cluster, terminal)
+        return times
+    wait_until(partial(_is_responsive, cluster.servers), FREE_S, "the broker responds again")
+    return dict.fromkeys(("first_frame", "first_row"), bounds.reason or "no row shown") | times
 
 
 def _is_responsive(servers: str) -> bool:
@@ -243,7 +249,7 @@ def _key_latencies(terminal: Terminal) -> list[float]:
     return answers
 
 
-def _measure_broker_failure(tools: Sequence[Tool], cluster: BenchCluster, figures: Figures) -> None:
+def _broker_failure(tools: Sequence[Tool], cluster: BenchCluster) -> Trial:
     """Kill a broker while all consoles are open, and time how soon each shows the failure."""
     with ExitStack() as stack:
         terminals = {tool.name: stack.enter_context(open_console(tool, cluster)) for tool in tools}
@@ -259,6 +265,5 @@ def _measure_broker_failure(tools: Sequence[Tool], cluster: BenchCluster, figure
                 if patterns[name].search(terminals[name].screen()):
                     seen[name] = time.monotonic() - killed_at
             time.sleep(0.02)
-    for tool in tools:
-        figures.note("death", tool.name, seen.get(tool.name, f"not within {DEATH_S:.0f} s"))
     cluster.revive(SEEN_TO_DIE)
+    return {tool: {"death": seen.get(tool.name, f"not within {DEATH_S:.0f} s")} for tool in tools}

@@ -17,11 +17,11 @@ from confluent_kafka import ConsumerGroupTopicPartitions, Producer, TopicPartiti
 from confluent_kafka.admin import AdminClient
 
 from tests.benchmarks.peers.clusters import READY_S, TOPICS, BenchCluster
-from tests.benchmarks.peers.figures import Figures, Value
+from tests.benchmarks.peers.figures import TRIALS, Figures, Value
 from tests.benchmarks.peers.tools import Tool
-from tests.benchmarks.process_costs import resident_mb, typical_core_seconds
 from tests.integration.offset_commits import commit
 from tests.support.clients.independent import becomes_true
+from tests.support.programs.process_costs import resident_mb, typical_core_seconds
 from tests.support.programs.terminal import ROOT
 from tests.support.programs.watch_process import HOST, fetch, free_port, is_responding
 
@@ -40,10 +40,12 @@ def measure(tools: Mapping[str, Tool], cluster: BenchCluster, figures: Figures) 
     """Measure the exporters in turn. Every scrape must have the true lag of each group and partition."""
     truth = make_groups(cluster)
     for tool in (tools[name] for name in ("ktui", "kafka_exporter") if name in tools):
-        with _started(tool, cluster) as (process, port):
-            costs = _costs(process, port, truth)
-        for row, value in (costs or {"scrape": "wrong answer"}).items():
-            figures.note(row, tool.name, value)
+        trials = []
+        for _ in range(TRIALS):
+            with _started(tool, cluster) as (process, port):
+                trials.append(_costs(process, port, truth))
+        for row in ("scrape", "exporter_idle", "exporter_memory"):
+            figures.note(row, tool.name, [costs[row] if costs else "wrong answer" for costs in trials])
 
 
 def _costs(process: psutil.Process, port: int, truth: Lags) -> dict[str, Value] | None:

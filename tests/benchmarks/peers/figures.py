@@ -7,17 +7,22 @@ import os
 import platform
 import statistics
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
 from tests.benchmarks.peers.clusters import BenchCluster
-from tests.benchmarks.process_costs import typical_core_seconds
+from tests.support.programs.process_costs import typical_core_seconds
 
 Value = float | str
 """A number in the unit of its row, or why there is none."""
 
+TRIALS: Final = 3
+"""The fewest trials from which a result is published."""
+NOT_TRIED: Final = "not tried"
+UNSTEADY: Final = "failed in"
+"""Starts the result of a tool that failed in only some trials."""
 BASELINE: Final = "baseline"
 """The time to receive the same bytes and throw them away."""
 
@@ -92,18 +97,37 @@ class Figures:
         }
 
     def has_failed_below(self, partitions: int, row: str, tool: str) -> bool:
-        """Return whether the tool failed this measurement on a smaller cluster."""
+        """Return whether the tool failed every trial on a smaller cluster."""
         smaller = (one["rows"] for one in self.document["places"].values() if one["partitions"] < partitions)
-        return any(isinstance(rows.get(row, {}).get(tool), str) for rows in smaller)
+        return any(has_always_failed(rows.get(row, {}).get(tool)) for rows in smaller)
 
-    def note(self, row: str, tool: str, value: Value | Iterable[float]) -> None:
-        """Save a result, or the median of several rounds."""
-        if not isinstance(value, (str, float, int)):
-            value = statistics.median(value)
-        kept = value if isinstance(value, str) else round(float(value), 3)
-        self._rows.setdefault(row, {})[tool] = kept
+    def note(self, row: str, tool: str, trials: Sequence[Value]) -> None:
+        """Save the summary of a tool's trials."""
+        self._save(row, tool, summarize(trials, ROWS[row]))
+
+    def skip(self, row: str, tool: str) -> None:
+        self._save(row, tool, NOT_TRIED)
+
+    def _save(self, row: str, tool: str, value: Value) -> None:
+        self._rows.setdefault(row, {})[tool] = value
         self._path.parent.mkdir(parents=True, exist_ok=True)
         self._path.write_text(json.dumps(self.document, indent=1) + "\n", encoding="utf-8")
+
+
+def summarize(trials: Sequence[Value], row: Row) -> Value:
+    """Return the median or total of the trials, or say how they failed. Raises ValueError for too few trials."""
+    if len(trials) < TRIALS:
+        raise ValueError(f"{row.name} needs {TRIALS} trials, but has {len(trials)}")
+    numbers = [each for each in trials if not isinstance(each, str)]
+    if not numbers:
+        return " or ".join(sorted(set(map(str, trials))))
+    value = round(float(sum(numbers) if row.is_better_when_higher else statistics.median(numbers)), 3)
+    failures = len(trials) - len(numbers)
+    return f"{UNSTEADY} {failures} of {len(trials)} trials, otherwise {value:.4g}" if failures else value
+
+
+def has_always_failed(value: Value | None) -> bool:
+    return isinstance(value, str) and not value.startswith((UNSTEADY, NOT_TRIED))
 
 
 def _merge_versions(earlier: Mapping[str, str], current: Mapping[str, str]) -> dict[str, str]:

@@ -11,7 +11,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
@@ -21,8 +21,6 @@ from tests.benchmarks.peers.figures import Figures
 from tests.support.programs.terminal import ROOT
 
 WAIT_S: Final = 180.0
-ONCE_S: Final = 10.0
-"""A command that takes longer is measured only once."""
 
 Words = tuple[str, ...]
 
@@ -39,10 +37,11 @@ class Command:
 
 @dataclass(frozen=True, slots=True)
 class RunCost:
-    """The time and memory that a process used."""
+    """The time and memory that a process used, and what it printed."""
 
     seconds: float
     memory_mb: float
+    output: str = ""
 
 
 def in_parallel(lines: Iterable[str]) -> Words:
@@ -60,7 +59,7 @@ def run(command: Command) -> RunCost | str:
     if ran.seconds > WAIT_S:
         return f"not within {WAIT_S:.0f} s"
     if code in command.codes and len(re.findall(command.answer, printed, re.MULTILINE)) == command.times:
-        return ran
+        return replace(ran, output=printed)
     sys.stderr.write(f"expected {command.answer!r} {command.times} times; it ended with {code}:\n")
     sys.stderr.write(f"{printed[-1500:]}\n")
     return "wrong answer" if code in command.codes else f"failed with {code}"
@@ -91,19 +90,10 @@ def _timed(words: Words, directory: Path) -> tuple[int, RunCost]:
 def time_interleaved(
     commands: Mapping[str, Command], figures: Figures, row: str, runs: int, *, memory_row: str | None = None
 ) -> None:
-    """Time the commands in turns, after a warm-up round. A tool that fails once gets no timing."""
-    taken: dict[str, list[RunCost]] = {name: [] for name in commands}
-    for turn in range(runs + 1):
-        for name, before in tuple(taken.items()):
-            if before and before[0].seconds > ONCE_S:
-                continue
-            ran = run(commands[name])
-            if isinstance(ran, str):
-                figures.note(row, name, ran)
-                del taken[name]
-            elif turn or ran.seconds > ONCE_S:
-                before.append(ran)
-    for name, rounds in taken.items():
-        figures.note(row, name, [ran.seconds for ran in rounds])
+    """Time the commands in turns, after a warm-up round."""
+    rounds = [{name: run(command) for name, command in commands.items()} for _ in range(runs + 1)]
+    for name in commands:
+        trials = [each[name] for each in rounds[1:]]
+        figures.note(row, name, [ran if isinstance(ran, str) else ran.seconds for ran in trials])
         if memory_row:
-            figures.note(memory_row, name, [ran.memory_mb for ran in rounds])
+            figures.note(memory_row, name, [ran if isinstance(ran, str) else ran.memory_mb for ran in trials])

@@ -5,12 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
-from tests.benchmarks.peers.figures import BASELINE, ROWS, Row, Value
+from tests.benchmarks.peers.figures import BASELINE, ROWS, Row, Value, has_always_failed
 
 COLUMNS: Final = ("ktui", "kaskade", "kafui", "kcat", "Kafka's tools", "kafka_exporter", BASELINE)
 BEGIN: Final = "<!-- figures: python3 dev.py bench-peers --write -->"
 MISSING: Final = "not measured"
 END: Final = "<!-- end of the figures -->"
+HEADLINES: Final = {
+    "200 topics, KRaft": ("first_row", "memory", "listing", "search"),
+    "200 topics, 300 ms away": ("remote_topics", "remote_search"),
+    "200,000 partitions": ("first_row", "listing"),
+    "1,000,000 partitions": ("first_row", "memory"),
+}
+"""The rows that the manual shows. The others are only in its JSON file."""
 
 
 def lines(document: Mapping[str, Any]) -> Iterator[str]:
@@ -47,6 +54,7 @@ def _introduction(document: Mapping[str, Any]) -> Iterator[str]:
         + "."
     )
     yield from (f"{name} was {version}." for name, version in tools.items() if version.startswith(MISSING))
+    yield from document.get("notes", ())
 
 
 def _heading(row: Row) -> str:
@@ -64,14 +72,16 @@ def _cell(values: Mapping[str, Value], name: str, row: Row) -> str:
 
 
 def best(values: Mapping[str, Value], row: Row) -> str | None:
-    """Return the best of two or more tools, or None. The baseline is not a tool."""
+    """Return the best of two or more tools, or None for a tie or an unclear result. The baseline is not a tool."""
     numbers = {
         name: value for name, value in values.items() if not isinstance(value, str) and name != BASELINE
     }
-    if len(values.keys() - {BASELINE}) < 2 or not numbers:
+    failures = [value for value in values.values() if isinstance(value, str)]
+    if len(values.keys() - {BASELINE}) < 2 or not numbers or not all(map(has_always_failed, failures)):
         return None
     choose = max if row.is_better_when_higher else min
-    return choose(numbers, key=lambda name: numbers[name])
+    winners = [name for name, value in numbers.items() if value == choose(numbers.values())]
+    return winners[0] if len(winners) == 1 else None
 
 
 def format_number(value: float) -> str:
@@ -79,6 +89,16 @@ def format_number(value: float) -> str:
     if value == int(value) or abs(value) >= 100:
         return f"{value:,.0f}"
     return f"{value:.1f}" if abs(value) >= 10 else f"{value:.2f}"
+
+
+def headlines(document: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the results that the manual shows."""
+    places = {
+        name: {**cluster, "rows": {row: cluster["rows"].get(row, {}) for row in HEADLINES[name]}}
+        for name, cluster in document["places"].items()
+        if name in HEADLINES
+    }
+    return {**document, "places": places}
 
 
 def with_figures(page: str, document: Mapping[str, Any]) -> str:

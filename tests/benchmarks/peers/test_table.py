@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import json
 from typing import Any, Final
 from xml.etree import ElementTree
 
 import pytest
 
+from tests.benchmarks.peers.__main__ import FIGURES, PAGE
 from tests.benchmarks.peers.curves import CURVES, chart_svg, series
-from tests.benchmarks.peers.figures import BASELINE, ROWS
-from tests.benchmarks.peers.table import BEGIN, END, best, format_number, lines, with_figures
+from tests.benchmarks.peers.figures import BASELINE, ROWS, summarize
+from tests.benchmarks.peers.table import BEGIN, END, best, format_number, headlines, lines, with_figures
 
 DOCUMENT: Final[dict[str, Any]] = {
     "made": "2026-01-31",
@@ -60,6 +62,9 @@ def test_benchmark_table_marks_the_best_result_and_explains_failures() -> None:
         ({"ktui": 2.0, "kcat": 10.0}, "controller", "kcat"),
         ({"ktui": 2.0, BASELINE: 1.0}, "listing", None),
         ({"ktui": 2.0, "kaskade": "not within 60 s"}, "first_row", "ktui"),
+        ({"ktui": 9.0, "kaskade": "failed in 1 of 3 trials, otherwise 8"}, "death", None),
+        ({"ktui": 2.0, "kaskade": "not tried"}, "first_row", None),
+        ({"ktui": 10, "kcat": 10}, "controller", None),
         ({"ktui": "no", "kaskade": "no"}, "first_row", None),
     ],
 )
@@ -94,3 +99,27 @@ def test_benchmark_chart_has_a_line_for_each_tool(curve: Any) -> None:
     root = ElementTree.fromstring(chart_svg(DOCUMENT, curve))
     lines_drawn = [one for one in root.iter() if one.get("fill") == "none"]
     assert len(lines_drawn) == len(drawn) >= 2
+
+
+@pytest.mark.parametrize(
+    ("row", "trials", "result"),
+    [
+        ("death", [9.0, 40.0, 10.0], 10.0),
+        ("death", ["not within 45 s", 10.0, 11.0], "failed in 1 of 3 trials, otherwise 10.5"),
+        ("death", ["not within 45 s"] * 3, "not within 45 s"),
+        ("controller", [True, False, True], 2),
+    ],
+)
+def test_result_accounts_for_every_trial(row, trials, result) -> None:
+    assert summarize(trials, ROWS[row]) == result
+
+
+@pytest.mark.parametrize("trial", [10.0, "not within 45 s"])
+def test_single_trial_cannot_be_published(trial) -> None:
+    with pytest.raises(ValueError, match="trials"):
+        summarize([trial], ROWS["death"])
+
+
+def test_manual_shows_the_stored_results() -> None:
+    page = PAGE.read_text("utf-8")
+    assert with_figures(page, headlines(json.loads(FIGURES.read_text("utf-8")))) == page

@@ -251,10 +251,6 @@ class PlainZooKeeper:
         """Return the topics that are marked for deletion."""
         return frozenset(self._client.get_children("/admin/delete_topics"))
 
-    def written_at(self, path: str) -> float:
-        """Return a znode's creation time in seconds since the epoch."""
-        return int(self._client.get(path)[1].ctime) / 1000
-
     def close(self) -> None:
         self._client.stop()
         self._client.close()
@@ -264,11 +260,6 @@ def watch_quorum(addresses: str) -> ServerPoller[Leader]:
     """Poll the comma-separated brokers and controllers for the quorum leader, ten times per second."""
     nodes = [RawQuorum(host, int(port)) for host, port in map(_split, addresses.split(","))]
     return ServerPoller({node.name: node.query_leader for node in nodes})
-
-
-def watch_brokers(addresses: str) -> ServerPoller[frozenset[int]]:
-    """Poll every broker for the live brokers ten times per second, each with a separate librdkafka client."""
-    return ServerPoller({address: _broker_poller(address) for address in addresses.split(",")})
 
 
 def quorum_leader(addresses: str, within_s: float = TIMEOUT_S) -> Leader:
@@ -338,17 +329,6 @@ def _librdkafka() -> str:
 
     beside = Path(str(extension.__file__)).parents[1] / "confluent_kafka.libs"
     return str(next(iter(sorted(beside.glob("librdkafka*"))), "librdkafka.so.1"))
-
-
-def _broker_poller(address: str) -> Callable[[], frozenset[int] | None]:
-    client = Librdkafka(address, **{"socket.timeout.ms": 1_000})
-
-    def ask() -> frozenset[int] | None:
-        with contextlib.suppress(KafkaException):
-            return client.brokers(timeout_s=1.0)
-        return None
-
-    return ask
 
 
 def _split(address: str) -> tuple[str, str]:

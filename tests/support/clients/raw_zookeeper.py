@@ -1,29 +1,20 @@
-"""A ZooKeeper client that writes over a plain blocking socket, only for servers that tests start.
-
-`python -m tests.support.clients.raw_zookeeper PORT SECONDS EPOCH TOPICS PARTITIONS WRITES` imitates a controller. It
-writes WRITES partition states evenly over SECONDS, several per transaction.
-"""
+"""A ZooKeeper client that writes over a plain blocking socket, only for servers that tests start."""
 
 from __future__ import annotations
 
 import json
 import socket
 import struct
-import sys
-import time
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from itertools import islice
 from types import TracebackType
 from typing import Final, Self
 
-CREATE, SET_DATA, MULTI, PING, CLOSE = 1, 5, 14, 11, -11
+CREATE, MULTI = 1, 14
 ANYONE: Final = struct.pack("!ii", 1, 31) + struct.pack("!i5si6s", 5, b"world", 6, b"anyone")
 SESSION_MS: Final = 30_000
 NODES_A_MULTI: Final = 1_000
-WRITES_PER_MULTI: Final = 20
-"""Without batching, the writes would take more than two seconds on two cores."""
 PERSISTENT: Final = struct.pack("!i", 0)
-ANY_VERSION: Final = struct.pack("!i", -1)
 
 
 class RawZooKeeper:
@@ -65,13 +56,6 @@ class RawZooKeeper:
         while self._sent:
             self._receive()
 
-    def ping_time(self) -> float:
-        """Return the server's current response time in seconds."""
-        start = time.monotonic()
-        self._send(4, _text("/") + b"\0")
-        self._receive()
-        return time.monotonic() - start
-
     def _send(self, opcode: int, body: bytes) -> None:
         self._xid += 1
         self._sent.append(self._xid)
@@ -112,14 +96,6 @@ def state_path(topic: int, partition: int) -> str:
     return f"/brokers/topics/{topic_name(topic)}/partitions/{partition}/state"
 
 
-def states_to_write(topics: int, partitions: int, writes: int, epoch: int) -> Iterator[tuple[str, bytes]]:
-    """Yield the states of `writes` partitions across all topics, in which the second replica replaces the leader."""
-    for number in range(writes):
-        topic, partition = number % topics, number // topics % partitions
-        replicas = replicas_of(topic, partition)
-        yield state_path(topic, partition), state(replicas[1], replicas[1:], epoch)
-
-
 def _framed(body: bytes) -> bytes:
     return struct.pack("!i", len(body)) + body
 
@@ -130,26 +106,3 @@ def _text(text: str) -> bytes:
 
 def _buffer(data: bytes) -> bytes:
     return struct.pack("!i", len(data)) + data
-
-
-def main() -> None:
-    port, seconds, epoch, topics, partitions, writes = (int(float(word)) for word in sys.argv[1:])
-    states = states_to_write(topics, partitions, writes, epoch)
-    changes = [_text(path) + _buffer(data) + ANY_VERSION for path, data in states]
-    ready = [
-        transaction(SET_DATA, changes[first : first + WRITES_PER_MULTI])
-        for first in range(0, writes, WRITES_PER_MULTI)
-    ]
-    with RawZooKeeper(port) as client:
-        sys.stdout.write("ready\n")
-        sys.stdout.flush()
-        sys.stdin.readline()
-        start, steps = time.monotonic(), 20 * seconds
-        for step in range(steps):
-            client.run(ready[step * len(ready) // steps : (step + 1) * len(ready) // steps])
-            time.sleep(max(0.0, start + (step + 1) * seconds / steps - time.monotonic()))
-        sys.stdout.write(json.dumps({"seconds": time.monotonic() - start, "ended_at": time.time()}))
-
-
-if __name__ == "__main__":
-    main()

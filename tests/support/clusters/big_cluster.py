@@ -57,11 +57,8 @@ class BigCluster:
         simulated_broker_count: int = 30,
         replication_factor: int = 3,
         session_timeout_s: float = 9.0,
-        are_reachable: bool = False,
         say: Callable[[str], None] = lambda _: None,
     ) -> None:
-        """With `are_reachable`, the simulated brokers advertise the real broker's address instead of a closed port."""
-        self._are_reachable = are_reachable
         self.topics = topics
         self.partitions = topics * partitions_per_topic
         self._partitions_per_topic = partitions_per_topic
@@ -143,7 +140,7 @@ class BigCluster:
 
     def _advertised_port(self) -> int | Mapping[int, int]:
         """Return the port that all simulated brokers advertise, or each broker's own port."""
-        return self._broker.port if self._are_reachable else UNREACHABLE_PORT
+        return UNREACHABLE_PORT
 
     @property
     def _controller(self) -> Node:

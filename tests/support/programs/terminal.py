@@ -124,11 +124,6 @@ class Terminal:
     def emulator(self) -> Emulator:
         return self._emulator
 
-    @property
-    def last_byte_at(self) -> float:
-        """The `time.monotonic()` of the program's latest output."""
-        return self._arrived_at
-
     def screen_text(self) -> list[str]:
         """Return the text of each row, without trailing spaces."""
         with self._changed:

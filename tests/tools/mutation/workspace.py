@@ -19,7 +19,7 @@ from tests.tools.mutation.runner import OUTPUT, run_pytest
 from tests.tools.mutation.selection import LATEST, SELECTED
 from tests.tools.mutation.verdict import catching_test
 
-REQUIRED: Final = "not thorough and not matrix and not bench and not integration"
+REQUIRED: Final = "not thorough and not matrix and not integration"
 DECLARATION_TESTS: Final = ("tests/adapters/changes/test_registry.py", "tests/test_old_names.py")
 """Tests that inspect classes and constants without running their code, which leaves no trace."""
 CLOSEST_FILES, CLOSEST_TESTS = 3, 60

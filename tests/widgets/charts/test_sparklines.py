@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import sys
 from math import inf, nan
 
 import pytest
@@ -20,6 +21,7 @@ from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import Row, TupleModel
 from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone
 from ktui.widgets.text.fitting import text_width
+from tests.support.programs.terminal import ROOT, Terminal
 from tests.widgets.doubles import WidgetApp, shown_lines
 
 MAX = SparkShape(fold=Aggregation.MAX)
@@ -141,3 +143,14 @@ def test_sparkline_draws_a_lower_bound_differently_from_an_equal_exact_value() -
 def test_past_and_live_rates_are_drawn_in_one_style() -> None:
     assert render_sparkline((PastRate(0), PastRate(8), PastEstimate(8), 8.0), 4) == "▁███"
     assert rate_cell("8", (8.0, 8.0)) != rate_cell("8", (LowerBound(8), 8.0))
+
+
+@pytest.mark.thorough
+def test_new_sample_in_fifty_sparklines_writes_less_than_12_kb_to_the_terminal() -> None:
+    command = [sys.executable, str(ROOT / "tests/widgets/charts/sparkline_app.py")]
+    with Terminal(command, env={"COLORTERM": "truecolor"}) as terminal:
+        terminal.wait_for("topic-24 sample 0")
+        before = terminal.bytes_received
+        for sample in range(1, 11):
+            terminal.press_and_wait("n", f"topic-24 sample {sample}")
+        assert (terminal.bytes_received - before) / 10 < 12_000

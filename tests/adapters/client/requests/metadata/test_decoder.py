@@ -17,6 +17,7 @@ from ktui.adapters.common.steps import run_steps_sync
 from tests.adapters.client.requests.metadata.random_metadata import expected_rows, random_topics
 from tests.adapters.client.requests.metadata.responses import P, T, metadata_response, read_by_kio, topic
 from tests.support.calls import calls_of
+from tests.support.retained_memory import retained_bytes
 
 VERSIONS = range(1, 14)
 LATEST = 13
@@ -284,3 +285,9 @@ def test_shrunken_isr_is_decoded_in_the_very_last_partition_of_a_response(
         state for state in decode_all(MetadataDecoder(), data, version).changed if state.name == "last"
     )
     assert [row.isr for row in rows(last)] == [(1, 2, 3), (1,)]
+
+
+def test_metadata_decoder_retains_less_than_twice_the_response_size() -> None:
+    data = metadata_response(LATEST, [topic(f"topic-{number}", 20) for number in range(100)])
+    assert len(decode_all(decoder := MetadataDecoder(), data).changed) == 100
+    assert retained_bytes(decoder) < 2 * len(data)

@@ -1,0 +1,1 @@
+"""Times ktui on real clusters, in turns with the last release."""
