@@ -19,7 +19,7 @@ def metadata_log(topics):
     from ktui.adapters.metadata_log.decoding._reader import iter_log_batches
     from ktui.adapters.metadata_log.image import MetadataImage
     from ktui.adapters.timeline.kinds import EventKind
-    from tests.benchmarks.counted.inside.log_storm import LogStorm
+    from tests.support.clusters.log_storm import LogStorm
 
     log, stamp = LogStorm(topics, 20), Stamp(SourceName.METADATA_LOG, 1.0)
     state, storm, changes = b"".join(log.state()), b"".join(log.storm()), log.changes
