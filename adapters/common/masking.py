@@ -267,7 +267,7 @@ def _mask_path(content: Any, steps: Sequence[PathStep]) -> bool:
         is_changed |= _mask_field(content, key, rest, is_bystander=is_bystander)
     for key in content if isinstance(content, dict) else ():
         if "." in key or "[" in key:  # Loggers and Connect's Flatten write a whole path as one name.
-            for remaining in set(_steps_after(_FLATTENED_NAME.findall(key), _split_names(tuple(steps)))):
+            for remaining in _remaining_paths(key, tuple(steps)):
                 is_changed |= _mask_field(content, key, remaining)
     return is_changed
 
@@ -278,6 +278,11 @@ def _mask_field(content: Any, key: Any, rest: Sequence[PathStep], *, is_bystande
         return _mask_path(content[key], rest)
     content[key] = MASK
     return True
+
+
+@lru_cache(maxsize=4096)
+def _remaining_paths(flattened_name: str, steps: tuple[PathStep, ...]) -> frozenset[tuple[PathStep, ...]]:
+    return frozenset(_steps_after(_FLATTENED_NAME.findall(flattened_name), _split_names(steps)))
 
 
 @lru_cache(maxsize=1024)

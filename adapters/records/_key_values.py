@@ -137,7 +137,7 @@ def _equals(typed: object, stored: object) -> bool:
         return all(name in stored and selects(value, stored[name]) for name, value in typed.items())
     if isinstance(typed, list) and isinstance(stored, list):
         return len(typed) == len(stored) and all(map(selects, typed, stored))
-    if any(value is None or isinstance(value, dict | list) for value in (typed, stored)):
+    if isinstance(typed, dict | list | None) or isinstance(stored, dict | list | None):
         return typed == stored
     if bare(typed) == bare(stored):
         return True

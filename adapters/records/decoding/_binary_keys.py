@@ -27,10 +27,10 @@ _ESCAPE: Final = re.compile(rb"\\x([0-9a-f]{2})")
 
 def is_mostly_printable(key: bytes) -> bool:
     """Return whether a binary key holds text. A key that could be a number or a UUID needs stronger evidence."""
-    is_framed = key.startswith(b"\0\0") and has_schema_prefix(key) and len(key) != 8
-    could_be_scalar = len(key) in SCALAR_SIZES and not is_framed
-    if could_be_scalar and not key[0] and len(key) <= 8:
+    if len(key) in (4, 8) and not key[0]:
         return False
+    is_framed = key.startswith(b"\0\0") and has_schema_prefix(key)
+    could_be_scalar = len(key) in SCALAR_SIZES and not is_framed
     payload = key[PREFIX * is_framed : _EXAMINED_BYTES]
     text = payload.decode("utf-8", "replace")
     words = list(map(len, _WORD.findall(text)))
@@ -70,7 +70,9 @@ def _read_hex(key: bytes) -> DecodedText:
 
 
 def _escape(found: re.Match[str]) -> str:
-    if found[0].isprintable() and not found[0].isascii():
+    if found[0].isascii():
+        return f"\\x{ord(found[0]):02x}"
+    if found[0].isprintable():
         return found[0]
     return "".join(f"\\x{byte:02x}" for byte in found[0].encode("utf-8", "surrogateescape"))
 

@@ -129,7 +129,8 @@ def _detect(
             return _read_compressed(data, form, max_bytes)
     reading = _detect_msgpack(data)
     if reading is None and part is RecordPart.KEY:
-        return (None if is_mostly_printable(data) else read_scalar(data)) or read_binary(data)
+        scalar = read_scalar(data)
+        return scalar if scalar and not is_mostly_printable(data) else read_binary(data)
     # A short Protobuf or Avro value can have 16 bytes too, but rarely the variant bits of a UUID.
     if reading is None and (len(data) != 16 or data[8] >> 6 == 0b10):
         reading = read_scalar(data)

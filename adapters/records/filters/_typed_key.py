@@ -175,9 +175,11 @@ class TypedKey:
     def needles(self, *, has_json: bool) -> list[bytes]:
         """Return byte strings of which a batch must contain one to hold this key in a form other than text."""
         numbers = [data for form, data in self.encodings.items() if form is not TextForm.HEX]
+        if not has_json:
+            return numbers
         # The last field of a composite key tends to be the most selective.
         word = max(map(text_needle, reversed(self._scalars)), key=len, default=b"")
-        return [*numbers, word] if has_json else numbers
+        return [*numbers, word]
 
 
 def _sorted_json(content: object) -> str:

@@ -118,9 +118,10 @@ class KeyTest:
         ):
             self._look_inside(record, key, None)
             return False
-        reading = self._read(record, key)
-        if reading is not None and has_schema_prefix(key) and not _has_id_header(record):
-            self._learn_needles(key[:PREFIX], reading._inner or reading)
+        if (reading := self._keys.read(record)) is not None:
+            self._learn_shortcut(record, key, reading)
+            if has_schema_prefix(key) and not _has_id_header(record):
+                self._learn_needles(key[:PREFIX], reading._inner or reading)
         if self._field is not None:
             is_match = self._field.holds_for_key(key, reading)
             self._fits = self._field.fits
@@ -133,11 +134,9 @@ class KeyTest:
             self._look_inside(record, key, reading)
         return False
 
-    def _read(self, record: c.RecordContents, key: bytes) -> DecodedText | None:
-        reading = self._keys.read(record)
-        if reading is not None and key[0] < 0x20 and self._learns and not _has_id_header(record):
+    def _learn_shortcut(self, record: c.RecordContents, key: bytes, reading: DecodedText) -> None:
+        if key[0] < 0x20 and self._learns and not _has_id_header(record):
             self._shortcuts.learn(key, reading)
-        return reading
 
     def _look_inside(self, record: c.RecordContents, key: bytes, reading: DecodedText | None) -> None:
         if (wrapped := self._sought_inside) is not None and wrapped.is_in(key, reading):
@@ -162,9 +161,13 @@ class KeyTest:
         is_settled = self.has_matched or self.is_negated or self.suspect is not None
         return None if is_settled or not self._keys.is_interpreting else self._wrapped
 
-    def wrapper_needles(self, first_key: bytes) -> list[bytes]:
+    def wrapper_needles(self, first_key: bytes | None) -> list[bytes]:
         """Return byte strings of which a batch contains one if it has the typed key in a wrapper like its first."""
-        if (wrapped := self._sought_inside) is None or first_key.startswith(_STRUCTURED_STARTS):
+        if (
+            not first_key
+            or (wrapped := self._sought_inside) is None
+            or first_key.startswith(_STRUCTURED_STARTS)
+        ):
             return []  # `needles` covers structured keys.
         return wrapped.needles_for(first_key)
 
@@ -187,10 +190,10 @@ class KeyTest:
                 return False
             if (text := self._shortcuts.avro_text(key)) is not None and not self._words[0].search(text):
                 return False
-        reading = self._read(record, key)
-        if reading is None or (
-            self._skips_hashes and reading.form is TextForm.UUID and self._is_hash(key, reading)
-        ):
+        if (reading := self._keys.read(record)) is None:
+            return False
+        self._learn_shortcut(record, key, reading)
+        if self._skips_hashes and reading.form is TextForm.UUID and self._is_hash(key, reading):
             return False
         return c.holds_for_key(self.condition, key, reading)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import cached_property
 from typing import Final
 
 from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
@@ -39,13 +40,11 @@ class WrappedKey:
 
     def needles_for(self, example: bytes) -> list[bytes]:
         """Return byte strings of which a key in the example's format contains one if the typed key is in it."""
+        if _is_small_number(example):
+            return []
         if not is_binary_key(example):
             return [self.text] if may_be_wrapper(example) else []
-        return (
-            []
-            if _is_small_number(example)
-            else [*filter(None, (self._data, self._uuid, self._protobuf_number))]
-        )
+        return [*filter(None, (self._data, self._uuid, self._protobuf_number))]
 
     def is_in(self, key: bytes, reading: DecodedText | None) -> bool:
         """Return whether a stored key, which is displayed as `reading`, contains the typed key."""
@@ -53,7 +52,7 @@ class WrappedKey:
             key, reading = window.key, reading._inner
         is_decoded = reading is not None and (reading.is_json or reading.compression)
         if not is_decoded and is_binary_key(key):
-            return not _is_small_number(key) and self._is_in_binary(key)
+            return self._is_in_binary(key) and not _is_small_number(key)
         if reading is None:
             return self._is_in_text(key.decode("utf-8", "replace"))
         return any(
@@ -67,6 +66,13 @@ class WrappedKey:
             return False
         return number in map(as_number, nested_values(key_value(reading)))
 
+    @cached_property
+    def _may_be_whole(self) -> re.Pattern[bytes]:
+        """Return a quick test that fails for the text at the start or in the middle of a longer identifier."""
+        text, size = re.escape(self._data), len(self._data)
+        lengths = re.escape(uvarint_bytes(size)[-1:] + uvarint_bytes(2 * size)[-1:])
+        return re.compile(rb"%s(?:(?![\w.-])|(?<=[%s]%s))" % (text, lengths, text))
+
     def _is_in_text(self, text: str) -> bool:
         return bool(_BRACKETED.fullmatch(text) and self._in_text.search(text))
 
@@ -75,7 +81,7 @@ class WrappedKey:
             self._protobuf_number and key.startswith(self._protobuf_number)
         ):
             return True
-        start = key.find(self._data) if self._data else -1
+        start = key.find(self._data) if self._data and self._may_be_whole.search(key) else -1
         while start >= 0 and not _is_whole(key, start, len(self._data)):
             start = key.find(self._data, start + 1)
         return start >= 0

@@ -180,11 +180,10 @@ class DisplayMatcher:
         chunks: Iterable[Sequence[RecordContents]],
     ) -> bool:
         """Return whether data without a schema could match once it is decoded. Raises AdapterError."""
-        needles = [test.typed._printed_bytes for test in self._key_tests if test.typed]
-        if key:
-            needles += (needle for test in self._key_tests for needle in test.wrapper_needles(key))
-        if any(data and find_last(content, data, start, end) >= 0 for data in needles):
-            return True
+        for test in self._key_tests:
+            for data in (test.typed._printed_bytes, *test.wrapper_needles(key)) if test.typed else ():
+                if data and find_last(content, data, start, end) >= 0:
+                    return True
         tests_keys = self._rewriter.tests_keys and self._keys.is_interpreting
         if tests_keys and self._needs_keys(key, content, start, end):
             if self._keys.forms and not self._rewriter.seeks_binary_header:
