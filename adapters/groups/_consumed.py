@@ -14,11 +14,13 @@ from ktui.adapters.groups.model import GroupDetail, GroupPartition, PartitionsWi
 
 def consumed_partitions(detail: GroupDetail) -> tuple[GroupPartition, ...]:
     """Return the assigned partitions, or else those of the last known topics, or else all committed ones."""
-    return run_steps_sync(select_consumed(detail))
+    return _cached_selection(detail) or run_steps_sync(select_consumed(detail))
 
 
 def as_consumed(detail: GroupDetail) -> GroupDetail:
     """Return the group with the totals of the partitions that it reads, or unchanged if it reads none of them."""
+    if _cached_selection(detail) is detail.parts:
+        return detail
     parts = consumed_partitions(detail)
     return replace(detail, parts=parts) if 0 < len(parts) < len(detail.parts or ()) else detail
 
@@ -33,11 +35,9 @@ def other_partitions(detail: GroupDetail) -> list[GroupPartition]:
 
 def select_consumed(detail: GroupDetail) -> Steps[tuple[GroupPartition, ...]]:
     """Compute `consumed_partitions` incrementally. The result is cached, because every cell of a row needs it."""
+    if (cached := _cached_selection(detail)) is not None:
+        return cached
     parts = detail.parts or ()
-    if isinstance(parts, PartitionsWithTotals) and parts._selection is not None:
-        seen, topics, subset = parts._selection
-        if seen is detail.seen and topics == detail.assigned_topics:
-            return parts if subset is None else subset
     reads, found = _is_read_by(detail), list[GroupPartition]()
     for chunk in step_chunks(parts):
         found += filter(reads, chunk)
@@ -46,6 +46,15 @@ def select_consumed(detail: GroupDetail) -> Steps[tuple[GroupPartition, ...]]:
     if isinstance(parts, PartitionsWithTotals):
         parts._selection = detail.seen, detail.assigned_topics, subset
     return parts if subset is None else subset
+
+
+def _cached_selection(detail: GroupDetail) -> tuple[GroupPartition, ...] | None:
+    parts = detail.parts
+    if isinstance(parts, PartitionsWithTotals) and parts._selection is not None:
+        seen, topics, subset = parts._selection
+        if seen is detail.seen and topics == detail.assigned_topics:
+            return parts if subset is None else subset
+    return None
 
 
 def _is_read_by(detail: GroupDetail) -> Callable[[GroupPartition], bool]:

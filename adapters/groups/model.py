@@ -368,7 +368,7 @@ class GroupDetail:
         known = [pace for pace in paces if pace is not None]
         if not known or len(known) < len(paces):
             return None
-        return GroupThroughput(sum(pace.read for pace in known), sum(pace.written for pace in known))
+        return GroupThroughput(sum([pace.read for pace in known]), sum([pace.written for pace in known]))
 
     @property
     def catch_up_s(self) -> float | None:

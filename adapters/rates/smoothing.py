@@ -97,7 +97,10 @@ class SmoothedRate:
     def _of(cls, rates: Sequence[float]) -> float:
         """Return the smoothed rate after up to a minute of one-second samples."""
         low, high = _usual_range(rates)
-        if all(low <= one <= high or low <= other <= high for one, other in pairwise(rates[::2])):
+        is_steady = low <= min(rates) and max(rates) <= high
+        if is_steady or all(
+            low <= one <= high or low <= other <= high for one, other in pairwise(rates[::2])
+        ):
             return sum(rates) / len(rates)  # No four samples in a row are unusual.
         smoothed = cls()
         return [smoothed.add(rate, 1.0) for rate in rates][-1]

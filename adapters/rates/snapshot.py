@@ -124,9 +124,10 @@ class RatesSnapshot:
         start = periods[-1].end if periods else -inf
         longest_s = 1.5 * max(TIERS[1].step_s, self.active_period_s)
         for at, rate in self.history(key, span_s):
-            if at > start and rate is not None and not isinstance(rate, LowerBound):
-                periods.append(Period(start if at - start <= longest_s else at - 1, at, rate))
-            start = max(start, at)
+            if at > start:
+                if rate is not None and not isinstance(rate, LowerBound):
+                    periods.append(Period(start if at - start <= longest_s else at - 1, at, rate))
+                start = at
         return periods
 
     def messages_per_s(self, topic: str) -> float | None:

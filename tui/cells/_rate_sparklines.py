@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import replace
 from functools import lru_cache
@@ -26,9 +27,9 @@ _SPANS_S: Final = (30, 60, 120, 300, 600, SHOWN_S)
 
 def span_s(rates: RatesSnapshot, width: int, *, of_partitions: bool = False) -> int:
     """Return the shortest span that holds the whole history, starting with one second per cell."""
-    first_at = min((frames[0].at for frames in rates.topics.tiers if frames), default=rates.at)
+    first_at = min([frames[0].at for frames in rates.topics.tiers if frames], default=rates.at)
     known_s = rates.at - min(first_at, past_start(rates.past))
-    span = next((span for span in (width, *_SPANS_S) if span >= max(width, known_s)), SHOWN_S)
+    span = width if known_s <= width else _SPANS_S[bisect_left(_SPANS_S, min(known_s, SHOWN_S))]
     return min(span, MAX_FRAMES) if of_partitions else span
 
 
@@ -67,7 +68,7 @@ def draw(rates: RatesSnapshot, key: RateKey, cells: Values, width: int, top: flo
     if top is not None:
         return render_sparkline(cells, width, top=top)
     cell_s = span_s(rates, width, of_partitions=isinstance(key, tuple)) / width
-    return _draw_heights(count_heights(tuple(rate and rate * cell_s for rate in cells)), width)
+    return _draw_heights(count_heights(tuple([rate and rate * cell_s for rate in cells])), width)
 
 
 @lru_cache(maxsize=1_024)
@@ -92,8 +93,9 @@ def rate_cells(rates: RatesSnapshot, key: RateKey, width: int, past_key: RateKey
         if newest and not any(full[-1:]) and not any(rates.spark(key, ceil(span / width))):
             newest = 0.0  # The current rate is a mean that still includes earlier traffic.
         cells = (*full, newest)
-    measured = (None if isinstance(rate, LowerBound) else rate for rate in cells)
-    return tuple(dropwhile(lambda rate: rate is None, measured))
+    if LowerBound in map(type, cells):
+        cells = tuple(None if isinstance(rate, LowerBound) else rate for rate in cells)
+    return tuple(dropwhile(lambda rate: rate is None, cells))
 
 
 class _FullCells:
@@ -126,8 +128,10 @@ def _means(periods: Sequence[Period], since: float, cell_s: float, count: int) -
     records, known = [0.0] * count, [0.0] * count
     for start, end, rate in periods:
         left, right = (start - since) / cell_s, (end - since) / cell_s
-        for cell in range(max(0, int(left)), min(count, ceil(right))):
-            share = min(right, cell + 1) - max(left, cell)
+        cell = int(left) if left > 0 else 0
+        while cell < right and cell < count:  # `min` and `max` would take most of this loop's time.
+            share = (right if right < cell + 1 else cell + 1) - (left if left > cell else cell)
             records[cell] += share * rate
             known[cell] += share
+            cell += 1
     return tuple(total / share if share >= 0.5 else None for total, share in zip(records, known, strict=True))

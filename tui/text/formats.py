@@ -42,7 +42,7 @@ def rate(value: float | None) -> str:
 
     A lower bound gives up a decimal where its sign needs the cell, as in `≥12k`. A bound of zero is unknown.
     """
-    if value is None or (isinstance(value, LowerBound) and value < 0.05):
+    if value is None or (value < 0.05 and isinstance(value, LowerBound)):
         return UNKNOWN
     if isinstance(value, LowerBound):
         text = rate(float(value))

@@ -21,6 +21,8 @@ def count_heights(counts: Values) -> Values:
     busy = [count for count in counts if count]
     if sum(busy) < _MIN_TOTAL:
         return tuple(count and 1 for count in counts)
+    if len(busy) == len(counts) and _is_steady(min(busy), max(busy)):
+        return (TOP // 2,) * len(counts)
     mean, heights = sum(busy) / len(busy), list(counts)
     cells: list[tuple[int, float]] = []
     for count, run in groupby(range(len(counts)), counts.__getitem__):
@@ -36,9 +38,19 @@ def count_heights(counts: Values) -> Values:
     ranked = sorted(pooled.values())
     usual = ranked[len(ranked) // 2]
     top = max(ranked[-2:][0], 2 * usual) or ranked[-1]  # One spike is clipped.
-    # The root of a random count has a deviation of 0.5. A difference of a tenth is not worth a step either.
-    margin = max(1.5, 0.05 * sqrt(usual)) if usual else 0.0
+    margin = _margin(usual) if usual else 0.0
     for place, count in pooled.items():
         level = usual if abs(sqrt(count) - sqrt(usual)) < margin else count
         heights[place] = count and min(TOP, max(1, int(TOP * level / top + 0.4)))
     return tuple(heights)
+
+
+def _margin(count: float) -> float:
+    """Return how far the root of another count must be from that of this one to get another height."""
+    # The root of a random count has a deviation of 0.5. A difference of a tenth is not worth a step either.
+    return max(1.5, 0.05 * sqrt(count))
+
+
+def _is_steady(lowest: float, highest: float) -> bool:
+    """Return whether all counts in this range get the usual height, as those of most busy topics do."""
+    return lowest >= _MIN_PER_POOL and sqrt(highest) - sqrt(lowest) < _margin(lowest)
