@@ -18,8 +18,8 @@ from tests.support.network.simulated_cluster import BROKERS, HOST, SimulatedClus
 
 BOOTSTRAP: Final = ("-b", f"{HOST}:{BROKERS[0]}")
 PARTITIONS: Final = 10
-RATE: Final = 37
-"""The records per second in each partition of every fourth topic."""
+RATE: Final = 50
+"""The records per second in each partition of the first topic. The next ones have fewer, as ties would reorder rows."""
 COMMIT_DELAY_S: Final = 2
 _ALL_OPERATIONS: Final = 0x1FF8
 _CHANGING: Final = (ApiKey.LIST_OFFSETS, ApiKey.FETCH, ApiKey.OFFSET_FETCH, ApiKey.DESCRIBE_LOG_DIRS)
@@ -35,7 +35,10 @@ class BusyCluster(SimulatedCluster):
     def __init__(self, topics: int = 0, stored: Mapping[str, Sequence[StoredLog]] | None = None) -> None:
         super().__init__(round_trip_s=0.02)
         self.live = BROKERS
-        self._logs = {topic_name(n): [GrowingLog(0 if n % 4 else RATE)] * PARTITIONS for n in range(topics)}
+        self._logs = {
+            topic_name(n): [GrowingLog(0 if n % 4 else max(5, RATE - n // 4))] * PARTITIONS
+            for n in range(topics)
+        }
         self._logs |= stored or {}
         self._ids = {name: UUID(int=number) for number, name in enumerate(self._logs, 100)}
         self._names = {topic_id: name for name, topic_id in self._ids.items()}

@@ -10,7 +10,7 @@ from typing import Final
 
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.benchmarks.counted.brokers import BOOTSTRAP, BusyCluster
-from tests.benchmarks.counted.logs import order, stored_topic, text_key
+from tests.benchmarks.counted.logs import flattened_order, order, stored_topic, text_key
 from tests.benchmarks.counted.process import Counts, Process, Scenario
 from tests.support.key_searches.wrappers import WRAPPERS, register_schemas
 
@@ -29,20 +29,22 @@ def _wrapped(name: str) -> Callable[[int], bytes]:
 _TOPICS: Final = {
     "large": (text_key, 300),
     "text": (text_key, 8),
-    "long": (_wrapped("long"), 100),
+    "long": (_wrapped("long"), 40),
     "avro": (_wrapped("avro"), 30),
     "binary": (_wrapped("bare-protobuf-pair"), 8),
 }
 _CONFIG: Final = f"""
 [profiles.masked]
 bootstrap_servers = ["{BOOTSTRAP[1]}"]
-masks = {{ few = [".card.number"] }}
+masks = {{ "few*" = [".card.number"] }}
 """
 
 
 def cluster_with_records() -> BusyCluster:
     topics = {name: stored_topic(key, RECORDS, copies) for name, (key, copies) in _TOPICS.items()}
-    return BusyCluster(stored={**topics, "few": stored_topic(text_key, FEW)})
+    topics["few"] = stored_topic(text_key, FEW)
+    topics["few-flat"] = stored_topic(text_key, FEW, value=flattened_order)
+    return BusyCluster(stored=topics)
 
 
 def _size(topic: str) -> int:
@@ -50,10 +52,12 @@ def _size(topic: str) -> int:
     return sum(log.end(inf) for log in stored_topic(key, RECORDS, copies))
 
 
-def command(words: str, pattern: str, matches: int = 1) -> Scenario:
-    """Return a scenario that runs a command, including its imports."""
+def command(words: str, pattern: str, matches: int = 1, *, with_imports: bool = True) -> Scenario:
+    """Return a scenario that runs a command and expects a pattern in its output."""
 
     def run(ktui: Process) -> Counts:
+        if not with_imports:
+            ktui.run(*words.split(), *BOOTSTRAP)
         with ktui.measure(round_trips=True) as counts:
             output = ktui.run(*words.split(), *BOOTSTRAP)
         ktui.check(len(re.findall(pattern, output)) == matches, f"{matches} of {pattern!r} in {output[:500]}")
@@ -104,11 +108,11 @@ def print_json(ktui: Process) -> Counts:
     return counts
 
 
-def print_masked(ktui: Process) -> Counts:
+def print_masked(topic: str, ktui: Process) -> Counts:
     config = ktui.home / ".config/ktui/config.toml"
-    config.parent.mkdir(parents=True)
+    config.parent.mkdir(parents=True, exist_ok=True)
     config.write_text(_CONFIG)
-    counts, output = _tail(ktui, "few", "--json", "-p", "masked")
+    counts, output = _tail(ktui, topic, "--json", "-p", "masked")
     ktui.check(
         output.count("A. Customer") == FEW and "4111-" not in output, "every record, and no card number"
     )

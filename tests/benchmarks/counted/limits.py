@@ -14,7 +14,10 @@ NOTICEABLE: Final = 1.1
 GAIN: Final = 0.98
 """The ratio below which an improvement is recorded."""
 FLOORS: Final = {"longest callback": 100_000, "terminal bytes": 20_000}
-"""Smaller counts are compared as these. A user notices neither, and both jump when two repaints coincide."""
+"""The counts that jump when two repaints coincide. They have no recorded gains.
+
+Smaller counts than these, which users do not notice, are compared as these.
+"""
 
 
 class Comparison(NamedTuple):
@@ -32,7 +35,7 @@ class Comparison(NamedTuple):
 
     @property
     def is_loose(self) -> bool:
-        return self.ratio * NOTICEABLE <= self.limit
+        return self.ratio * NOTICEABLE <= self.limit and self.metric not in FLOORS
 
 
 class Limits:
@@ -61,7 +64,7 @@ class Limits:
         for each in comparisons:
             gains = self.gains.setdefault(each.scenario, {})
             gains.pop(each.metric, None)
-            if each.ratio < GAIN:
+            if each.ratio < GAIN and each.metric not in FLOORS:
                 gains[each.metric] = float(f"{each.ratio:.3g}")
         kept = {scenario: gains for scenario, gains in self.gains.items() if gains}
         self._gains_file.write_text(json.dumps({self._release: kept}, indent=2, sort_keys=True) + "\n")

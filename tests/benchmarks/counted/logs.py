@@ -28,6 +28,13 @@ def order(number: int) -> bytes:
     )  # fmt: skip
 
 
+def flattened_order(number: int) -> bytes:
+    return (
+        b'{"order.id":%d,"order.status":"paid","card.number":"4111-0000","card.holder":"A. Customer"}'
+        % number
+    )
+
+
 @dataclass(frozen=True)
 class GrowingLog:
     """A partition that has received records at a constant rate for a day. With a rate of zero, it is empty."""
@@ -68,7 +75,9 @@ class StoredLog:
 
 
 @cache
-def stored_topic(key: Callable[[int], bytes], records: int, copies: int = 1) -> list[StoredLog]:
+def stored_topic(
+    key: Callable[[int], bytes], records: int, copies: int = 1, value: Callable[[int], bytes] = order
+) -> list[StoredLog]:
     """Return three partitions that Java's partitioner has filled with orders.
 
     All batches are repeated, except that with the lowest numbers, which comes last.
@@ -77,7 +86,7 @@ def stored_topic(key: Callable[[int], bytes], records: int, copies: int = 1) -> 
     number, each = 0, records // 3
     while min(map(len, partitions)) < each:
         chosen = partitions[(murmur2(key(number)) & 0x7FFFFFFF) % 3]
-        chosen.append(SampleRecord(len(chosen), int(1_000 * CREATED_AT), key(number), order(number), []))
+        chosen.append(SampleRecord(len(chosen), int(1_000 * CREATED_AT), key(number), value(number), []))
         number += 1
     batches = ([batch(one[at : at + BATCH]) for at in range(0, each, BATCH)] for one in partitions)
     return [StoredLog([*rest * copies, first]) for first, *rest in batches]

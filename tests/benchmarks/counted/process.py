@@ -60,7 +60,9 @@ class Process(ExitStack):
         self.network = self.enter_context(closing(Network(cluster, self.home)))
         self._screen = pyte.Screen(COLUMNS, LINES)
         self._emulator = pyte.ByteStream(self._screen)
-        self._drawn, self._emulated, self._text = bytearray(), 0, ""
+        self._drawn_bytes, self._input, self._text = 0, list[str](), ""
+        # The console holds frames back until the terminal has reported its cursor.
+        self._screen.write_process_input = self._input.append
 
     def launch(self, *, is_piped: bool) -> None:
         """Start the interpreter in a terminal. Only with `is_piped` does `run` return standard output."""
@@ -113,7 +115,7 @@ class Process(ExitStack):
             "calls": calls,
             "longest callback": longest,
             **(self.network.totals if traffic else {}),
-            "terminal bytes": len(self._drawn),
+            "terminal bytes": self._drawn_bytes,
         }
 
     def start(self, *job: object) -> None:
@@ -134,8 +136,7 @@ class Process(ExitStack):
 
     def press(self, *keys: str) -> None:
         for key in keys:
-            os.write(self._terminal, key.encode())
-            self._resume(self._now)
+            self._input.append(key)
             self.wait(KEY_INTERVAL_S)
 
     def wait(self, seconds: float) -> None:
@@ -157,9 +158,8 @@ class Process(ExitStack):
             raise ScenarioError(f"expected {expected}\n{self.screen()}")
 
     def screen(self) -> str:
-        if data := bytes(self._drawn[self._emulated :]):
-            self._emulator.feed(data)
-            self._emulated = len(self._drawn)
+        if self._screen.dirty:
+            self._screen.dirty.clear()
             self._text = "\n".join(line.rstrip() for line in self._screen.display).rstrip()
         return self._text
 
@@ -170,6 +170,10 @@ class Process(ExitStack):
             self._advance(end)
 
     def _advance(self, limit: float) -> None:
+        if self._input:
+            os.write(self._terminal, "".join(self._input).encode())
+            self._input.clear()
+            limit = self._now
         now = max(self._now, min(limit, self._deadline, self.network.receive(self._now)))
         self.network.deliver(now)
         self._resume(now)
@@ -181,12 +185,17 @@ class Process(ExitStack):
         self._channel.sendall(marshal.dumps(message))
         return self._receive()
 
+    def _read_terminal(self) -> None:
+        data = os.read(self._terminal, 1 << 16)
+        self._drawn_bytes += len(data)
+        self._emulator.feed(data)
+
     def _receive(self) -> Any:
         while self._terminal in (ready := select([self._terminal, self._channel], [], [], REAL_LIMIT_S)[0]):
-            self._drawn += os.read(self._terminal, 1 << 16)
+            self._read_terminal()
         # The process may have drawn more between the kernel's checks of the two files.
         while select([self._terminal], [], [], 0)[0]:
-            self._drawn += os.read(self._terminal, 1 << 16)
+            self._read_terminal()
         message = self._channel.recv(1 << 16) if ready else b""
         self.check(bool(message), "a response, but the process has ended or hangs")
         return marshal.loads(message)

@@ -40,11 +40,11 @@ SMALL, USUAL, LARGE = (partial(BusyCluster, topics) for topics in (20, 160, 1_60
 SESSIONS: Final = (
     Session({"start-status": command("status", "200 in 20 topics")}, SMALL, with_instructions=1),
     Session({"start-topic-list": command("topic list", r"events .* ok", 20)}, SMALL, with_instructions=1),
-    Session({"groups-lag": command("group list --lag", screens.GROUP_WITH_LAG, 40)}, USUAL),
+    Session({"groups-lag": command("group list --lag", r"service-00156 .* 2[23]\d ")}, USUAL),
     Session({"start-help": command("--help", r"\n +status ")}),
     Session(
         {
-            "metadata-status": command("status", "16,?000 in 1,?600 topics"),
+            "metadata-status": command("status", "16,?000 in 1,?600 topics", with_imports=False),
             "metadata-topic-list": command("topic list", r"events .* ok", 1_600),
         },
         LARGE,
@@ -55,7 +55,7 @@ SESSIONS: Final = (
             "start-console": screens.first_row,
             "settle": screens.settle,
             "idle-topics": screens.idle("3", screens.TOPIC_WITH_RATE),
-            "idle-overview": screens.idle("1", r"Messages per second +14\.\dk"),
+            "idle-overview": screens.idle("1", r"Messages per second +12\.\dk"),
             "idle-groups": screens.idle("6", screens.GROUP_WITH_LAG),
             "idle-brokers": screens.idle("2", r"(?s)3 127.0.0.1:3 +up.*Placement"),
             "table-scroll": screens.scroll,
@@ -91,7 +91,8 @@ SESSIONS: Final = (
             "search-binary-miss": commands.miss_binary_key,
             "search-text": search("text", "--where", "4111-0123"),
             "tail-json": commands.print_json,
-            "tail-masked": commands.print_masked,
+            "tail-masked": partial(commands.print_masked, "few"),
+            "tail-masked-flat": partial(commands.print_masked, "few-flat"),
             "tail-count": commands.count_by_field,
         },
         commands.cluster_with_records,

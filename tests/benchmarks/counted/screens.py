@@ -7,11 +7,11 @@ from typing import Final
 from tests.benchmarks.counted.brokers import BOOTSTRAP, PARTITIONS, RATE, topic_name
 from tests.benchmarks.counted.process import Counts, Process, Scenario
 
-DOWN, PAGE_DOWN, ENTER, ESCAPE, BACKSPACE = "\x1b[B", "\x1b[6~", "\r", "\x1b", "\x7f"
+DOWN, PAGE_DOWN, ENTER, ESCAPE, BACKSPACE = "\x1b[B", "\x1b[6~", "\r", "\x1b[27u", "\x7f"
 SETTLING_S: Final = 20
 IDLE_S: Final = 15
 TOPIC_WITH_RATE: Final = rf"events .* {PARTITIONS * RATE} "
-GROUP_WITH_LAG: Final = r"service-\d+ .* 7\d\d "
+GROUP_WITH_LAG: Final = r"service-\d+ +keeping up +2s +\d\d\d "
 
 
 def _with_total_traffic(ktui: Process, counts: Counts) -> Counts:

@@ -2,14 +2,16 @@
 
 import sys
 from collections import Counter
-from functools import lru_cache
+from functools import _lru_cache_wrapper, partial
 
 CALL_S = 2.5e-7
 """The CPU time that ktui is told a call takes, so that it slices long work as on a real machine."""
 
 # A cache of size zero counts its calls as misses, and `slice` accepts a profiler's three arguments. Both are
 # compiled, which makes this several times as fast as the profile function of `tests.support.calls`.
-count_event = lru_cache(maxsize=0)(slice)
+count_event = _lru_cache_wrapper(slice, 0, False, max)
+# `max` picks the misses from the statistics. Through `partial`, reading them is not itself an event.
+_events = partial(count_event.cache_info)
 by_function = Counter()
 
 
@@ -41,11 +43,11 @@ def uncounted(function):
 
 def calls():
     """Return the number of calls so far. Each has two events, its start and its end."""
-    return count_event.cache_info().misses // 2
+    return _events() // 2
 
 
 def cpu_seconds():
-    return calls() * CALL_S
+    return _events() // 2 * CALL_S
 
 
 class LongestCallback:
