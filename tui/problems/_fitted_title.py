@@ -13,6 +13,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.fitting import cut_start, text_width
 
 MIN_NAME_WIDTH: Final = 12
+"""The minimum width of a shortened name."""
 
 
 def fit_problem_title(problem: Problem, width: int, among: tuple[str, ...] = ()) -> str:

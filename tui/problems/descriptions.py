@@ -21,7 +21,6 @@ from ktui.widgets.text.cells import Tone
 
 SEVERITY_TONE: Final = {Severity.RED: Tone.BAD, Severity.AMBER: Tone.WARN, Severity.NOTE: Tone.MUTED}
 SEVERITY_SIGN: Final = {Severity.RED: "✕", Severity.AMBER: "▲", Severity.NOTE: "·"}
-"""The minimum width of a shortened name."""
 
 
 @frozen
