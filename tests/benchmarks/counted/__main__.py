@@ -55,7 +55,11 @@ def parse(arguments: Sequence[str]) -> tuple[argparse.Namespace, set[str]]:
         metavar="SCENARIO",
         help="a name, or a pattern such as 'search-*'",
     )
-    parser.add_argument("--no-instructions", action="store_true", help="skip the slow runs under valgrind")
+    parser.add_argument(
+        "--instructions",
+        action=argparse.BooleanOptionalAction,
+        help="require or skip the slow runs under valgrind (default: run them if it is installed)",
+    )
     parser.add_argument(
         "--record", action="store_true", help="save the ratios of improved counts, which later runs must keep"
     )
@@ -63,6 +67,8 @@ def parse(arguments: Sequence[str]) -> tuple[argparse.Namespace, set[str]]:
         "--explain", action="store_true", help="only list the functions whose calls changed most"
     )
     options = parser.parse_args(arguments)
+    if options.instructions and not shutil.which("valgrind"):
+        parser.error("--instructions needs valgrind. Install it")
     if unknown := [each for each in options.patterns if not matching(names, each)]:
         parser.error(f"no scenario matches {unknown[0]!r}. --help lists them")
     return options, {name for each in options.patterns for name in matching(names, each)}
@@ -75,7 +81,7 @@ def main(arguments: Sequence[str]) -> int:
         explain(wanted, pythons)
         return 0
     limits = Limits(Path(__file__).parent, LAST_RELEASE)
-    has_valgrind = not options.no_instructions and shutil.which("valgrind") is not None
+    has_valgrind = options.instructions is not False and shutil.which("valgrind") is not None
     # The first pass also writes the bytecode that the second one needs.
     modes: Sequence[Mode] = ("calls", "instructions") if has_valgrind else ("calls",)
     comparisons: list[Comparison] = []
@@ -96,7 +102,10 @@ def main(arguments: Sequence[str]) -> int:
             print(table.row(row), flush=True)
     print("", *table.notes(comparisons), sep="\n")
     if not has_valgrind:
-        print("Instructions were NOT counted" + ("." if options.no_instructions else ": install valgrind."))
+        print(
+            "Instructions were NOT counted"
+            + ("." if options.instructions is False else ": install valgrind.")
+        )
     passed = {each.scenario for each in comparisons} - {each.scenario for each in comparisons if each.fails}
     print(f"{len(passed)} of {len(wanted)} scenarios passed.")
     return int(passed != wanted)

@@ -98,6 +98,7 @@ class Process(ExitStack):
         yield counts
         before["longest callback"] = 0
         counts |= {name: total - before.get(name, 0) for name, total in self._totals(traffic).items()}
+        self.check(counts.get(self._mode) != 0, f"some {self._mode}, but none were counted")
         if round_trips and self._mode == "calls":
             counts["round trips"] = round((self._now - began) / self._cluster.round_trip_s)
         if memory and self._mode == "calls":

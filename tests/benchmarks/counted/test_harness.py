@@ -12,6 +12,7 @@ from tests.benchmarks.counted.commands import command
 from tests.benchmarks.counted.process import ScenarioError
 from tests.benchmarks.counted.scenarios import SMALL, Session
 from tests.tools.ktui_at import ROOT
+from tests.tools.release_check.checks import release_checks
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the benchmarks need Linux")
 
@@ -52,6 +53,23 @@ def test_counts_of_a_command_repeat():
 def test_scenario_fails_if_its_work_was_not_done():
     with pytest.raises(ScenarioError, match="events"):
         count(command("--version", "events"))
+
+
+def test_scenario_fails_if_nothing_was_counted():
+    def idle(ktui):
+        with ktui.measure() as counts:
+            return counts
+
+    with pytest.raises(ScenarioError, match="none were counted"):
+        count(idle)
+
+
+def test_release_gate_cannot_pass_without_counting_instructions(monkeypatch, capsys):
+    monkeypatch.setenv("PATH", "")
+    _python, _dev, _bench, *arguments = release_checks()["bench"].command
+    with pytest.raises(SystemExit, match="2"):
+        bench.parse(arguments)
+    assert "needs valgrind" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(("calls", "code"), [(100, 0), (110, 1), (None, 1)])

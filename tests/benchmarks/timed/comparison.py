@@ -68,7 +68,10 @@ class Comparison:
     def verdict(self) -> Verdict:
         if self.control.low < 1 / TOLERANCE or self.control.high > TOLERANCE:
             return Verdict.INCONCLUSIVE
-        return Verdict.SLOWER if self.ratio.low > TOLERANCE else Verdict.PASS
+        if self.ratio.low > TOLERANCE:
+            return Verdict.SLOWER
+        is_suspect = median(each.current / each.release for each in self.rounds) > TOLERANCE
+        return Verdict.INCONCLUSIVE if is_suspect else Verdict.PASS
 
 
 def compare(current: Callable[[], float], release: Callable[[], float], rounds: int) -> Comparison:

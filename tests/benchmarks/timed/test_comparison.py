@@ -64,6 +64,10 @@ def test_interval_contains_the_true_median_of_skewed_noise():
     assert 0.95 <= sum(low <= 1 <= high for low, high in intervals) / len(intervals) < 0.98
 
 
+def test_version_that_is_twice_as_slow_in_most_rounds_does_not_pass():
+    assert compare(lambda: 2, cycle((1, 1, 1, 2)).__next__, 12).verdict is Verdict.INCONCLUSIVE
+
+
 def test_too_few_rounds_are_inconclusive_even_without_noise():
     verdicts = [compare(lambda: 2, lambda: 1, rounds).verdict for rounds in (1, MIN_ROUNDS - 1, MIN_ROUNDS)]
     assert verdicts == [Verdict.INCONCLUSIVE, Verdict.INCONCLUSIVE, Verdict.SLOWER]

@@ -32,7 +32,7 @@ def release_checks() -> dict[str, Check]:
     dev = (sys.executable, "dev.py")
     return {
         "ci": Check(("env", f"PYTHON={sys.executable}", "bash", ".ci/run"), is_pytest=False),
-        "bench": Check((*dev, "bench"), is_pytest=False),
+        "bench": Check((*dev, "bench", "--instructions"), is_pytest=False),
         **{name: Check((*dev, "test-all", "--shard", name)) for name in SHARDS},
         "soak": Check((*dev, "test-all", "tests/integration/test_long_session.py")),
     }
