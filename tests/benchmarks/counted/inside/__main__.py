@@ -45,10 +45,11 @@ class Probe:
         """Respond to queries until one sets the time."""
         reply = now, deadline, self._job is not None
         while True:
-            os.write(self._channel, marshal.dumps(reply))
-            if not (message := os.read(self._channel, 1 << 16)):
+            try:
+                os.write(self._channel, marshal.dumps(reply))
+                name, *arguments = marshal.loads(os.read(self._channel, 1 << 16))
+            except (OSError, EOFError):  # The benchmark was killed, and the other threads would wait forever.
                 exit_process(1)
-            name, *arguments = marshal.loads(message)
             if name == "resume":
                 return arguments[0]
             reply = getattr(self, name)(*arguments)
