@@ -29,7 +29,7 @@ def _wrapped(name: str) -> Callable[[int], bytes]:
 _TOPICS: Final = {
     "large": (text_key, 300),
     "text": (text_key, 8),
-    "long": (_wrapped("long"), 40),
+    "long": (_wrapped("long"), 100),
     "avro": (_wrapped("avro"), 30),
     "binary": (_wrapped("bare-protobuf-pair"), 8),
 }

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cache
+from math import floor, sqrt
+from random import Random
 from typing import Final
 
 from aiokafka.partitioner import murmur2
@@ -35,17 +37,32 @@ def flattened_order(number: int) -> bytes:
     )
 
 
+@cache
+def _written(rate: int, seconds: int) -> float:
+    """Return the number of records after whole seconds. It always grows if the rate is at least five."""
+    return rate * seconds + sqrt(rate) * Random(1_000 * seconds + rate).uniform(-1, 1) if seconds > 0 else 0
+
+
 @dataclass(frozen=True)
 class GrowingLog:
-    """A partition that has received records at a constant rate for a day. With a rate of zero, it is empty."""
+    """A partition that has received records at a mean rate for a day. With a rate of zero, it is empty.
+
+    The count varies from second to second, as on a real cluster. A constant one would favour caches and shortcuts.
+    """
 
     rate: int
 
     def end(self, at: float) -> int:
-        return max(0, int(self.rate * (at - CREATED_AT)))
+        second = floor(at - CREATED_AT)
+        first, last = _written(self.rate, second), _written(self.rate, second + 1)
+        return int(first + (last - first) * (at - CREATED_AT - second))
 
     def timestamp(self, offset: int) -> int:
-        return int(1_000 * (CREATED_AT + (offset + 1) / self.rate))
+        second = (offset + 1) // self.rate + 1
+        while (first := _written(self.rate, second)) > offset + 1:
+            second -= 1
+        part = (offset + 1 - first) / (_written(self.rate, second + 1) - first)
+        return int(1_000 * (CREATED_AT + second + part))
 
     def read(self, offset: int, max_bytes: int, at: float) -> bytes:
         offsets = range(offset, min(self.end(at), offset + 1 + max_bytes // 150, offset + 5 * BATCH))

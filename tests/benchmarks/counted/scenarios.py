@@ -40,7 +40,7 @@ SMALL, USUAL, LARGE = (partial(BusyCluster, topics) for topics in (20, 160, 1_60
 SESSIONS: Final = (
     Session({"start-status": command("status", "200 in 20 topics")}, SMALL, with_instructions=1),
     Session({"start-topic-list": command("topic list", r"events .* ok", 20)}, SMALL, with_instructions=1),
-    Session({"groups-lag": command("group list --lag", r"service-00156 .* 2[23]\d ")}, USUAL),
+    Session({"groups-lag": command("group list --lag", r"service-00156 .* (?:1[5-9]|2\d)\d ")}, USUAL),
     Session({"start-help": command("--help", r"\n +status ")}),
     Session(
         {

@@ -10,7 +10,8 @@ from tests.benchmarks.counted.process import Counts, Process, Scenario
 DOWN, PAGE_DOWN, ENTER, ESCAPE, BACKSPACE = "\x1b[B", "\x1b[6~", "\r", "\x1b[27u", "\x7f"
 SETTLING_S: Final = 20
 IDLE_S: Final = 15
-TOPIC_WITH_RATE: Final = rf"events .* {PARTITIONS * RATE} "
+_TOP_RATES: Final = "|".join(str(PARTITIONS * RATE + error) for error in range(-15, 16))
+TOPIC_WITH_RATE: Final = rf"events .* (?:{_TOP_RATES}) "
 GROUP_WITH_LAG: Final = r"service-\d+ +keeping up +2s +\d\d\d "
 
 
