@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import json
+import subprocess
+import sys
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from math import inf
 from pathlib import Path
 from typing import Final
 from uuid import uuid4
@@ -18,10 +19,9 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.offset_commits import commit
 from tests.support.clients.independent import Librdkafka
-from tests.support.network.slow_link import Exchange, SlowLink
-from tests.support.patience import PROCESS_PATIENCE_S
-from tests.support.programs.commands import run_command
-from tests.support.programs.terminal import ktui
+from tests.support.network.slow_link import SlowLink
+from tests.support.patience import PROCESS_PATIENCE_S, SERVER_PATIENCE_S
+from tests.support.programs import slow_clock
 
 pytestmark = pytest.mark.integration
 
@@ -54,11 +54,12 @@ class Counted:
     def run(self, *arguments: str, limits: Mapping[str, int], uncounted: frozenset[str] = frozenset()) -> str:
         """Run a command, check that it sends no more than `limits` allows, and return its output."""
         self.link.exchanges.clear()
-        command = ktui(*arguments, "-b", self.server, "--timeout", "60")
-        done = run_command(command, input="record\n")
+        command = [sys.executable, "-P", slow_clock.__file__, *arguments, "-b", self.server]
+        done = subprocess.run(
+            command, input="record\n", capture_output=True, text=True, timeout=SERVER_PATIENCE_S, check=False
+        )
         assert done.returncode == 0, done.stdout + done.stderr
-        exchanges = list(self.link.exchanges)
-        requests = [each for each in exchanges if not _was_held_up(each, exchanges)]
+        requests = list(self.link.exchanges)
         counts = Counter(each.api for each in requests)
         # Metadata for no topics verifies each connection, and polls the controller in ZooKeeper mode.
         sizes = [each.received for each in requests if each.api == "Metadata" and each.end]
@@ -74,23 +75,6 @@ class Counted:
     def largest(self, api: str) -> int:
         """Return the size of the largest response to this request in the last command."""
         return max(exchange.received for exchange in self.link.exchanges if exchange.api == api)
-
-
-def _was_held_up(request: Exchange, exchanges: list[Exchange]) -> bool:
-    """Return whether a request waited behind another one, and was sent again over another connection.
-
-    A busy machine makes a broker seem distant, and ktui pipelines its reads to distant brokers.
-    """
-    is_pipelined = any(
-        other.connection == request.connection and other.start < request.start < (other.end or inf)
-        for other in exchanges
-    )
-    return is_pipelined and any(
-        (other.api, other.port, other.sent) == (request.api, request.port, request.sent)
-        and other.connection != request.connection
-        and other.start > request.start
-        for other in exchanges
-    )
 
 
 @pytest.fixture
