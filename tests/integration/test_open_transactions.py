@@ -116,7 +116,9 @@ def test_hanging_transaction_is_detected_while_its_producer_is_active_on_another
     asyncio.run(hang(broker, topic, is_known=True, is_busy=True))
     found = cause(broker, topic)
     assert "It is hanging" in found["evidence"]
-    assert found["evidence"].endswith(f"abort {topic} --partition 0 --start-offset 0")
+    assert found["evidence"].endswith(
+        f"abort {topic} --partition 0 --start-offset 0 --bootstrap-server {broker.at(PLAINTEXT)}"
+    )
     assert statuses(broker, topic) == ["hanging", "live"]
 
 
