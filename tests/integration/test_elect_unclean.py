@@ -205,7 +205,7 @@ def test_unclean_election_for_an_offline_partition_can_be_run_from_the_problems_
         wait_for_state(witness, lossy, isr={2})
         console.wait_for("broker 3 is", SERVER_PATIENCE_S)
         console.wait_for(" 0 msg/s", SERVER_PATIENCE_S)
-        real.produce(lossy, 30)
+        real.produce(lossy, 300)  # Enough for a one-minute mean above 1 msg/s.
         console.wait_for(lambda lines: re.search(r" [1-9][\d.]* msg/s", lines[0]), SERVER_PATIENCE_S)
         healed.inject_fault(FaultAction.KILL, "broker-2")
         wait_for_state(witness, lossy, offline=True)
