@@ -25,10 +25,12 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.polling.brokers import PROBE_TIMEOUT_S
-from ktui.adapters.polling.poller import PollState
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, PollState
 
 CONFIRM_S: Final = 2.0
 """The time that an update gets to reach a broker. It normally takes milliseconds."""
+_CONFIRM_TIMEOUT_S: Final = 5.0
+"""A timeout clears a suspect, so a busy broker gets longer to respond once a difference has been seen."""
 _FIRST_SAMPLE: Final = 1_000
 _ROUTINE_SAMPLE: Final = 30
 """The number of partitions to compare."""
@@ -42,10 +44,12 @@ _MIN_INTERVAL_S: Final = 15.0
 _SAMPLED_BROKERS: Final = 3
 
 
-async def read_view(pool: BrokerPool, address: Address, names: Sequence[str] = ()) -> BrokerView | None:
+async def read_view(
+    pool: BrokerPool, address: Address, names: Sequence[str] = (), timeout_s: float = PROBE_TIMEOUT_S
+) -> BrokerView | None:
     """Return the metadata at an address, or None without a response. Its broker is None unless it lists itself."""
     try:
-        metadata = await read_named_metadata(pool.link(address, Lane.READ, timeout_s=PROBE_TIMEOUT_S), names)
+        metadata = await read_named_metadata(pool.link(address, Lane.READ, timeout_s=timeout_s), names)
     except AdapterError:
         return None
     own = [each.id for each in metadata.header.brokers if Address(each.host, each.port) == address]
@@ -108,13 +112,16 @@ class MissedUpdates:
         self, controller: Address, others: Collection[Address], names: Sequence[str]
     ) -> Mapping[int, str]:
         """Return the stale brokers with their evidence. A new suspect gets `CONFIRM_S` to receive any update."""
-        found = await self._differences(controller, others, names) if others and names else {}
+        timeout_s = (
+            PROBE_TIMEOUT_S if self._state.silent else QUICK_TIMEOUT_S
+        )  # Do not wait for a hung broker.
+        found = await self._differences(controller, others, names, timeout_s) if others and names else {}
         if found is None:
             return self._evidence if time.monotonic() - self._compared_at < _EVIDENCE_VALID_S else {}
         self._compared_at = time.monotonic()
         if not found.keys() <= self._evidence.keys():
             await asyncio.sleep(CONFIRM_S)
-            again = await self._differences(controller, others, names) or {}
+            again = await self._differences(controller, others, names, _CONFIRM_TIMEOUT_S) or {}
             found = {
                 broker: (view, name)
                 for broker, (view, name) in found.items()
@@ -124,11 +131,13 @@ class MissedUpdates:
         return {broker: name for broker, (_, name) in found.items()}
 
     async def _differences(
-        self, controller: Address, others: Collection[Address], names: Sequence[str]
+        self, controller: Address, others: Collection[Address], names: Sequence[str], timeout_s: float
     ) -> Mapping[int, tuple[BrokerView, str]] | None:
         """Return each differing broker's view and a topic that differs, or None if the controller is no authority."""
         pool = self._state.pool
-        responses = await asyncio.gather(*(read_view(pool, at, names) for at in (controller, *others)))
+        responses = await asyncio.gather(
+            *(read_view(pool, at, names, timeout_s) for at in (controller, *others))
+        )
         views = list(filter(None, responses))
         truth = self.authority = _controller_view(views)
         if truth is None:

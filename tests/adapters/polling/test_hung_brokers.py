@@ -57,9 +57,7 @@ async def test_inactive_broker_is_hung_if_its_address_accepts_connections_and_ne
     is_address_known: bool,
     suspects: Sequence[int],
     expected: list[str],
-    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(_missed_updates, "PROBE_TIMEOUT_S", 0.3)
     with socket.socket() as server:
         server.bind(("127.0.0.1", 0))
         if listens:
@@ -69,7 +67,7 @@ async def test_inactive_broker_is_hung_if_its_address_accepts_connections_and_ne
         pool = BrokerPool((address,))
         try:
             pool.learn({3: address} if is_address_known else {})
-            await _missed_updates.read_view(pool, address)
+            await _missed_updates.read_view(pool, address, timeout_s=0.3)
         finally:
             await pool.close()
     state = PollState(target, pool, pool, EmittedEvents(), Mode.ZOOKEEPER)

@@ -17,12 +17,13 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ClusterSnapshot, Mode, ReadFailure
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.polling import _missed_updates, _stale_views
 from ktui.adapters.polling._cut_off import CutOffPoller
 from ktui.adapters.polling._stale_views import StaleViewPoller
 from ktui.adapters.problems.model import SuggestedAction
-from tests.adapters.polling.poll_states import state
+from tests.adapters.polling.poll_states import NowherePool, state
 from tests.support.broker_faults import cluster, counted
 from tests.tui.builders import NOW, partition, topic
 
@@ -57,7 +58,7 @@ async def stale_after_each_check(
     """Run three routine checks. Broker 1 responds with `views` in turn, and then repeats the last."""
     responses = chain(views, repeat(views[-1]))
 
-    async def read_view(_: object, address: Address, names: object = ()) -> BrokerView | None:
+    async def read_view(_: object, address: Address, *options: object) -> BrokerView | None:
         return next(responses) if address == ADDRESSES[1] else current
 
     for module in (_missed_updates, _stale_views):
@@ -167,7 +168,7 @@ async def test_all_lanes_move_to_the_controller_if_stale_brokers_outvote_it(
 ) -> None:
     views = {1: view(1, isr=ALL), 2: view(2, (2, 3) if is_dropped else ALL, isr=(2,)), 3: view(3, isr=ALL)}
 
-    async def read_view(_: object, address: Address, names: object = ()) -> BrokerView:
+    async def read_view(_: object, address: Address, *options: object) -> BrokerView:
         return views[address.port]
 
     for module in (_missed_updates, _stale_views):
@@ -201,12 +202,32 @@ async def test_huge_topic_is_not_compared_in_every_round_while_a_broker_lags(
     assert read.await_count == 4  # two brokers, in the initial comparison and the first routine one
 
 
+@pytest.mark.parametrize("slow", [1, 2], ids=["stale-broker", "controller"])
+@pytest.mark.parametrize("delays_s", [(1.5, 0), (0, 4)], ids=["first-read", "second-read"])
+async def test_slow_response_does_not_hide_a_stale_broker(
+    slow: int, delays_s: tuple[float, float], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    views, delays = {1: view(1, isr=ALL), 2: view(2)}, iter(delays_s)
+
+    async def read_metadata(link: tuple[int, float], _: object) -> object:
+        broker, timeout_s = link
+        if broker == slow and next(delays) > timeout_s:
+            raise NoResponseError("timed out")
+        return views[broker].metadata
+
+    monkeypatch.setattr(NowherePool, "link", lambda _, at, lane, timeout_s: (at.port, timeout_s))
+    monkeypatch.setattr(_missed_updates, "read_named_metadata", read_metadata)
+    check = _missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
+
+    assert await check.find(view(3), cluster(orders((2, 3)))) == {1}
+
+
 async def test_old_evidence_expires_while_ktui_cannot_reach_the_controller(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     views: dict[int, BrokerView | None] = {1: view(1, isr=ALL), 2: view(2)}
     monkeypatch.setattr(
-        _missed_updates, "read_view", AsyncMock(side_effect=lambda _, at, names: views[at.port])
+        _missed_updates, "read_view", AsyncMock(side_effect=lambda _, at, *options: views[at.port])
     )
     monkeypatch.setattr(_missed_updates, "CONFIRM_S", 0)
     snapshot, check = cluster(orders((2, 3))), _missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
