@@ -364,7 +364,7 @@ def command_layers(arguments: list[str]) -> None:
 
 
 def command_shots(arguments: list[str]) -> None:
-    """Regenerate screenshots/ from a real cluster"""
+    """Regenerate screenshots/ from a real cluster (takes about 25 minutes)"""
     exec_module("tests.tools.shots", *arguments)
 
 

@@ -28,6 +28,7 @@ from tests.support.clients.dead_letters import Written, spring_headers, write
 from tests.support.clients.independent import Librdkafka
 from tests.support.live import is_fully_loaded, target
 from tests.support.network.non_kafka_servers import closed_port
+from tests.tools.shaped_traffic import HISTORY_S, shaped_traffic
 
 FOLDER: Final = Path(__file__).parents[2] / "screenshots"
 SIZE: Final = (100, 28)
@@ -136,6 +137,7 @@ async def take_screenshots(sandbox: Sandbox, work: Callable[[Studio], Awaitable[
 
 
 async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
+    await asyncio.sleep(HISTORY_S)
     await studio.take("overview", "1")
     await studio.take("brokers", "2")
     await studio.take("quorum", "9")
@@ -214,7 +216,8 @@ def main() -> None:
             try:
                 traffic.start()
                 fill(sandbox.bootstrap_servers)
-                asyncio.run(_session(sandbox, mode))
+                with shaped_traffic(sandbox.bootstrap_servers):
+                    asyncio.run(_session(sandbox, mode))
             finally:
                 traffic.stop()
                 sandbox.down(deletes_data=True)
