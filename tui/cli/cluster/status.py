@@ -104,7 +104,7 @@ def status(
     not count, nor does a broker that is down but has no replicas.
 
     Exits 2 if ktui cannot connect, no broker is reachable at its advertised address, or the check times out. With
-    --strict, also exits 2 if ZooKeeper may be down.
+    --strict, also exits 2 if ZooKeeper may be down. Exits 3 if an address leads to another cluster.
 
     With --all-profiles, exits 2 if any cluster is unreachable, and otherwise 1 if any cluster is unhealthy.
     """
