@@ -89,7 +89,8 @@ class MissedUpdates:
             brokers.update(_some(list(leading - brokers - {controller})))
         names = self._sample(snapshot.topics)
         addresses = {current.brokers[each] for each in brokers - {controller} if each in current.brokers}
-        self._evidence = await self._compare(current.brokers[controller], addresses, names)
+        silent = {at for each, at in current.brokers.items() if each in self._state.silent}
+        self._evidence = await self._compare(current.brokers[controller], addresses, names, silent)
         return set(self._evidence)
 
     def _usual_brokers(self, current: BrokerView) -> Collection[int]:
@@ -109,19 +110,27 @@ class MissedUpdates:
         return sorted({*self._evidence.values(), *(topic.name for topic in sample)})
 
     async def _compare(
-        self, controller: Address, others: Collection[Address], names: Sequence[str]
+        self,
+        controller: Address,
+        others: Collection[Address],
+        names: Sequence[str],
+        silent: Collection[Address],
     ) -> Mapping[int, str]:
         """Return the stale brokers with their evidence. A new suspect gets `CONFIRM_S` to receive any update."""
-        timeout_s = (
-            PROBE_TIMEOUT_S if self._state.silent else QUICK_TIMEOUT_S
-        )  # Do not wait for a hung broker.
-        found = await self._differences(controller, others, names, timeout_s) if others and names else {}
+        usual_s = _CONFIRM_TIMEOUT_S if self._evidence else QUICK_TIMEOUT_S
+        # Do not wait for a hung broker.
+        timeouts_s = {at: PROBE_TIMEOUT_S if at in silent else usual_s for at in (controller, *others)}
+        found = await self._differences(timeouts_s, names) if others and names else {}
         if found is None:
             return self._evidence if time.monotonic() - self._compared_at < _EVIDENCE_VALID_S else {}
         self._compared_at = time.monotonic()
         if not found.keys() <= self._evidence.keys():
             await asyncio.sleep(CONFIRM_S)
-            again = await self._differences(controller, others, names, _CONFIRM_TIMEOUT_S) or {}
+            needed = {controller, *(view.address for view, _ in found.values())}
+            for at in timeouts_s:
+                if at in needed or at not in silent:
+                    timeouts_s[at] = _CONFIRM_TIMEOUT_S
+            again = await self._differences(timeouts_s, names) or {}
             found = {
                 broker: (view, name)
                 for broker, (view, name) in found.items()
@@ -131,12 +140,12 @@ class MissedUpdates:
         return {broker: name for broker, (_, name) in found.items()}
 
     async def _differences(
-        self, controller: Address, others: Collection[Address], names: Sequence[str], timeout_s: float
+        self, timeouts_s: Mapping[Address, float], names: Sequence[str]
     ) -> Mapping[int, tuple[BrokerView, str]] | None:
         """Return each differing broker's view and a topic that differs, or None if the controller is no authority."""
         pool = self._state.pool
         responses = await asyncio.gather(
-            *(read_view(pool, at, names, timeout_s) for at in (controller, *others))
+            *(read_view(pool, at, names, timeout_s) for at, timeout_s in timeouts_s.items())
         )
         views = list(filter(None, responses))
         truth = self.authority = _controller_view(views)

@@ -22,6 +22,7 @@ from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.polling import _missed_updates, _stale_views
 from ktui.adapters.polling._cut_off import CutOffPoller
 from ktui.adapters.polling._stale_views import StaleViewPoller
+from ktui.adapters.polling.brokers import PROBE_TIMEOUT_S
 from ktui.adapters.problems.model import SuggestedAction
 from tests.adapters.polling.poll_states import NowherePool, state
 from tests.support.broker_faults import cluster, counted
@@ -220,6 +221,30 @@ async def test_slow_response_does_not_hide_a_stale_broker(
     check = _missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
 
     assert await check.find(view(3), cluster(orders((2, 3)))) == {1}
+
+
+@pytest.mark.parametrize("silent", [{}, {3: NOW}], ids=["all-respond", "another-broker-hangs"])
+async def test_busy_broker_stays_stale_and_a_hung_one_delays_no_comparison(
+    silent: dict[int, float], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    views, delays = {1: view(1, isr=ALL), 2: view(2), 3: view(3)}, iter((1.5, 4, 4))
+    waits_s: set[float] = set()
+
+    async def read_view(_: object, at: Address, names: object, timeout_s: float) -> BrokerView | None:
+        if at.port in silent:
+            waits_s.add(timeout_s)
+            return None
+        return None if at.port == 1 and next(delays) > timeout_s else views[at.port]
+
+    monkeypatch.setattr(_missed_updates, "read_view", read_view)
+    monkeypatch.setattr(_missed_updates, "CONFIRM_S", 0)
+    monkeypatch.setattr(_missed_updates.MissedUpdates, "_usual_brokers", lambda *_: ALL)
+    polled = state(Mode.ZOOKEEPER)[0]
+    polled.silent = silent
+    check = _missed_updates.MissedUpdates(polled)
+
+    assert [await check.find(view(2), cluster(orders((2, 3)))) for _ in range(2)] == [{1}, {1}]
+    assert waits_s == ({PROBE_TIMEOUT_S} if silent else set())
 
 
 async def test_old_evidence_expires_while_ktui_cannot_reach_the_controller(
