@@ -12,8 +12,11 @@ _CELLS_S: Final = (10, 60)
 """Short cells show a change soon. Long ones show it in slow or batched traffic."""
 _MIN_EARLIER_CELLS: Final = 5
 _UNBROKEN_CELLS: Final = 18
+_MIN_UNBROKEN_S: Final = 120
 _MAX_GAP_S: Final = 30
 _STRAY_RECORDS: Final = 2
+_MAX_STALL_S: Final = 90
+_LONG_SILENCE_S: Final = 120
 BEYOND_CHANCE_RECORDS: Final = 20
 _FACTOR: Final = 2.0
 _DEVIATIONS: Final = 4.0
@@ -64,9 +67,30 @@ def _stop(
         return drop._replace(kind="stop")
     run = [cell.rate for cell in cells if (drop.at if drop else 0) <= cell.start < last][-_UNBROKEN_CELLS:]
     silent = sum(cell.start >= last for cell in cells)
-    is_unbroken = all(run) and len(run) >= (1 if drop else max(_MIN_EARLIER_CELLS, 120 / cell_s))
+    is_unbroken = all(run) and len(run) >= (1 if drop else max(_MIN_EARLIER_CELLS, _MIN_UNBROKEN_S / cell_s))
     if is_unbroken and silent >= 3 and median(run[-5:]) * silent * cell_s > BEYOND_CHANCE_RECORDS:
         return TrafficChange("stop", last, drop.before if drop else median(run), 0.0)
+    silent_s = silent * cell_s
+    if silent_s >= _LONG_SILENCE_S and (stall := drop or _final_stall(cells[:-silent], cell_s)):
+        # A failover holds the last records back. A far longer silence tells them from slow or batched traffic.
+        is_final = silent_s >= 3 * (last - stall.at) and silent > 2 * _longest_pause(cells)
+        if is_final and stall.before * silent_s > BEYOND_CHANCE_RECORDS:
+            return TrafficChange("stop", last, stall.before, 0.0)
+    return None
+
+
+def _longest_pause(cells: Sequence[Period]) -> int:
+    """Return the largest number of silent cells between two with records."""
+    busy = [at for at, cell in enumerate(cells) if cell.rate]
+    return max([b - a - 1 for a, b in pairwise(busy)], default=0)
+
+
+def _final_stall(cells: Sequence[Period], cell_s: float) -> TrafficChange | None:
+    """Find a pause shortly before the end of traffic that had not paused until then."""
+    for at in range(max(int(_MIN_UNBROKEN_S / cell_s), len(cells) - int(_MAX_STALL_S / cell_s)), len(cells)):
+        if not cells[at].rate:
+            run = [cell.rate for cell in cells[:at][-_UNBROKEN_CELLS:]]
+            return TrafficChange("drop", cells[at].start, median(run), 0.0) if all(run) else None
     return None
 
 

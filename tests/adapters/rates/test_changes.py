@@ -129,3 +129,26 @@ def test_only_a_change_in_a_gap_is_undated(before: int, after: int, changed_s: i
     times = (*range(0, 600, 10), *range(720, 1_000, 10))
     change = find_change([Period(at, at + 10, before if at < changed_s else after) for at in times], after)
     assert (change.at, change.may_be_earlier) == dated
+
+
+@pytest.mark.parametrize("late", [3, 10, 100, 500])
+@pytest.mark.parametrize("stall_s", [25, 45])
+def test_records_held_back_by_a_failover_do_not_hide_a_stop(late: int, stall_s: int) -> None:
+    for rates in list(watch({"t": [20] * 150 + [0] * stall_s + [late] + [0] * 400}))[-230:]:
+        assert [stop.topic for stop in rates.stopped] == ["t"]
+        assert rates.changes["t"].before == pytest.approx(20, rel=0.15)
+        assert 140 <= rates.changes["t"].at - EPOCH <= 160 + stall_s
+
+
+@pytest.mark.parametrize("every_s", [25, 60, 110, 180])
+def test_slow_topic_after_a_drop_has_not_stopped(every_s: int) -> None:
+    seen = list(watch({"t": [20] * 300 + ([0] * (every_s - 1) + [5]) * (720 // every_s)}))
+    assert not any(rates.stopped for rates in seen[320 + every_s :])
+
+
+@pytest.mark.parametrize("busy_s", [1, 30, 60, 90, 150])
+def test_batch_job_with_a_late_last_write_has_not_stopped_between_runs(busy_s: int) -> None:
+    job = [200] * busy_s + [0] * 25 + [100] + [0] * 180
+    seen = list(watch({"t": job * 3}))
+    for end in (2 * len(job), 3 * len(job)):
+        assert not any(rates.stopped for rates in seen[end - 170 : end])
