@@ -19,3 +19,12 @@ def cluster_options(target: ConnectionConfig) -> list[str]:
     if target.command_config:
         args += ["--command-config", target.command_config]
     return args
+
+
+def options_with_zookeeper(target: ConnectionConfig) -> list[str]:
+    """Return `cluster_options` and the ZooKeeper options, without which a command may not see the same problems."""
+    args = cluster_options(target)
+    if target.zookeeper and not target.name and "--server-config" not in args:
+        args += ["--zookeeper", target.zookeeper] if target.bootstrap_servers else []
+        args += ["--zk-config", target.zk_config] if target.zk_config else []
+    return args

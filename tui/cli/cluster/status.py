@@ -194,6 +194,8 @@ def _print_report(
     limit: int | None,
 ) -> None:
     """Print a status report as text or JSON."""
+    from ktui.adapters.client.connections._cluster_options import options_with_zookeeper
+    from ktui.adapters.common._suggestions import naming_cluster
     from ktui.tui.cli.cluster.status_json import status_document
     from ktui.tui.cli.cluster.status_problems import problem_list_lines, problems_document
     from ktui.tui.cli.cluster.status_text import status_lines
@@ -201,10 +203,11 @@ def _print_report(
 
     snapshot, connectors, problems = report.snapshot, report.connectors, report.wrong
     if as_json:
-        document = {
-            **status_document(snapshot, limit=limit, problems=problems.problems),
-            **problems_document(problems, unchecked),
-        }
+        with naming_cluster(options_with_zookeeper(target)):
+            document = {
+                **status_document(snapshot, limit=limit, problems=problems.problems),
+                **problems_document(problems, unchecked),
+            }
         print_json({**document, "connectors": None if connectors is None else connectors.document()})
     else:
         text_limit = MAX_TEXT_PROBLEMS if limit is not None else None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
-from ktui.adapters.client.connections._cluster_options import cluster_options
+from ktui.adapters.client.connections._cluster_options import options_with_zookeeper
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common._suggestions import naming_cluster
 from ktui.adapters.common.formats import counted
@@ -57,7 +57,7 @@ def problem_list_lines(
 ) -> Iterator[str]:
     """Yield the headline, at most `limit` problems and an empty line. `passes` says whether the exit code is 0."""
     yield _headline(view, not_looked_at, passes=passes)
-    shown = view.problems[:limit]
+    shown = _within_limit(view.problems, limit)
     if shown:
         yield from table_lines(
             _TITLES, [_problem_row(problem, now, target) for problem in shown], indent="  "
@@ -69,6 +69,12 @@ def problem_list_lines(
     if not_looked_at:
         yield f"Not checked: {', '.join(_AREA_LABELS.get(area, area) for area in not_looked_at)}"
     yield ""
+
+
+def _within_limit(problems: Sequence[Problem], limit: int | None) -> list[Problem]:
+    """Return at most `limit` problems in their order. Those that another problem explains are omitted first."""
+    ranked = sorted(range(len(problems)), key=lambda at: problems[at].explained_by is not None)
+    return [problems[at] for at in sorted(ranked[:limit])]
 
 
 def _headline(view: ProblemsSnapshot, unchecked: Sequence[str], *, passes: bool) -> str:
@@ -106,7 +112,7 @@ def _problem_row(problem: Problem, now: float, target: ConnectionConfig | None) 
 
 def _next_step(problem: Problem, target: ConnectionConfig | None) -> str:
     """Return the next step, as a command for the target if there is one."""
-    with naming_cluster(cluster_options(target) if target else ()):
+    with naming_cluster(options_with_zookeeper(target) if target else ()):
         return next_command(problem) or shell_step(problem)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import shlex
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
@@ -14,16 +15,18 @@ import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, LogDirUsage, Mode, ReadFailure
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.live import oneshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cli.cluster import status_groups
-from ktui.tui.cli.cluster.status import _run_status, _unchecked_areas, status
+from ktui.tui.cli.cluster.status import _print_report, _run_status, _unchecked_areas, status
 from ktui.tui.cli.cluster.status_groups import DEFAULT_OBSERVATION_S
 from ktui.tui.cli.cluster.status_problems import problem_list_lines
 from tests.tui.builders import NOW, kraft, partition, small, topic, without_broker_2
+from tests.tui.cli.example_parser import parse
 
 
 def lines_of(snapshot: ClusterSnapshot, limit: int | None = None, now: float = NOW) -> list[str]:
@@ -175,3 +178,27 @@ def test_suggested_command_names_the_cluster() -> None:
     view = ProblemsSnapshot((replace(view.problems[0], next=SuggestedAction.ELECT),))
     _, _, row, _ = problem_list_lines(view, NOW, limit=None, target=ConnectionConfig(name="staging"))
     assert row.endswith("ktui partition elect --all-topic-partitions --profile staging")
+
+
+@pytest.mark.parametrize(("limit", "shown"), [(1, "0"), (2, "05"), (4, "0125"), (None, "0123456")])
+def test_effects_never_displace_a_separate_problem(limit: int | None, shown: str) -> None:
+    offline = [partition(0, (1, 2, 3), (1, 2), leader=-1)]
+    view = ProblemDetector().check(kraft([topic(f"t{number}", offline) for number in range(7)]), now=NOW)
+    found = sorted(view.problems, key=lambda problem: problem.key)
+    causes = [None, *[found[0].key] * 4, None, found[5].key]
+    problems = tuple(replace(each, explained_by=cause) for each, cause in zip(found, causes, strict=True))
+    text = "\n".join(problem_list_lines(ProblemsSnapshot(problems), NOW, limit=limit))
+    assert re.findall(r"(?m)^.*?\bt(\d)\b", text) == [*shown]
+
+
+@pytest.mark.parametrize("as_json", [False, True])
+def test_suggested_command_keeps_zookeeper(as_json: bool, capsys: pytest.CaptureFixture[str]) -> None:
+    target = ConnectionConfig(bootstrap_servers=(Address("b", 1),), zookeeper="z:2/k", zk_config=__file__)
+    view = ProblemDetector().check(snapshot := without_broker_2(small()), now=NOW)
+    view = ProblemsSnapshot((replace(view.problems[0], next=SuggestedAction.ELECT),))
+    report = SimpleNamespace(snapshot=snapshot, connectors=None, wrong=view)
+    _print_report(report, target, 1, (), as_json=as_json, limit=None)
+    out = capsys.readouterr().out
+    command = json.loads(out)["wrong"][0]["next_command"] if as_json else re.findall("ktui .*", out)[0]
+    given = parse(shlex.split(command)[1:]).params
+    assert (given["bootstrap_server"], given["zookeeper"], given["zk_config"]) == ("b:1", "z:2/k", __file__)
