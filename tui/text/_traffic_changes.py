@@ -37,10 +37,10 @@ def change_symbol(change: TrafficChange) -> str:
 
 def change_mark(change: TrafficChange, now: float, width: int) -> TextRun:
     """Return as much of ` ▼ stop 6m ago, was 12` as fits."""
-    symbol, age = change_symbol(change), f"{max(1, round((now - change.at) / 60))}m"
+    minutes = round(now - change.at) // 60  # Rounded down like other ages, so that events keep their order.
+    symbol, age = change_symbol(change), f"{minutes}m" if minutes > 0 else "<1m"
     if change.may_be_earlier:
-        seconds = max(0, int(now - change.at))
-        age = f"≥{seconds // 60}m" if seconds >= 60 else "?m"
+        age = f"≥{age}" if minutes > 0 else "?m"
     short = f" {symbol} {change.kind} {age}"
     full = f"{short} ago, was {rate(change.before)}" if change.before else f"{short} ago"
     tiny = f" {symbol} {age}", f" {symbol}{age}", f"{symbol}{age}", symbol

@@ -8,7 +8,9 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.rates._change_rule import TrafficChange
+from ktui.adapters.rates.past.model import PastTraffic
 from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.text._traffic_changes import TINY_MARK_WIDTH, change_mark
 from tests.adapters.rates.arrivals import watch
 from tests.tui.builders import NOW, kraft, topic
 from tests.tui.harness import console
@@ -83,3 +85,16 @@ async def test_chart_opens_with_the_marked_change_in_range(ago_s: int, span: str
         await ui.until(lambda: span in ui.text)
         await ui.press("[")
         await ui.until(lambda: "[5 min]" in ui.text)
+
+
+@pytest.mark.parametrize(("ago_s", "age"), [(28, "<1m"), (60, "1m"), (110, "1m"), (899, "14m")])
+def test_mark_never_overstates_its_age(ago_s: int, age: str) -> None:
+    assert change_mark(STOP, STOP.at + ago_s, TINY_MARK_WIDTH).text.strip() == f"▼{age}"
+
+
+async def test_hint_about_the_past_is_set_apart_from_the_order() -> None:
+    async with console(kraft([topic("refunds", 1)]), size=(160, 45)) as ui:
+        await ui.move(replace(marked({}), past=PastTraffic(end_ms=int(NOW * 1000))), 0)
+        await ui.press("3")
+        await ui.until(lambda: "the past" in ui.text)
+        assert "  busiest first" in ui.line_with("the past")

@@ -42,6 +42,8 @@ from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
 CLUSTER_SPARK_WIDTHS: Final = SparkWidths(15, 30, 60)
+_VISIBLE_SHARE: Final = 0.1
+"""A topic's change is marked on the cluster's chart only if it reaches this share of the chart's mean rate."""
 SPANS_S: Final = (60.0, 120.0, 300.0)
 """The time spans available to the chart.
 
@@ -137,7 +139,11 @@ def _chart_data(facts: OverviewFacts) -> AreaData:
     span = next((span for span in SPANS_S if span >= length), chart_span_s(facts.rates))
     changes = notable_changes(facts.rates, facts.snapshot.topics).values()
     ticks: list[ChartEvent] = []
-    for change in (each for each in changes if not each.may_be_earlier):
+    total = sum([value for _, value in facts.curve if value]) if changes else 0.0
+    least = _VISIBLE_SHARE * total / len(known) if total else 0.0
+    for change in changes:
+        if change.may_be_earlier or -least < change.after - change.before < least:
+            continue
         if all(abs(change.at - tick.at) > span / 20 for tick in ticks):  # Close labels would pile up.
             ticks.append(ChartEvent(change.at, change_symbol(change), Tone.ACCENT))
     marks = [*ticks[:MAX_EVENT_MARKS], *timeline_markers(facts.timeline)[-MAX_EVENT_MARKS:]]

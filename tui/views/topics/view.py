@@ -414,9 +414,9 @@ class TopicsView(DetailedTableView):
         if past is None or self.state.rates.at > past.end_ms / 1000 + SHOWN_S:
             return ""
         if past_start(past) < inf:
-            return "past by record time, "
+            return "past by record time   "
         return (
-            f"{self.state.key('chart')} reads the past, "
+            f"{self.state.key('chart')} reads the past   "
             if past.progress == 1 and self.state.rates.topics.slots
             else ""
         )

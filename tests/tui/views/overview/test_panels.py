@@ -573,3 +573,11 @@ def test_a_handful_of_records_is_not_a_surge() -> None:
 def test_health_panel_does_not_say_that_a_hung_broker_left() -> None:
     snapshot = replace(without_broker_2(small()), faults=(ReadFailure(HUNG, "broker 2", "silent", 0),))
     assert "possibly hung" in plain(health_panel(facts(snapshot), 76).title)
+
+
+@pytest.mark.parametrize(("before", "is_marked"), [(19, False), (200, True)])
+def test_cluster_chart_marks_only_changes_large_enough_to_see(before: int, is_marked: bool) -> None:
+    rates = busy(changes={"orders": TrafficChange("stop", NOW - 30, before, 0)})
+    curve = [(NOW - ago, 600.0 + before * (ago > 30)) for ago in range(60, -1, -1)]
+    panel = chart_panel(facts(small(), rates=rates, curve=curve), 80, 12)
+    assert ("▼" in "".join(lines(panel))) is is_marked
