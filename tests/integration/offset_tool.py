@@ -22,6 +22,8 @@ def reset_with_tool(servers: str, *words: str) -> str:
     command = [
         *java_command(runtime, "-Xmx128m"), "kafka.admin.ConsumerGroupCommand",
         "--bootstrap-server", servers, "--reset-offsets", *words,
+        # The default is five seconds, after which the tool prints an error and exits 0.
+        "--timeout", "100000",
     ]  # fmt: skip
     return subprocess.run(
         command, env=server_environment(), capture_output=True, text=True, timeout=120, check=True

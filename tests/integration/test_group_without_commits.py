@@ -166,6 +166,7 @@ def test_every_reset_agrees_with_kafkas_tool_on_missing_expired_and_out_of_range
     def by_tool(*words: str) -> set[str]:
         commit_seeded(real)
         output = reset_with_tool(real.cluster.bootstrap_servers, *groups, *words, "--export", "--dry-run")
+        assert "Error:" not in output or "--shift-by" in words, output
         return {line for line in output.replace('"', "").splitlines() if line.startswith(GROUPS)}
 
     def by_ktui(*words: str) -> set[str]:

@@ -11,7 +11,7 @@ from concurrent.futures import Future
 from dataclasses import dataclass
 from enum import StrEnum
 from types import TracebackType
-from typing import Final, NamedTuple, Self
+from typing import Any, Final, NamedTuple, Self
 
 import aiokafka
 from aiokafka.errors import KafkaError
@@ -66,6 +66,7 @@ class Readers:
         self._is_over = threading.Event()
         self._threads: list[threading.Thread] = []
         self._loop = asyncio.new_event_loop()
+        self._loop.set_exception_handler(_ignore_abandoned_commits)
         self._loop_thread = threading.Thread(target=self._loop.run_forever, daemon=True)
         self._tasks: list[Future[None]] = []
         self._members: list[asyncio.Task[None]] = []
@@ -212,6 +213,12 @@ class Readers:
             if stays is not None and self.read[group] == habit.stops_after:
                 stays.is_away = True
                 await asyncio.Event().wait()
+
+
+def _ignore_abandoned_commits(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+    """aiokafka shields a commit, so nothing retrieves its error once the member has been cancelled."""
+    if "_do_commit_offsets" not in repr(context.get("future")):
+        loop.default_exception_handler(context)
 
 
 class _RebalanceBlocker(aiokafka.ConsumerRebalanceListener):  # type: ignore[misc]
