@@ -39,8 +39,9 @@ DYNAMIC_TOPIC_CONFIG: Final = 1
 TRANSIENT_ERRORS: Final = frozenset({
     KafkaError.NOT_CONTROLLER, KafkaError.INVALID_REPLICATION_FACTOR, KafkaError.INVALID_REPLICA_ASSIGNMENT,
     KafkaError.REQUEST_TIMED_OUT, KafkaError._TIMED_OUT, KafkaError._TRANSPORT,
+    KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_NOT_AVAILABLE, KafkaError.COORDINATOR_LOAD_IN_PROGRESS,
 })  # fmt: skip
-"""Transient errors: the client has a stale controller, a broker is briefly down, or all brokers are slow."""
+"""The controller or coordinator has just changed, a broker is briefly down, or all brokers are slow."""
 is_on_zookeeper = False
 """Set for each test. With ZooKeeper, unknown errors are transient too: brokers return them until they reconnect."""
 
