@@ -122,7 +122,7 @@ def test_new_console_shows_whose_traffic_changed_before_it_opened(production: Sa
     def are_marked() -> bool:
         catch_up()
         rows = find(console, r"^▌? +(refunds|scans|checkins) .*[▁-█] ?([▲▼]) ?([a-z]*) ?(\d+)m")
-        minutes = pytest.approx((time.time() - changed_at) / 60, abs=1)
+        minutes = pytest.approx((time.time() - changed_at) / 60 - 0.5, abs=1)  # Ages are rounded down.
         # Beside long names, a mark has no room for its kind.
         shown = {name: (sign, int(age)) for name, sign, kind, age in rows if kind in ("", changes[name][0])}
         return shown == {name: ("▲" if b > a else "▼", minutes) for name, (_, a, b) in changes.items()}
