@@ -254,10 +254,9 @@ class UnhealthyGroups:
         return ExpectedCause(name, LagCause.RECORDS_LOST, 0, 5, besides=frozenset({LagCause.NO_MEMBERS}))
 
     def _has_members(self, name: str) -> bool:
-        described = retry_transient(
-            lambda: self._admin.describe_consumer_groups([name])[name].result(SERVER_PATIENCE_S)
-        )
-        return bool(described.members) and described.state is ConsumerGroupState.STABLE
+        # librdkafka can abort the process while it describes a group soon after a broker's restart.
+        listed = retry_transient(lambda: self._admin.list_consumer_groups().result(SERVER_PATIENCE_S))
+        return any(each.group_id == name and each.state is ConsumerGroupState.STABLE for each in listed.valid)
 
     def read_and_leave(self, kind: Kind, name: str, counts: Mapping[int, int], records: int) -> None:
         """Consume and commit these records, and leave the group empty."""
