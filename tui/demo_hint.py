@@ -100,13 +100,15 @@ def _records_advice(state: ConsoleState, subject: str) -> Line:
 
 
 def _choose_tip(state: ConsoleState) -> _Tip | None:
-    """Return the tip for the latest step of the incident, or None before it begins."""
+    """Return the tip for the latest step of the incident, or None before Kafka has noticed it."""
     problems = state.problems.counted_problems
     if not problems:
         return _RECOVERED if any(group.healed_at is not None for group in state.timeline) else None
     if any(problem.effect.offline for problem in problems):
         return _OFFLINE
     kinds = {problem.kind for problem in problems}
+    if kinds == {ProblemKind.BROKER_NOT_RESPONDING}:
+        return None
     return next((tip for kind, tip in _TIPS.items() if kind in kinds), _OTHER)
 
 

@@ -25,8 +25,8 @@ if TYPE_CHECKING:
     from ktui.tui.text.times import TimeFormatter
 
 MAX_TEXT_PROBLEMS: Final = 20
-LEAD_S: Final = 10.0
-"""How long before the first problem the demo starts. Its broker dies six seconds before it is fenced."""
+LEAD_S: Final = 4.0
+"""How long before the first problem the demo starts."""
 BEFORE_END_S: Final = 300.0
 """How long before its end a directory of recordings starts to play. It may span weeks, so its start is rarely
 of interest.
