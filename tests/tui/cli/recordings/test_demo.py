@@ -22,7 +22,7 @@ def test_demo_incident_begins_a_few_seconds_after_startup() -> None:
     assert not player.snapshot.faults
     player.play_until(player.at + LEAD_S + 1)
     assert player.snapshot.faults
-    player.play_until(player.at + 7)  # The recorded cluster fences a broker after six seconds.
+    player.play_until(player.at + 6)  # The recorded cluster fences a broker after six seconds.
     assert any(trouble.startswith("broker 2") for trouble in problem_keys(player.snapshot))
 
 
