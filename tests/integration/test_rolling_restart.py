@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 import subprocess
 import sys
 from collections.abc import Iterator, Sequence
@@ -23,7 +24,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
-LOOP: Final = re.compile(r"^    (for b in 1 2 3; do ktui broker safe-to-stop .*done)$", re.MULTILINE)
+LOOP: Final = re.compile(r"^    (for b in 1 2 3; do\n(?: {8}.+\n)+    done)$", re.MULTILINE)
 NAIVE: Final = "for b in 1 2 3; do restart $b; done"
 PARTITIONS: Final = 10
 RECORD_BYTES: Final = 2_000
@@ -61,6 +62,7 @@ def run(real: Real, loop: str, nodes: Sequence[int]) -> subprocess.CompletedProc
     )
 
 
+@pytest.mark.skipif(not shutil.which("jq"), reason="jq is not installed")
 def test_rolling_restart_script_from_the_manual_causes_no_rejected_writes(five: Real, report: Report) -> None:
     (loop,) = LOOP.findall((ROOT / "docs/guide/restart-brokers.md").read_text())
     in_a_ring = [[(index + step) % 5 + 1 for step in range(3)] for index in range(PARTITIONS)]
@@ -71,6 +73,11 @@ def test_rolling_restart_script_from_the_manual_causes_no_rejected_writes(five: 
     assert (len(nodes), offline) == (8, {"alone-0"})
     order = sorted(nodes, key=lambda node: (nodes[node]["is_active_controller"], node))
     servers, processes = five.cluster.bootstrap_servers, pids(five)
+
+    ran = run(five, loop, (2, 1))
+    assert (ran.stdout.split(), pids(five)) == (["false"], processes), "the loop must stop before an outage"
+    # Accept the outage of `alone`, to compare it with the prediction.
+    loop = loop.replace(".warnings == []", ".warnings == [] or .id == 2")
 
     with ActiveClients(servers, "orders", PARTITIONS, record_bytes=RECORD_BYTES) as clients:
         ran = run(five, loop, order)
