@@ -148,7 +148,15 @@ def test_reassignment_is_cancelled_when_the_destination_disk_exceeds_the_usage_l
     ):
         filler.unlink()
         expect(own, "large", (3, 2, 1))
-        os.posix_fallocate(file.fileno(), 0, 2 * margin)
+
+        def fill_until_cancelled() -> bool:
+            """Also take the space that other tests free on the same disk."""
+            if (excess := shutil.disk_usage(own.state).free - (disk.free - 2 * margin)) > 0:
+                size = os.fstat(file.fileno()).st_size
+                os.posix_fallocate(file.fileno(), 0, min(size + excess, 8 * margin))
+            return "Cancelling" in run.output or run.process.poll() is not None
+
+        wait_until(fill_until_cancelled, RUN_S, "the reassignment ends")
         run.wait_for("Cancelling the reassignment of large-0: the disk of broker 3 passed the limit")
         assert run.process.wait(RUN_S) == 4
     expect(own, "large", (1, 2))

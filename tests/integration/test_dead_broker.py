@@ -69,7 +69,9 @@ def test_dead_broker_is_flagged_before_it_is_fenced_and_no_state_contradicts_ano
             )
         with Live(target(sandbox.bootstrap_servers)) as live:
             outages = Outages(sandbox, live)
-            live.wait(lambda now: len(now.topics) == 2 and all(each.version for each in now.brokers))
+            live.wait(lambda now: len(now.topics) == 2)
+            # The silence of a broker that ktui has never reached does not date its outage.
+            live.wait(lambda now: tuple(each.id for each in now.brokers if each.version) == BROKERS)
             for broker in BROKERS:
                 assert not outages.run(FaultAction.KILL, broker)
                 assert outages.first.snapshot.broker(broker).is_refusing
