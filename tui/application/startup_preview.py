@@ -87,7 +87,10 @@ class StartupPreview:
         """Yield the header line and, if enabled, the topic list."""
         snapshot = state.snapshot
         surroundings = replace(
-            self._header_context, verdict=health_verdict(snapshot, state.problems, now=snapshot.taken_at)
+            self._header_context,
+            verdict=health_verdict(snapshot, state.problems, now=snapshot.taken_at),
+            problems=state.problems.problems,
+            width=self._columns,
         )
         yield arrange(header_segments(snapshot, surroundings), self._columns)
         if self._has_topics:
