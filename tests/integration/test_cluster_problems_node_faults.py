@@ -85,9 +85,12 @@ def test_broker_that_is_catching_up_on_several_topics_raises_a_single_problem_an
         real, topics = watcher.real, [f"app-{number}" for number in range(3)]
         for topic in topics:
             real.client.create(topic, assignment=[[1, 2]])
-            real.done("config", "set", "--topic", topic, "follower.replication.throttled.replicas=*")
-        real.done("config", "set", "--broker", "2", "follower.replication.throttled.rate=1")
+            real.done("config", "set", "--topic", topic, "leader.replication.throttled.replicas=*")
+        # The leader keeps running, so its throttle is in force from the follower's first fetch.
+        real.done("config", "set", "--broker", "1", "leader.replication.throttled.rate=1")
         real.cluster.inject_fault(FaultAction.KILL, "broker-2")
+        # Kafka does not throttle a replica that is still in the ISR.
+        watcher.live.wait(lambda snapshot: snapshot.topics.health.under_replicated == len(topics))
         producer = Producer({"bootstrap.servers": real.cluster.bootstrap_servers, "acks": 1, "log_level": 0})
         for topic in topics * 25:
             producer.produce(topic, b"x" * 900_000)
