@@ -13,7 +13,7 @@ from ktui.tui.application.startup_preview import StartupPreview
 from ktui.tui.text.header import HeaderContext, age_line
 from ktui.tui.tty.charset import Charset
 from tests.support.programs.emulator import Emulator
-from tests.tui.builders import NOW, small, without_broker_2
+from tests.tui.builders import NOW, kraft, partition, small, topic, without_broker_2
 from tests.tui.harness import console
 
 SIZES = [(80, 24), (120, 40), (160, 45)]
@@ -58,6 +58,12 @@ async def test_preview_drawn_during_startup_has_the_same_header_and_rows_as_the_
     assert early[3] == later[3]
     assert sum(not topic.is_internal for topic in snapshot.topics) == 4
     assert early[4:8] == later[4:8]
+
+
+def test_startup_preview_does_not_count_an_isolated_broker_as_up(drawn: list[str]) -> None:
+    rows = [partition(0, (1, 2, 3), (1,)), partition(1, (2, 3, 1), (2, 3)), partition(2, (3, 1, 2), (3, 2))]
+    show_preview(kraft([topic("orders", rows)]), (120, 40))
+    assert "2/3 brokers" in shown(drawn[0], (120, 40))[0]
 
 
 def test_startup_preview_shows_only_the_header_unless_ktui_opens_on_the_topics_screen(
