@@ -13,7 +13,7 @@ from typing import Final, NamedTuple, TypeVar
 from rich.color import ColorSystem
 from rich.console import COLOR_SYSTEMS, RenderableType
 from textual import events, on
-from textual._compositor import CompositorUpdate, LayoutUpdate
+from textual._compositor import Compositor, CompositorUpdate, LayoutUpdate
 from textual.app import App
 from textual.dom import DOMNode
 from textual.driver import Driver
@@ -141,7 +141,7 @@ class FlowControlledApp(App[Result]):
         self._deferred_action: Callable[[], None] | None = None
 
     def _register_child(self, parent: DOMNode, child: Widget, before: int | None, after: int | None) -> None:
-        if isinstance(child, Screen) and not isinstance(child._compositor, CullingCompositor):
+        if isinstance(child, Screen) and type(getattr(child, "_compositor", None)) is Compositor:
             child._compositor = CullingCompositor()
         super()._register_child(parent, child, before, after)
 

@@ -40,7 +40,7 @@ def test_console_does_not_crash_if_a_private_textual_api_cannot_be_imported(part
         assert terminal.wait_exit() == 0
 
 
-@pytest.mark.thorough_except("App-_notifications")
+@pytest.mark.thorough_except("App-_notifications", "Screen-_compositor")
 @pytest.mark.parametrize(
     ("of", "name"),
     [
