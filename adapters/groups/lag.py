@@ -177,7 +177,7 @@ class LagSeries:
             # The topic was recreated.
             del numbers[:]
             self._read, self._was_at_end, self._seen_end = None, False, 0
-            self._progress.offset = None
+            self._progress.offset = self._progress.pause_s = None
         self._track_off_by_one(sample, row[0])
         self._track_progress(sample, row[0] / 1000)
         if row[1:] == numbers[1 - _WIDTH :] == numbers[1 - 2 * _WIDTH : -_WIDTH]:

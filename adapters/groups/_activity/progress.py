@@ -71,8 +71,7 @@ class Progress:
     def observe(self, at: float, offset: int, *, had_work: bool) -> None:
         """Record a sample. `had_work` says whether records have been waiting since the previous one."""
         if self.offset is None:
-            self.waiting_since, self.is_whole, self.pause_s, self.committed_at = at, False, None, None
-            self.stuck_since = None
+            self.waiting_since, self.is_whole, self.committed_at, self.stuck_since = at, False, None, None
         elif offset != self.offset:
             self._end_pause(at, is_rewind=offset < self.offset)
             self.restart(at)
@@ -85,7 +84,7 @@ class Progress:
         self.moves = ()
         is_same_stall = offset == self.offset and self.waiting_since < self.sampled_at
         if at - self.sampled_at >= FAR_BEHIND_S and not is_same_stall:
-            self.offset = None
+            self.offset = self.pause_s = None
 
     def restart(self, at: float) -> None:
         """Start a new pause, because the consumer has committed or could not have done so earlier."""

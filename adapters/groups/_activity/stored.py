@@ -33,13 +33,25 @@ def encode_ledger(ledger: ActivityLedger, now: float, clock_offset_s: float) -> 
                 "at": presence.seen_at or 0,
                 "topics": presence.topics,
                 "has_members": presence.has_members,
-                **(_encode_lag(record, clock_offset_s) if is_lagging else {}),
+                **(_encode_lag if is_lagging else _encode_commit_interval)(record, clock_offset_s),
                 **({"loss": record.loss} if record.loss else {}),
             }
         if pace.is_over():
             yield
             pace.restart()
     return document
+
+
+def _encode_commit_interval(record: GroupRecord, clock_offset_s: float) -> dict[str, object]:
+    """Encode the usual pause of the partition with the latest commit.
+
+    Without it, a consumer that hangs during a restart would be removed from its group before it was overdue.
+    """
+    timed = (item for item in record.progress.items() if item[1].pause_s is not None)
+    if (latest := max(timed, key=lambda item: item[1].moves[-1:], default=None)) is None:
+        return {}
+    key, progress = latest
+    return {"commit_interval": (*key, progress.pause_s, progress.sampled_at + clock_offset_s)}
 
 
 def _encode_lag(record: GroupRecord, clock_offset_s: float) -> dict[str, object]:
@@ -53,7 +65,7 @@ def _encode_lag(record: GroupRecord, clock_offset_s: float) -> dict[str, object]
         "partitions": [
             {**_encode_progress(key, progress, clock_offset_s), "ground": record.ground.get(key)}
             for key in record.lasting
-            if (progress := record.progress.get(key)) is not None
+            if (progress := record.progress.get(key)) is not None and progress.offset is not None
         ],
         "unstarted": [
             _encode_progress(key, progress, clock_offset_s)
@@ -102,6 +114,10 @@ def _decode_record(entry: Any, clock_offset_s: float) -> GroupRecord:
             if part.get("ground") is not None:
                 record.ground[key] = Ground(*map(int, part["ground"]))
     record.lasting = tuple(record.progress)
+    if "commit_interval" in entry:
+        topic, index, pause_s, sampled_at = entry["commit_interval"]
+        progress = record.progress_of((str(topic), int(index)))
+        progress.pause_s, progress.sampled_at = float(pause_s), float(sampled_at) - clock_offset_s
     return record
 
 

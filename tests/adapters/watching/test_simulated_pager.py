@@ -36,6 +36,20 @@ def test_maintenance_on_old_timestamps_raises_no_alert_if_the_watcher_restarts(s
     assert simulate(World({group.name: group}, runs=runs), tmp_path, uses_sockets=False) == []
 
 
+@pytest.mark.parametrize("hung_at", [575, 595, 610])
+def test_consumer_that_hangs_as_the_watcher_restarts_is_reported_as_stuck(hung_at, tmp_path) -> None:
+    group = Group("billing", 1, partitions=2, per_s=10, commit_s=5)
+    group.reset(-2 * HOUR, 0)
+    group.run(-HOUR)
+    group.run(hung_at, 0.0)
+    group.stop(hung_at + 290)
+    runs = [WatcherRun(400, 600, 5, False), WatcherRun(640, 1_000, 5, False)]
+
+    pages = simulate(World({group.name: group}, runs=runs), tmp_path, uses_sockets=False)
+
+    assert [page.key for page in pages] == ["group-stuck:billing"]
+
+
 def test_two_absences_do_not_add_up_to_one_pending_period(tmp_path: Path) -> None:
     group = Group("billing", 1, partitions=1, per_s=10, commit_s=5)
     group.reset(-2 * HOUR, 0)
