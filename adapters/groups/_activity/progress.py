@@ -116,7 +116,8 @@ class Progress:
             self.interruptions.note_resumption(at)
         elif at - self.interruptions.resumed_at >= CHURN_STALL_TIMEOUT_S:
             self.interruptions.resumptions = 0
-        if self.is_whole:
+        # A pause whose start was missed is still a lower bound.
+        if self.is_whole or (self.pause_s is not None and self.observed_pause_s > self.pause_s):
             self.pause_s = usual_pause_s(self.pause_s, self.observed_pause_s)
 
     def learn(self, committed_at: float, pause_s: float | None) -> None:

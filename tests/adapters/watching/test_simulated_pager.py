@@ -50,6 +50,19 @@ def test_consumer_that_hangs_as_the_watcher_restarts_is_reported_as_stuck(hung_a
     assert [page.key for page in pages] == ["group-stuck:billing"]
 
 
+def test_consumer_that_commits_less_often_after_a_watcher_restart_raises_no_alert(tmp_path) -> None:
+    group = Group("billing", 1, partitions=2, per_s=10, commit_s=5)
+    group.reset(-2 * HOUR, 0)
+    group.run(-HOUR)
+    group.run(605, 0.0)
+    for at in (840, 1_080):
+        group.run(at, 500)
+        group.run(at + 6, 0.0)
+    runs = [WatcherRun(400, 600, 15, False), WatcherRun(640, 1_250, 15, False)]
+
+    assert simulate(World({group.name: group}, runs=runs), tmp_path, uses_sockets=False) == []
+
+
 def test_two_absences_do_not_add_up_to_one_pending_period(tmp_path: Path) -> None:
     group = Group("billing", 1, partitions=1, per_s=10, commit_s=5)
     group.reset(-2 * HOUR, 0)
