@@ -56,7 +56,18 @@ def test_failed_check_is_rerun_only_after_a_fix_and_older_passes_are_marked(root
     resume(gate)
     assert results(root) == [("first", "failed"), ("second", "passed"), ("first", "passed")]
     assert gate.is_green()
-    assert ["1 behind" in line for line in report(gate.statuses())] == [False, False, True]
+    *table, reminder = report(gate.statuses())
+    assert ["1 behind" in line for line in table] == [False, False, True]
+    assert reminder.startswith("1 check ")
+
+
+def test_pass_from_a_machine_with_a_fast_clock_does_not_hide_a_failure_on_newer_code(root):
+    gate = gate_of(root, only="test ! -e fault")
+    resume(gate)
+    (passed,) = read_attempts(root)
+    commit(root, {"fault": "", RECORD: (root / RECORD).read_text().replace(passed.started, "2999-01-01")})
+    gate.run(["only"], lambda text: None)
+    assert gate.statuses()["only"].latest.result is Result.FAILED
 
 
 def test_later_failure_replaces_a_pass_and_a_pass_without_a_fix_is_pointed_out(root):

@@ -20,7 +20,7 @@ class Status(NamedTuple):
 
     attempts: list[Attempt]
     latest: Attempt | None = None
-    """The last attempt on this branch."""
+    """The last attempt at the newest tested commit of this branch."""
     commits_since: int = 0
 
     @property
@@ -91,7 +91,10 @@ class Gate:
         attempts = [
             each for each in read_attempts(self._root) if (each.version, each.check) == (self._version, name)
         ]
-        for attempt in reversed(attempts):
-            if (commits := self.checkout.commits_since(attempt.commit)) is not None:
-                return Status(attempts, attempt, commits)
-        return Status(attempts)
+        on_branch = [
+            Status(attempts, attempt, commits)
+            for attempt in reversed(attempts)
+            if (commits := self.checkout.commits_since(attempt.commit)) is not None
+        ]
+        # The record moves between machines, whose clocks can differ, so time only breaks ties.
+        return min(on_branch, key=lambda status: status.commits_since, default=Status(attempts))

@@ -28,6 +28,8 @@ def report(statuses: Mapping[str, Status]) -> Iterator[str]:
                 (each.commit, each.result) == (attempt.commit, Result.FAILED) for each in status.attempts
             ):
                 yield f"{name}: failed and then passed on the same commit, so it may be flaky"
+    if older := sum(status.has_passed and status.commits_since > 0 for status in statuses.values()):
+        yield f"{counted(older, 'check')} passed on older commits. Rerun those that cover later changes."
 
 
 def _cells(status: Status) -> tuple[str, ...]:
