@@ -22,6 +22,8 @@ log = logging.getLogger(__name__)
 T = TypeVar("T")
 
 _MAX_NAME_LENGTH: Final = 200
+_MALFORMED: Final = (ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError)
+"""What parsing raises for damaged JSON, or for JSON of the wrong shape."""
 
 
 class WatchStateStore:
@@ -72,7 +74,7 @@ class WatchStateStore:
             return parse(json.loads(path.read_bytes()))
         except FileNotFoundError:
             return None
-        except (OSError, ValueError, LookupError, TypeError, AttributeError, RecursionError) as error:
+        except (OSError, *_MALFORMED) as error:
             log.warning("%s cannot be read: %r", path, error)
             return None
 
@@ -102,7 +104,7 @@ class WatchStateStore:
         rows: list[T] = []
         with contextlib.suppress(OSError):
             for line in (self.folder / f"{name}.jsonl").read_bytes().splitlines():
-                with contextlib.suppress(ValueError, TypeError, RecursionError):
+                with contextlib.suppress(*_MALFORMED):
                     rows.append(parse(json.loads(line)))
         return rows
 

@@ -88,7 +88,7 @@ def _encode_progress(key: TopicPartition, progress: Progress, clock_offset_s: fl
 
 
 def decode_ledger(document: Any, clock_offset_s: float) -> ActivityLedger:
-    """Restore a ledger. Raises LookupError, TypeError, ValueError or AttributeError if the document is malformed."""
+    """Restore a ledger. A malformed one raises an error that `WatchStateStore.read` handles, such as ValueError."""
     ledger = ActivityLedger()
     ledger.records = {name: _decode_record(entry, clock_offset_s) for name, entry in document.items()}
     return ledger
@@ -117,7 +117,7 @@ def _decode_record(entry: Any, clock_offset_s: float) -> GroupRecord:
     if "commit_interval" in entry:
         topic, index, pause_s, sampled_at = entry["commit_interval"]
         progress = record.progress_of((str(topic), int(index)))
-        progress.pause_s, progress.sampled_at = float(pause_s), float(sampled_at) - clock_offset_s
+        progress.pause_s, progress.sampled_at = _decode_pause(pause_s), float(sampled_at) - clock_offset_s
     return record
 
 
@@ -128,6 +128,11 @@ def _decode_progress(part: Any, interruptions: Interruptions, clock_offset_s: fl
         float(part["waiting_since"]) - clock_offset_s,
         float(part["sampled_at"]) - clock_offset_s,
         bool(part["is_whole"]),
-        None if part["pause_s"] is None else float(part["pause_s"]),
+        _decode_pause(part["pause_s"]),
         stuck_since=None if part.get("stuck_since") is None else float(part["stuck_since"]) - clock_offset_s,
     )
+
+
+def _decode_pause(stored: Any) -> float | None:
+    """Return None for an impossible pause. An infinite one would never decay, so no stall would be overdue."""
+    return float(stored) if stored is not None and 0 <= float(stored) < inf else None

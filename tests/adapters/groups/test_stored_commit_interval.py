@@ -26,3 +26,12 @@ def test_state_still_loads_if_the_restored_partition_was_never_sampled() -> None
     again = decode_ledger(run_steps_sync(encode_ledger(ledger, 1_100, 0)), 0)
 
     assert again.records["billing"].presence.seen_at == 1_000
+
+
+@pytest.mark.parametrize("damaged", [None, -1.0, float("inf"), float("nan")])
+def test_impossible_interval_is_unknown_and_the_rest_of_the_group_is_kept(damaged) -> None:
+    saved = {"billing": {**SAVED["billing"], "commit_interval": [*KEY, damaged, 1_000]}}
+
+    record = decode_ledger(saved, 0).records["billing"]
+
+    assert (record.progress[KEY].pause_s, record.presence.seen_at) == (None, 1_000)
