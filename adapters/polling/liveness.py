@@ -39,6 +39,8 @@ class LivenessPoller(Poller):
         self._failing_since: dict[int, float] = {}
         self._limits: defaultdict[int, ProbeLimit] = defaultdict(ProbeLimit)
         self._suspects: asyncio.Queue[int] = asyncio.Queue()
+        self._announced: Mapping[int, float] | None = None
+        """The silent brokers at the last announcement, while further ones are held back."""
 
     def period_s(self) -> float:
         return PERIOD_S
@@ -135,4 +137,21 @@ class LivenessPoller(Poller):
     def _report(self, silent: Mapping[int, float]) -> None:
         if silent != self.state.silent:
             self.state.silent = silent
-            self._on_change()
+            self._announce()
+
+    def _announce(self) -> None:
+        """Announce a change at once, and any more in the next second together.
+
+        Each announcement has every broker polled again, and a failed rack would cause one per broker.
+        """
+        if self._announced is not None:
+            return
+        self._on_change()
+        if self.state.scope.follows_changes:
+            self._announced = self.state.silent
+            asyncio.get_running_loop().call_later(PERIOD_S, self._announce_held_changes)
+
+    def _announce_held_changes(self) -> None:
+        announced, self._announced = self._announced, None
+        if announced != self.state.silent:
+            self._announce()

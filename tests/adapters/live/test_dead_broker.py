@@ -131,6 +131,25 @@ def test_killed_broker_is_flagged_within_two_seconds(monkeypatch: pytest.MonkeyP
     assert min(later - at for times in cluster.probes.values() for at, later in pairwise(times)) > 0.85
 
 
+def test_failed_rack_is_flagged_without_polling_the_survivors_once_per_broker(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    cluster = Cluster(monkeypatch, 12)
+    rack = cluster.ids[4:]
+
+    async def scenario() -> None:
+        cluster.requests.clear()
+        for broker in rack:
+            cluster.disconnect(broker, ConnectionRefusedError())
+            await asyncio.sleep(0.1)
+        await asyncio.sleep(1)
+        assert not any(is_shown_up(cluster.states[-1], broker) for broker in rack)
+        polls = [each for each in cluster.requests if (each.api, each.broker) == ("DescribeLogDirs", 1)]
+        assert 1 <= len(polls) <= 3
+
+    cluster.watch(scenario)
+
+
 @pytest.mark.parametrize("isr_lead_s", [0, 2])
 @pytest.mark.parametrize(("broker", "hangs"), [(1, False), (2, False), (2, True)])
 def test_every_state_of_an_outage_has_one_cause_and_one_start(
