@@ -12,6 +12,7 @@ from __future__ import annotations
 import sys
 from array import array
 from collections.abc import Iterable
+from math import inf
 from threading import Lock
 from typing import Final
 
@@ -173,6 +174,19 @@ def may_have_single_replica(numbers: memoryview[int]) -> bool:
     """
     raw = numbers.tobytes()
     return 0 in raw[_CODE_OFFSETS[1] :: _WIDTH] or any(raw[_LARGE_SET_OFFSET::_WIDTH])
+
+
+def smallest_set_size(numbers: memoryview[int]) -> float:
+    """Return the number of brokers in the smallest interned set that is not empty, or infinity if there is none.
+
+    Small sets are not decoded, because thirty brokers can form tens of thousands of them.
+    """
+    raw = numbers.tobytes()
+    if raw[_LARGE_SET_OFFSET::_WIDTH].strip(b"\0"):
+        return min(filter(None, map(len, map(_sets.__getitem__, set(numbers)))))
+    # A set of n brokers has the code 0 in every position from n on.
+    up_to_size = [*(raw[offset::_WIDTH].count(0) for offset in _CODE_OFFSETS), len(numbers)]
+    return next((size for size, count in enumerate(up_to_size) if count > up_to_size[0]), inf)
 
 
 def preferred_leader_id(number: int) -> int:

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from math import inf
 from typing import Final
 from weakref import WeakKeyDictionary
 
 from ktui.adapters.cluster.partitions import Column, column, joined_columns
-from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.replica_sets import smallest_set_size
 from ktui.adapters.cluster.topics import Topic, TopicChunk
 
 _by_chunk: Final[WeakKeyDictionary[TopicChunk, tuple[str, ...]]] = WeakKeyDictionary()
@@ -16,7 +14,7 @@ _by_chunk: Final[WeakKeyDictionary[TopicChunk, tuple[str, ...]]] = WeakKeyDictio
 
 def fewest_replicas(topic: Topic) -> float:
     """Return the replica count of the topic's smallest partition, or infinity if none is known."""
-    return _shortest(column(topic.table, Column.REPLICAS))
+    return smallest_set_size(column(topic.table, Column.REPLICAS))
 
 
 def has_no_spare_replica(topic: Topic) -> bool:
@@ -26,11 +24,7 @@ def has_no_spare_replica(topic: Topic) -> bool:
 def topics_without_spare_replica(chunk: TopicChunk) -> tuple[str, ...]:
     """Return the names of such topics in a chunk. The result is cached."""
     if chunk not in _by_chunk:
-        fewest = _shortest(joined_columns([topic.table for topic in chunk.topics], Column.REPLICAS))
+        fewest = smallest_set_size(joined_columns([topic.table for topic in chunk.topics], Column.REPLICAS))
         candidates = (topic for topic in chunk.topics if fewest <= (topic.settings.min_isr or 1))
         _by_chunk[chunk] = tuple(topic.name for topic in candidates if has_no_spare_replica(topic))
     return _by_chunk[chunk]
-
-
-def _shortest(replica_sets: Iterable[int]) -> float:
-    return min(filter(None, map(len, map(lookup_replicas, set(replica_sets)))), default=inf)

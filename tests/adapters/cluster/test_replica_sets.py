@@ -7,6 +7,8 @@ import struct
 import sys
 from array import array
 from concurrent.futures import ThreadPoolExecutor
+from itertools import combinations
+from math import inf
 from types import FrameType
 from typing import Any
 
@@ -24,6 +26,7 @@ from ktui.adapters.cluster.replica_sets import (
     membership_mask,
     preferred_leader_column,
     preferred_leader_id,
+    smallest_set_size,
 )
 
 TWINS = lookup_replicas(intern_replicas((300, 300 + 256)))
@@ -82,6 +85,12 @@ def test_single_replica_partition_is_detected_regardless_of_its_broker_id() -> N
     assert not may_have_single_replica(memoryview(array("i", several)))
     for one in ((7,), (70_000,), (-1,)):
         assert may_have_single_replica(memoryview(array("i", [*several, intern_replicas(one)])))
+
+
+def test_smallest_set_size_agrees_with_the_decoded_sets() -> None:
+    for sets in (each for count in range(4) for each in combinations(SETS, count)):
+        numbers = memoryview(array("i", map(intern_replicas, sets)))
+        assert smallest_set_size(numbers) == min((len(each) for each in sets if each), default=inf), sets
 
 
 def test_threads_that_intern_the_same_replica_set_concurrently_get_the_same_id() -> None:

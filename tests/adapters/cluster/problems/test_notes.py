@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import permutations
 
 import pytest
 
 from ktui.adapters.cluster.model import HIDDEN_TOPICS, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.problems.notes import check_single_replica_topics
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
 from ktui.tui.problems.descriptions import problem_title, shell_step
+from tests.support.calls import calls_of
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2, zookeeper
 
 
@@ -39,6 +42,15 @@ def test_first_fifty_single_replica_topics_are_named_and_the_rest_are_grouped() 
     reported = notes(kraft([topic(f"t{number:03}", [partition(0, (2,))]) for number in range(600)]))
     assert [problem.about.topic for problem in reported[:50]] == [f"t{number:03}" for number in range(50)]
     assert [problem_title(problem) for problem in reported[50:]] == ["550 more topics cannot lose a broker"]
+
+
+def test_search_for_topics_without_a_spare_replica_costs_no_more_for_varied_assignments() -> None:
+    def calls(assignments: list[tuple[int, ...]]) -> int:
+        snapshot = kraft([topic("orders", [partition(*each) for each in enumerate(assignments)])])
+        return calls_of(lambda: list(check_single_replica_topics(snapshot)))
+
+    varied = list(permutations((1, 2, 3)))
+    assert calls(varied) <= calls([(1, 2, 3)] * len(varied))
 
 
 def test_mixed_broker_versions_are_informational() -> None:
