@@ -39,8 +39,8 @@ class LivenessPoller(Poller):
         self._failing_since: dict[int, float] = {}
         self._limits: defaultdict[int, ProbeLimit] = defaultdict(ProbeLimit)
         self._suspects: asyncio.Queue[int] = asyncio.Queue()
-        self._announced: Mapping[int, float] | None = None
-        """The silent brokers at the last announcement, while further ones are held back."""
+        self._held_changes: int | None = None
+        """The number of changes that wait to be announced, or None if the next one need not wait."""
 
     def period_s(self) -> float:
         return PERIOD_S
@@ -144,14 +144,15 @@ class LivenessPoller(Poller):
 
         Each announcement has every broker polled again, and a failed rack would cause one per broker.
         """
-        if self._announced is not None:
+        if self._held_changes is not None:
+            self._held_changes += 1
             return
         self._on_change()
         if self.state.scope.follows_changes:
-            self._announced = self.state.silent
+            self._held_changes = 0
             asyncio.get_running_loop().call_later(PERIOD_S, self._announce_held_changes)
 
     def _announce_held_changes(self) -> None:
-        announced, self._announced = self._announced, None
-        if announced != self.state.silent:
+        held, self._held_changes = self._held_changes, None
+        if held:
             self._announce()

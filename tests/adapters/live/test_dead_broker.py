@@ -64,7 +64,8 @@ class Cluster(SimulatedCluster, StateListener):
     def watch(self, scenario: Callable[[], Awaitable[None]]) -> None:
         async def work() -> None:
             cluster = make_cluster(self.target)
-            cluster.poll.state.rests = True
+            self.poll_state = cluster.poll.state
+            self.poll_state.rests = True
             cluster.pictures.listen(self)
             running = asyncio.create_task(cluster.run(with_groups=False))
             try:
@@ -131,13 +132,16 @@ def test_killed_broker_is_flagged_within_two_seconds(monkeypatch: pytest.MonkeyP
     assert min(later - at for times in cluster.probes.values() for at, later in pairwise(times)) > 0.85
 
 
+@pytest.mark.parametrize("pace", [1, 10])
 def test_failed_rack_is_flagged_without_polling_the_survivors_once_per_broker(
-    monkeypatch: pytest.MonkeyPatch,
+    monkeypatch: pytest.MonkeyPatch, pace: int
 ) -> None:
     cluster = Cluster(monkeypatch, 12)
     rack = cluster.ids[4:]
 
     async def scenario() -> None:
+        cluster.poll_state.pace = pace
+        await asyncio.sleep(7)  # Polls are due at multiples of the interval, so the next slow one is far off.
         cluster.requests.clear()
         for broker in rack:
             cluster.disconnect(broker, ConnectionRefusedError())
