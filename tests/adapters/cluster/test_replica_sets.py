@@ -93,6 +93,13 @@ def test_smallest_set_size_agrees_with_the_decoded_sets() -> None:
         assert smallest_set_size(numbers) == min((len(each) for each in sets if each), default=inf), sets
 
 
+def test_smallest_size_of_small_sets_is_found_without_decoding_them(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(replica_sets, "_sets", {})
+    for sizes in (each for count in range(5) for each in combinations(range(4), count)):
+        numbers = memoryview(array("i", (int.from_bytes(b"\x07" * size, "little") for size in sizes)))
+        assert smallest_set_size(numbers) == min(filter(None, sizes), default=inf), sizes
+
+
 def test_threads_that_intern_the_same_replica_set_concurrently_get_the_same_id() -> None:
     met = [(each, each + 1, each + 2, each + 3) for each in range(200_000, 202_000)]
     interval = sys.getswitchinterval()
