@@ -1,13 +1,15 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
 
 from ktui.adapters.rates._change_rule import TrafficChange
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
-from tests.tui.builders import NOW, small
+from tests.tui.builders import NOW, kraft, small
+from tests.tui.builders import topic as cluster_topic
 from tests.tui.harness import Console, console
 from tests.tui.rate_builders import rates
 
@@ -223,3 +225,31 @@ async def test_events_screen_points_to_topics_that_went_idle_until_that_is_old_n
         await running.until(lambda: ":stopped" in running.text)
         await running.move(rates({"orders": (0.0,)}, changes={}))
         assert ":stopped" not in running.text
+
+
+@pytest.mark.parametrize(
+    ("listed", "is_recorded", "notes"),
+    [(1, False, 6), (7, False, 4), (9, False, 3), (9, True, 2), (30, False, 2), (30, True, 1)],
+)
+async def test_traffic_notes_leave_room_for_the_events_of_the_selected_group(
+    listed: int, is_recorded: bool, notes: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("ktui.tui.views.events.view.is_recorded", lambda name: is_recorded)
+    scripted = cluster_at_noon()
+    for number in range(listed - 1):
+        scripted.wait(6)
+        scripted.apply(scripted.topics(topic(f"new-{number}")))
+        scripted.wait(60)
+    fail_broker_2(scripted)
+    names = [f"idle-{number}" for number in range(8)]
+    stops = dict.fromkeys(names, TrafficChange("stop", NOW, 5, 0))
+    async with console(kraft([cluster_topic(name, 1) for name in names]), size=(80, 24)) as running:
+        await show(running, scripted)
+        await running.move(rates(dict.fromkeys(names, (5.0, 0.0)), changes=stops))
+        await running.press("7")
+        await running.until(lambda: "8 traffic changes" in running.text and "─ broker 2 down" in running.text)
+        await running.settle()
+        assert len(re.findall(r"(?m)^   ≈\S+  (?:broker 2|orders-)", running.text)) >= 3
+        assert running.text.count(":stopped") + running.text.count(":topics") == notes
+        assert (":earlier" in running.text) is is_recorded
+        assert ("Traffic changed in 8 topics" in running.text) is (notes == 1)

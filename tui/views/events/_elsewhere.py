@@ -2,28 +2,43 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final
 
 from ktui.adapters.common.formats import counted
+from ktui.adapters.rates._change_rule import TrafficChange
 from ktui.tui.cells._group_attention import problem_tones
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text._traffic_changes import VERBS, notable_changes
 from ktui.tui.text.formats import rate
 from ktui.tui.text.names import short_name
 from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
 
 _MIN_TOPICS: Final = 3
 _NAME_WIDTH: Final = 30
 _COMMANDS: Final = {"stop": ":stopped", "new": ":started"}
 
 
-def changes_elsewhere(state: ConsoleState, rows: int) -> Iterator[Line]:
-    """Yield a line for group problems and the traffic changes that fit in `rows`, with the command that lists more."""
+def changes_elsewhere(state: ConsoleState, rows: int, width: int, max_height: int) -> list[Line]:
+    """Return a line for group problems and the traffic changes that fit in `rows`, with the command that lists more.
+
+    Traffic changes are left out until the lines, wrapped to `width`, are no taller than `max_height`.
+    """
+    lines: list[Line] = []
     if groups := len(problem_tones(state.problems)):
-        yield _pointer(f"Problems affect {counted(groups, 'consumer group')}", ":problems")
+        lines.append(_pointer(f"Problems affect {counted(groups, 'consumer group')}", ":problems"))
     changes = notable_changes(state.rates, state.snapshot.topics)
-    names = tuple(changes)[: max(_MIN_TOPICS, rows)]
+    for count in range(min(len(changes), max(_MIN_TOPICS, rows), max_height), -1, -1):
+        with_traffic = [*lines, *_traffic_lines(state, changes, count)]
+        if sum(len(wrap_line(line, width)) for line in with_traffic) <= max_height:
+            return with_traffic
+    return lines
+
+
+def _traffic_lines(state: ConsoleState, changes: Mapping[str, TrafficChange], count: int) -> Iterator[Line]:
+    """Yield a line for each of the first `count` changes, and a line that counts the rest."""
+    names = tuple(changes)[:count]
     for name in sorted(names, key=lambda name: -changes[name].at):
         kind, at, before, _, may_be_earlier = changes[name]
         text = f"{state.times.short(at, state.now())} {short_name(name, names, _NAME_WIDTH)} {VERBS[kind]}"
@@ -32,7 +47,8 @@ def changes_elsewhere(state: ConsoleState, rows: int) -> Iterator[Line]:
             f"{text}, was {rate(before)} msg/s" if before else text, _COMMANDS.get(kind, ":topics")
         )
     if more := len(changes) - len(names):
-        yield _pointer(f"Traffic also changed in {counted(more, 'other topic')}", ":topics")
+        verb, noun = ("also changed", "other topic") if names else ("changed", "topic")
+        yield _pointer(f"Traffic {verb} in {counted(more, noun)}", ":topics")
 
 
 def _pointer(text: str, command: str) -> Line:

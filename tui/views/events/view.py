@@ -25,7 +25,7 @@ from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text._traffic_changes import notable_changes
 from ktui.tui.text.events import OBSERVED, summarize_event_group
 from ktui.tui.text.times import TimeFormatter
-from ktui.tui.views.detailed_table import DetailedTableView
+from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailedTableView
 from ktui.tui.views.events import rows as events
 from ktui.tui.views.events._elsewhere import changes_elsewhere
 from ktui.tui.views.events._subjects import entry_subject, group_subject
@@ -34,12 +34,16 @@ from ktui.tui.views.events.rows import FilteredEventGroups
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate, Say
 from ktui.widgets.lines.lines_panel import LinesPanel
-from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
 _RESERVED_ROWS: Final = 9
 """The height of the title, an empty table and the other hints."""
+_MIN_DETAIL_HEIGHT: Final = 5
+"""The height of a group's heading, three of its events and the count of the rest."""
+_TITLE_AND_MARGIN: Final = 2
+"""The height of the title and the blank line above the hints."""
 
 
 class EventsView(DetailedTableView):
@@ -101,12 +105,23 @@ class EventsView(DetailedTableView):
         state = self.state
         free, listed = self.size.height - _RESERVED_ROWS, self.table.model.count
         rows = (free - listed) // 2 if listed else free  # The other half is for the details.
-        lines = [] if self._broker is not None else [*changes_elsewhere(state, rows)]
-        if state.player is None and (self._is_recorded or not self.table.model.count):
+        lines: list[Line] = []
+        if state.player is None and (self._is_recorded or not listed):
             lines += earlier_events_hint(state.snapshot.mode, is_recorded=self._is_recorded)
+        if self._broker is None:
+            lines[:0] = changes_elsewhere(state, rows, self.size.width, self._hint_height() - len(lines))
         if self._hint_panel.display != bool(lines):
             self._hint_panel.display = bool(lines)
         self._hint_panel.show(lines)
+
+    def _hint_height(self) -> int:
+        """Return the number of lines that the hints can take without displacing the selected group's events."""
+        height, listed = self.size.height, self.table.model.count
+        if not listed:
+            return height
+        rows, share = HEADER_HEIGHT + listed, self.TABLE_SHARE * height
+        table = rows + SPACER_HEIGHT if rows <= share else int(share)
+        return height - table - _MIN_DETAIL_HEIGHT - _TITLE_AND_MARGIN
 
     def set_filter(self, text: str) -> None:
         self._search = events.EventGroupFilter(NameFilter(text), self._broker)
