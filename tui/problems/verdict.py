@@ -87,7 +87,9 @@ def _cause_and_impact(problem: Problem, others: str, topics: TopicMap, width: in
     """Return as much as fits of a headline such as `broker 2 is down: audit is offline`. The cause stays longest."""
     effect, cause = problem.effect, fit_problem_title(problem, 0)
     short, blocked = cause.replace(" is ", " "), effect.offline + effect.refuse_writes
-    state = "blocked" if effect.offline or effect.config_age_s is None else "probably blocked"
+    state = "blocked" if effect.refuse_writes else "offline"
+    if not effect.offline and effect.config_age_s is not None:
+        state = "probably blocked"
     forms = [f"{each}: {counted(blocked, 'partition')} {state}" for each in (cause, short)]
     if not (effect.offline and effect.refuse_writes):
         impact = headline(problem, LOCAL, 0.0, width, _is_partial=_is_partly_offline(problem, topics))

@@ -124,7 +124,7 @@ def header(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iterator
         yield from _expect("the header's count", {"blocked": int(total[1])}, {"blocked": real})
         return
     shown = re.search(
-        r"(?:(\d+) partitions?|(\S+)) (?:is |are )?(?:partly |probably )?(offline|under min ISR)",
+        r"(?:(\d+)(?: partitions?)?|(\S+)) (?:is |are )?(?:partly |probably )?(offline|under min ISR)",
         screen.partition("\n")[0],
     )
     blocked = [each for each in partitions if each.health == state]

@@ -146,3 +146,15 @@ def test_header_says_partly_offline_if_another_partition_has_a_leader(state: Bro
     assert verdict.shorten is not None
     short = ("partly offline: audit", "1 offline") if state is BrokerState.UP else ("broker 2 is down",) * 2
     assert (verdict.shorten(21), verdict.shorten(18)) == short
+
+
+@pytest.mark.parametrize(
+    ("offline", "under_min_isr", "state"), [(5, 0, "offline"), (2, 3, "blocked"), (0, 5, "blocked")]
+)
+def test_narrow_header_says_offline_if_every_counted_partition_is(
+    offline: int, under_min_isr: int, state: str
+) -> None:
+    effect = ProblemImpact(offline=offline, refuse_writes=under_min_isr)
+    down = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=3), Severity.RED, effect=effect)
+    verdict = health_verdict(small(), ProblemTracker().take([down], (), NOW), now=NOW, title_width=10)
+    assert verdict.words == f"broker 3 down: 5 {state}"
