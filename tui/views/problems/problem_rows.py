@@ -7,7 +7,7 @@ from dataclasses import replace
 from math import isinf
 from typing import Final
 
-from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.values import time_cell
 from ktui.tui.lists.name_filter import NameFilter
@@ -67,14 +67,19 @@ def columns(room: int, axis: str = "") -> tuple[ColumnSpec, ...]:
     return (_SINCE, name, _IMPACT, *bar, _NEXT)
 
 
-def _fit_columns(room: int, axis: str, title: int, impact: int, step: int) -> tuple[ColumnSpec, ...]:
+def _fit_columns(
+    room: int, axis: str, title: int, impact: int, step: int, note: int
+) -> tuple[ColumnSpec, ...]:
     """Return the columns for rows whose title, impact and next step need the given widths.
 
     The duration bars are shown only if they cut no text. A long title also takes the space that is left over.
+    `note` is the width of the longest reason that a note shows as its impact, which gets only what the titles leave.
     """
     since, name, *_ = columns(room)
     impact, step = max(impact, _IMPACT.narrowest_width), max(min(step, _NEXT.max_width), _NEXT.width)
     free = room - GUTTER - _SCROLLBAR_WIDTH - since.width - impact - step - 3 * GAP
+    extra = max(0, min(note - impact, free - max(title + _TITLE_MARGIN, name.width)))
+    impact, free = impact + extra, free - extra
     if free < name.width and room < BARS_MIN_WIDTH:
         # The impact is repeated below the table, so it shrinks before the next step does.
         shared = free - name.width + impact + step
@@ -125,8 +130,9 @@ class ProblemListRows(NamedRows):
             room,
             self.axis,
             max((text_width(problem_title(problem)) for problem in measured), default=0),
-            max((text_width(_impact_text(problem)) for problem in measured), default=0),
+            max((text_width(_impact_text(each)) for each in measured if not _is_plain_note(each)), default=0),
             max((cell_width(self._next_step_cell(problem)) for problem in measured), default=0),
+            max((text_width(_impact_text(each)) for each in measured if _is_plain_note(each)), default=0),
         )
         placed = lay_out(self.columns, room - GUTTER - _SCROLLBAR_WIDTH)
         self._impact_width = next((column.width for column in placed if column.spec.key == _IMPACT.key), None)
@@ -209,6 +215,11 @@ class ProblemListRows(NamedRows):
 def _impact_text(problem: Problem, width: int | None = None) -> str:
     """Return a problem's effect, shortened to `width`, or its reason if it has no measurable effect."""
     return short_effect(problem.effect, width) or safe(problem.reason or "")
+
+
+def _is_plain_note(problem: Problem) -> bool:
+    """Return whether a problem is a note without a measurable effect, so that its impact cell holds its reason."""
+    return problem.severity is Severity.NOTE and not short_effect(problem.effect, None)
 
 
 def _impact_tone(problem: Problem) -> Tone:

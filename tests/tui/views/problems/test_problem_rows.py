@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
+import pytest
+
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.problems.problem_rows import ProblemListRows, axis_title, columns
@@ -42,3 +46,20 @@ def test_problem_table_drops_the_duration_bar_to_fit_a_long_group_name() -> None
     for group, has_bar in (("ledger-reader", True), ("ledger-reader-" * 5, False)):
         assert group in cells(group)["what"]
         assert ("bar" in cells(group)) is has_bar
+
+
+@pytest.mark.parametrize("width", [80, 120])
+def test_reason_of_a_note_takes_no_space_from_the_titles(width: int) -> None:
+    def shown(reason: str | None) -> ProblemListRows:
+        single = Problem(
+            ProblemKind.ONE_COPY, ProblemSubject(topic="commerce.emea-accounts.events.v1"), Severity.NOTE
+        )
+        no_spare = replace(single, about=ProblemSubject(topic="audit"), min_isr=3, reason=reason)
+        return ProblemListRows([single, no_spare], width, UTC, NOW, lambda command: "W", lambda key: 0.0)
+
+    rows = shown("min.insync.replicas is 3, so acks=all writes need every replica")
+    title = plain(rows.row(0).cells[1])
+    assert title == plain(shown(None).row(0).cells[1])
+    assert title.endswith("has only one replica")
+    assert len(title) <= rows.columns[1].width
+    assert plain(rows.row(1).cells[2]).startswith("min.insync.replicas")
