@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from array import array
+from bisect import bisect_left
 from collections.abc import Sequence
 from itertools import pairwise
 from math import sqrt
@@ -16,13 +17,26 @@ _SLACK_S: Final = 0.5
 _RUN: Final = 4
 _MAX_BURST_S: Final = 15.0
 _BURST_MEMORY_S: Final = 150.0
+_MAX_SPREAD: Final = 3.0
+"""The most that the samples of one level differ by, as a factor."""
 
 
 @method_aliases(forget="reset")
 class SmoothedRate:
     """The last minute's mean, or since four samples in a row left the median, which batches do not move."""
 
-    __slots__ = ("_bursty_until", "_floor", "_is_partial", "_rates", "_records", "_shift", "_times", "value")
+    __slots__ = (
+        "_bursty_until",
+        "_ceiling",
+        "_floor",
+        "_is_partial",
+        "_rates",
+        "_records",
+        "_shift",
+        "_stalled_rate",
+        "_times",
+        "value",
+    )
 
     def __init__(self) -> None:
         # Running totals at the start of the window and after each sample. Their differences are exactly zero when idle.
@@ -31,7 +45,9 @@ class SmoothedRate:
         self._rates = array("f")
         self._shift = 0
         """Whether the window began with a rise (1) or a fall (-1)."""
-        self._bursty_until = self._floor = 0.0
+        self._bursty_until = self._stalled_rate = 0.0
+        self._floor = self._ceiling = 0.0
+        """The usual range before the last rise."""
         self._is_partial = False
         self.value: float | None = None
 
@@ -69,16 +85,50 @@ class SmoothedRate:
     def _restart_if_shifted(self) -> None:
         times, rates = self._times, self._rates
         low, high = _usual_range(rates[:-_RUN])
-        if not (shift := (min(rates[-_RUN:]) > high) - (max(rates[-_RUN:]) < low)):
-            return
-        # A brief rise was a batch. While those recur, only the plain mean counts each of them exactly once.
+        shift = (min(rates[-_RUN:]) > high) - (max(rates[-_RUN:]) < low)
         is_bursty = times[-1] < self._bursty_until
-        if (is_bursty and shift > 0) or (shift < 0 < self._shift and times[-_RUN] - times[0] < _MAX_BURST_S):
-            self._bursty_until = times[-1] + _BURST_MEMORY_S
-        if not is_bursty or max(rates[-_RUN:]) < self._floor:  # No batch ends below the rate before it.
-            # The first sample holds the transition.
-            del times[:-_RUN], self._records[:-_RUN], rates[: 1 - _RUN]
-            self._shift, self._floor = shift, low if shift > 0 else min(self._floor, *rates)
+        if is_bursty and self._has_lasting_rise():
+            self._restart(1, low, high)
+            self._bursty_until, self._shift = 0.0, 0
+        elif shift:
+            # A brief rise was a batch. While those recur, only the plain mean counts each of them exactly once.
+            was_brief = shift < 0 < self._shift and times[-_RUN] - times[0] < _MAX_BURST_S
+            if (was_brief and not self._has_caught_up()) or (is_bursty and shift > 0):
+                self._bursty_until = times[-1] + _BURST_MEMORY_S
+            # No batch ends below the rate before it, or below a rate that has lasted longer than any batch.
+            if not is_bursty or max(rates[-_RUN:]) < max(self._floor, self._lasting_rate(_RUN)):
+                self._restart(shift, low, high)
+
+    def _restart(self, shift: int, low: float, high: float) -> None:
+        if shift > 0:
+            self._ceiling = high
+        else:
+            self._stalled_rate = self._lasting_rate(_RUN) or self._stalled_rate
+        # The first sample holds the transition.
+        del self._times[:-_RUN], self._records[:-_RUN], self._rates[: 1 - _RUN]
+        self._shift, self._floor = shift, low if shift > 0 else min(self._floor, *self._rates)
+
+    def _start_of_stretch(self, end: int) -> int:
+        """Return the start of the last samples before `end` that outlast a batch. It is negative if none do."""
+        return min(bisect_left(self._times, self._times[end] - _MAX_BURST_S), end - _RUN) - 1
+
+    def _lasting_rate(self, skipped: int) -> float:
+        """Return the lowest rate of the stretch before the last `skipped` samples, or 0 if it is short or uneven."""
+        end = len(self._rates) - skipped
+        start = self._start_of_stretch(end)
+        stretch = self._rates[start:end] if start >= 0 else (0.0,)
+        return min(stretch) if max(stretch) <= _MAX_SPREAD * min(stretch) else 0.0
+
+    def _has_caught_up(self) -> bool:
+        """Return whether a rise has ended near the rate before a stall. A batch ends at the rate that it rose from."""
+        return self._stalled_rate > 0 and min(self._rates[-_RUN:]) > max(
+            self._ceiling, self._stalled_rate / 2
+        )
+
+    def _has_lasting_rise(self) -> bool:
+        """Return whether the traffic has been unusually high for longer than a batch takes."""
+        start = self._start_of_stretch(len(self._rates))
+        return start > 0 and self._lasting_rate(0) > _usual_range(self._rates[:start])[1]
 
     def add_lower_bound(self, rate: float, seconds: float) -> None:
         """Add the rate of the measured part, or become unknown if that is NaN."""

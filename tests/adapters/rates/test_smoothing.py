@@ -114,3 +114,30 @@ def test_reset_clears_the_smoothed_rate() -> None:
 
 def test_earlier_burst_does_not_delay_a_stop() -> None:
     assert shown(*[100] * 100, *[300] * 10, *[100] * 60, *[0] * 5).value == 0
+
+
+@pytest.mark.parametrize("catch_up_s", [1, 2, 3, 6])
+@pytest.mark.parametrize("step_s", [1, 3])
+def test_catching_up_after_a_stall_does_not_delay_a_later_stop(catch_up_s: int, step_s: int) -> None:
+    rates = [500] * 60 + [0] * 45 + [500 + 22_500 / catch_up_s] * catch_up_s + [500] * (60 - catch_up_s)
+    made = SmoothedRate()
+    for at in range(0, len(rates), step_s):
+        made.add(sum(rates[at : at + step_s]) / step_s, step_s)
+    assert [made.add(0, step_s) for _ in range(4)][-1] == 0
+
+
+def test_rate_returns_to_its_level_after_catching_up_twice() -> None:
+    incident = [0] * 20 + [2_500] * 5 + [500] * 10
+    assert {shown(*[500] * 60, *incident * 2, *[500] * later).value for later in range(20, 60)} == {500}
+
+
+def test_steady_traffic_after_a_single_batch_shows_once_it_has_outlasted_a_batch() -> None:
+    rates = [50] * 60 + [0] * 20 + [400] * 5 + [0] * 60
+    assert {shown(*rates, *[200] * seconds).value for seconds in range(16, 55)} == {200}
+    assert shown(*rates, *[200] * 55, 0, 0, 0, 0).value == 0
+
+
+def test_batches_with_a_slow_end_are_not_mistaken_for_a_new_level() -> None:
+    made = SmoothedRate()
+    figures = [made.add(rate, 1.0) for rate in ([5_000] * 12 + [500] * 6 + [0] * 42) * 12]
+    assert sum(figures[360:]) / 360 == pytest.approx(1_050, rel=0.05)
