@@ -29,6 +29,7 @@ class SmoothedRate:
         "_bursty_until",
         "_ceiling",
         "_floor",
+        "_is_in_batch",
         "_is_partial",
         "_rates",
         "_records",
@@ -48,7 +49,7 @@ class SmoothedRate:
         self._bursty_until = self._stalled_rate = 0.0
         self._floor = self._ceiling = 0.0
         """The usual range before the last rise."""
-        self._is_partial = False
+        self._is_in_batch = self._is_partial = False
         self.value: float | None = None
 
     @property
@@ -89,19 +90,24 @@ class SmoothedRate:
         is_bursty = times[-1] < self._bursty_until
         if is_bursty and self._has_lasting_rise():
             self._restart(1, low, high)
-            self._bursty_until, self._shift = 0.0, 0
-        elif shift:
-            # A brief rise was a batch. While those recur, only the plain mean counts each of them exactly once.
-            was_brief = shift < 0 < self._shift and times[-_RUN] - times[0] < _MAX_BURST_S
-            if (was_brief and not self._has_caught_up()) or (is_bursty and shift > 0):
-                self._bursty_until = times[-1] + _BURST_MEMORY_S
-            # No batch ends below the rate before it, or below a rate that has lasted longer than any batch.
-            if not is_bursty or max(rates[-_RUN:]) < max(self._floor, self._lasting_rate(_RUN)):
-                self._restart(shift, low, high)
+            self._shift = 0
+            return
+        # A brief rise was a batch. While those recur, only the plain mean counts each of them exactly once.
+        was_brief = shift < 0 < self._shift and times[-_RUN] - times[0] < _MAX_BURST_S
+        if (was_brief and not self._has_caught_up()) or (self._is_in_batch and rates[-1] < (self.value or 0)):
+            self._bursty_until, self._is_in_batch = times[-1] + _BURST_MEMORY_S, False
+        elif is_bursty and shift > 0:
+            self._is_in_batch = True
+        # No batch ends below the rate before it, or below a rate that has lasted longer than any batch.
+        if shift and (not is_bursty or max(rates[-_RUN:]) < max(self._floor, self._lasting_rate(_RUN))):
+            self._restart(shift, low, high)
 
     def _restart(self, shift: int, low: float, high: float) -> None:
+        self._is_in_batch = False
         if shift > 0:
             self._ceiling = high
+            if self._times[-1] - self._times[0] >= WINDOW_S:  # The last fall is too old to be a stall.
+                self._stalled_rate = 0.0
         else:
             self._stalled_rate = self._lasting_rate(_RUN) or self._stalled_rate
         # The first sample holds the transition.
@@ -141,7 +147,7 @@ class SmoothedRate:
         """Discard all samples, so that the value is unknown."""
         if self.value is not None:
             del self._times[:-1], self._records[:-1], self._rates[:]
-            self._shift, self.value = 0, None
+            self._shift, self._stalled_rate, self.value = 0, 0.0, None
 
     @classmethod
     def _of(cls, rates: Sequence[float]) -> float:

@@ -141,3 +141,22 @@ def test_batches_with_a_slow_end_are_not_mistaken_for_a_new_level() -> None:
     made = SmoothedRate()
     figures = [made.add(rate, 1.0) for rate in ([5_000] * 12 + [500] * 6 + [0] * 42) * 12]
     assert sum(figures[360:]) / 360 == pytest.approx(1_050, rel=0.05)
+
+
+def test_batches_still_count_if_some_of_them_take_long() -> None:
+    made = SmoothedRate()
+    rates = [0] * 60 + ([1_000] * 12 + [0] * 48 + [1_000] * 17 + [0] * 43) * 6
+    figures = [made.add(rate, 1.0) for rate in rates][300:]
+    assert min(figures) > 0
+    assert sum(figures) == pytest.approx(sum(rates[300:]), rel=0.1)
+
+
+def test_traffic_that_stopped_long_ago_does_not_affect_later_batches() -> None:
+    batches = ([5_000] * 5 + [300] * 10 + [0] * 45) * 4 + [5_000] * 5
+    assert shown(*[500] * 60, *[0] * 100, *batches).value == shown(*[0] * 100, *batches).value
+
+
+def test_long_runs_after_a_single_batch_average_to_their_true_rate() -> None:
+    made = SmoothedRate()
+    rates = [0] * 30 + [9_000] * 5 + [0] * 25 + ([1_000] * 30 + [0] * 60) * 8
+    assert sum([made.add(rate, 1.0) for rate in rates][330:]) == pytest.approx(sum(rates[330:]), rel=0.1)
