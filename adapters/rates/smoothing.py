@@ -114,16 +114,16 @@ class SmoothedRate:
         del self._times[:-_RUN], self._records[:-_RUN], self._rates[: 1 - _RUN]
         self._shift, self._floor = shift, low if shift > 0 else min(self._floor, *self._rates)
 
-    def _start_of_stretch(self, end: int) -> int:
+    def _start_of_span(self, end: int) -> int:
         """Return the start of the last samples before `end` that outlast a batch. It is negative if none do."""
         return min(bisect_left(self._times, self._times[end] - _MAX_BURST_S), end - _RUN) - 1
 
     def _lasting_rate(self, skipped: int) -> float:
-        """Return the lowest rate of the stretch before the last `skipped` samples, or 0 if it is short or uneven."""
+        """Return the lowest rate of the span before the last `skipped` samples, or 0 if it is short or uneven."""
         end = len(self._rates) - skipped
-        start = self._start_of_stretch(end)
-        stretch = self._rates[start:end] if start >= 0 else (0.0,)
-        return min(stretch) if max(stretch) <= _MAX_SPREAD * min(stretch) else 0.0
+        start = self._start_of_span(end)
+        span = self._rates[start:end] if start >= 0 else (0.0,)
+        return min(span) if max(span) <= _MAX_SPREAD * min(span) else 0.0
 
     def _has_caught_up(self) -> bool:
         """Return whether a rise has ended near the rate before a stall. A batch ends at the rate that it rose from."""
@@ -133,7 +133,7 @@ class SmoothedRate:
 
     def _has_lasting_rise(self) -> bool:
         """Return whether the traffic has been unusually high for longer than a batch takes."""
-        start = self._start_of_stretch(len(self._rates))
+        start = self._start_of_span(len(self._rates))
         return start > 0 and self._lasting_rate(0) > _usual_range(self._rates[:start])[1]
 
     def add_lower_bound(self, rate: float, seconds: float) -> None:
