@@ -140,7 +140,7 @@ class LivenessPoller(Poller):
             self._announce()
 
     def _announce(self) -> None:
-        """Announce a change at once, and any more in the next second together.
+        """Announce the first change at once, and combine those of the next second.
 
         Each announcement has every broker polled again, and a failed rack would cause one per broker.
         """

@@ -18,7 +18,7 @@ _RUN: Final = 4
 _MAX_BURST_S: Final = 15.0
 _BURST_MEMORY_S: Final = 150.0
 _MAX_SPREAD: Final = 3.0
-"""The most that the samples of one level differ by, as a factor."""
+"""The maximum ratio between two samples of steady traffic."""
 
 
 @method_aliases(forget="reset")
@@ -46,7 +46,9 @@ class SmoothedRate:
         self._rates = array("f")
         self._shift = 0
         """Whether the window began with a rise (1) or a fall (-1)."""
-        self._bursty_until = self._stalled_rate = 0.0
+        self._bursty_until = 0.0
+        self._stalled_rate = 0.0
+        """The steady rate before the last fall, to which a producer returns once it has caught up."""
         self._floor = self._ceiling = 0.0
         """The usual range before the last rise."""
         self._is_in_batch = self._is_partial = False
