@@ -6,7 +6,7 @@ import os
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
-from ktui.adapters.client.connections._cluster_options import cluster_options
+from ktui.adapters.client.connections._cluster_options import options_with_zookeeper
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common._suggestions import naming_cluster
 from ktui.adapters.common.addresses import parse_addresses
@@ -138,7 +138,7 @@ def run_console(
             app = KtuiApp(feed, settings._for_cluster(feed.picture.snapshot.cluster_id))
         app.state.take(feed.picture)  # Include the state received so far in the first frame.
         _show_connection_notes(app, target)
-        with naming_cluster(() if terminal.is_served() else cluster_options(target)):
+        with naming_cluster(() if terminal.is_served() else options_with_zookeeper(target)):
             app = run_with_replays(app)
         if app.failure is not None or ask is None or not app.wants_another_cluster:
             exit_console(app, feed if others is None else others.stoppable_for(feed))

@@ -10,7 +10,7 @@ from functools import partial
 from typing import Any, Final
 
 from ktui.adapters.alerts.receivers import Receiver, WebReceiver
-from ktui.adapters.client.connections._cluster_options import cluster_options
+from ktui.adapters.client.connections._cluster_options import options_with_zookeeper
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.open_files import raise_open_file_limit
@@ -130,6 +130,5 @@ def _target_from_options(given: dict[str, Any], connect: str | None) -> WatchTar
     if target.via is not None:
         target.via.disable_prompts()
     profile = None if target.name is None else read_config().profile(target.name)
-    return WatchTarget(
-        target.name or primary_address(target), lambda: target, profile, tuple(cluster_options(target))
-    )
+    options = tuple(options_with_zookeeper(target))
+    return WatchTarget(target.name or primary_address(target), lambda: target, profile, options)

@@ -29,6 +29,7 @@ from ktui.tui.profiles.config import config_path, read_config
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess, Webhook, free_port
+from tests.tui.cli.example_parser import parse
 
 CONFIG = """
 [profiles.a]
@@ -79,6 +80,12 @@ def test_watch_monitors_the_configured_clusters_unless_others_are_given_as_optio
     assert {
         one.name: one.open_target().bootstrap_servers[0].port for one in chosen(*words.split())
     } == watched
+
+
+def test_commands_in_alerts_keep_zookeeper(chosen: Choose) -> None:
+    (target,) = chosen("watch", "-b", "127.0.0.1:5", "-z", "127.0.0.1:6/kafka")
+    given = parse(["status", *target._options]).params
+    assert (given["bootstrap_server"], given["zookeeper"]) == ("127.0.0.1:5", "127.0.0.1:6/kafka")
 
 
 def test_watch_ignores_environment_overrides_for_named_profiles(
