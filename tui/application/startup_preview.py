@@ -9,7 +9,7 @@ from __future__ import annotations
 import threading
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.state_publisher import ClusterState
@@ -37,6 +37,9 @@ from ktui.widgets.tables.table_lines import GUTTER, header_line, row_runs
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.escapes import to_ansi
 
+if TYPE_CHECKING:
+    from ktui.tui.console.settings import ConsoleSettings
+
 MIN_TERMINAL_SIZE: Final = (60, 15)
 """The minimum number of columns and lines that the console needs."""
 TOP: Final = 2
@@ -57,6 +60,7 @@ class StartupPreview:
         below the header.
         """
         self._header_context = surroundings
+        self._settings: ConsoleSettings | None = None
         self._columns, self._rows = size
         self._has_topics = has_topics
         self._has_colours = has_colours
@@ -70,6 +74,30 @@ class StartupPreview:
                 draw(self._render_ansi(picture))
             finally:
                 self._is_drawn.set()
+
+    def _recognize_profiles(self, target: ConnectionConfig) -> None:
+        """Show the profile that the cluster turns out to belong to, and its safeguards, as the console will."""
+        from ktui.adapters.changes.lock import WriteLock
+        from ktui.tui.console.settings import ConsoleSettings  # Slow, and most targets do not need it.
+
+        header = self._header_context
+        self._settings = ConsoleSettings(
+            header.name, lock=WriteLock(is_locked=header.is_locked), _target=target
+        )
+
+    def _header_for(self, cluster_id: str | None) -> HeaderContext:
+        if self._settings is None:
+            return self._header_context
+        settings = self._settings._for_cluster(cluster_id)
+        return replace(
+            self._header_context,
+            name=settings._shown_name,
+            environment=settings.environment,
+            color=settings.color,
+            is_read_only=settings.is_read_only,
+            is_locked=settings.lock.is_locked,
+            _skips_safeguards=settings._skips_safeguards,
+        )
 
     def _wait_for_topics(self) -> None:
         """Wait briefly for the topic list, if there is one. Importing Textual meanwhile would compete for the GIL."""
@@ -87,7 +115,7 @@ class StartupPreview:
         """Yield the header line and, if enabled, the topic list."""
         snapshot = state.snapshot
         surroundings = replace(
-            self._header_context,
+            self._header_for(snapshot.cluster_id),
             verdict=health_verdict(snapshot, state.problems, now=snapshot.taken_at),
             problems=state.problems.problems,
             width=self._columns,
@@ -141,4 +169,9 @@ def create_startup_preview(
         is_locked,
         age=age_line(0.0, period_s=1.0),
     )
-    return StartupPreview(surroundings, size, has_topics=has_topics, has_colours=not terminal.has_no_colour())
+    preview = StartupPreview(
+        surroundings, size, has_topics=has_topics, has_colours=not terminal.has_no_colour()
+    )
+    if target._guarded_profiles:
+        preview._recognize_profiles(target)
+    return preview

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 from contextlib import nullcontext
 from dataclasses import replace
 
@@ -16,14 +17,19 @@ from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError, GuardError
 from ktui.adapters.live import diagnostics
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.tui.actions.page_stack import Location
+from ktui.tui.application import startup_preview
 from ktui.tui.cli._guarded_clusters import for_reading, with_known_profiles
 from ktui.tui.cli.cluster.doctor import _check_brokers
 from ktui.tui.cli.console import run_console
 from ktui.tui.profiles.config import config_path, read_config
+from ktui.tui.tty.charset import Charset
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.tui.builders import small
+from tests.support.programs.emulator import Emulator
+from tests.tui.builders import NOW, small
 from tests.tui.cli.changes.change_runner import executor_for
 from tests.tui.harness import console
 
@@ -147,6 +153,22 @@ async def test_header_names_the_profile_and_the_state_of_its_safeguards(profile,
         header = ui.text.splitlines()[0]
         assert ("p0" in header, "prod" in header.lower(), state in header) == (True, True, True)
         assert ("not active" in ui.app.state.settings._cluster_label[1]) is (profile == ID)
+
+
+@pytest.mark.parametrize(
+    ("profile", "cluster_id"), [(ID, "cluster-a"), (ENFORCED, "cluster-a"), (ENFORCED, "other")]
+)
+async def test_startup_preview_has_the_same_header_as_the_console(profile, cluster_id, monkeypatch):
+    target, snapshot = target_with(profile + PRODUCTION), replace(small(), cluster_id=cluster_id)
+    screen = Emulator(120, 40)
+    monkeypatch.setattr(startup_preview, "terminal_size", lambda: os.terminal_size((120, 40)))
+    monkeypatch.setattr(startup_preview, "draw", lambda text: screen.feed(text.encode()))
+    preview = startup_preview.create_startup_preview(
+        target, "local", Charset.UNICODE, is_locked=False, has_topics=False
+    )
+    preview.take(ClusterState(snapshot, problems=ProblemDetector().check(snapshot, now=NOW)))
+    async with console(snapshot, size=(120, 40), _target=target) as ui:
+        assert screen.lines[0].rstrip() == ui.lines[0]
 
 
 async def test_open_records_screen_follows_the_masks_of_the_cluster_that_responds():
