@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.common.data_formats import DataFormat, RecordFormats
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.tail.lines import TailLineFormatter
@@ -26,3 +27,15 @@ def test_json_key_loses_its_field_names_before_its_values(width: int, shown: str
     order_line = record(key=b'{"order_id":1007,"line_no":2}', value=b"v")
     formatter.widen([order_line])
     assert shown in plain(formatter.line(order_line))
+
+
+@pytest.mark.parametrize("form", [DataFormat.AUTO, DataFormat.TEXT])
+@pytest.mark.parametrize("prefix", [b"\x18customer-12", b"\x90\xde", b"\x90\x03" + b"c" * 199])
+def test_avro_keys_without_a_registry_differ_at_80_columns(form: DataFormat, prefix: bytes) -> None:
+    formatter = TailLineFormatter(Decoder(formats=RecordFormats(form)), TimeFormatter(), 80, 0.0)
+    records = [record(key=b"\0\0\0\0\5" + prefix + last, value=b"v") for last in (b"1", b"2", b"3")]
+    formatter.widen(records)
+    lines = {plain(formatter.line(each)) for each in records}
+    assert len(lines) == len(records)
+    assert not any("18customer" in text for text in lines), "half of an escape looks like data"
+    assert {text.rindex("v") for text in lines} == {plain(formatter.heading()).index("VALUE")}
