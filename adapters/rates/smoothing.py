@@ -69,6 +69,7 @@ class SmoothedRate:
             self._is_partial = is_partial
         times, records, rates, mean = self._times, self._records, self._rates, self.value
         if mean == rate == 0 and times[-1] - times[0] >= WINDOW_S - seconds:  # Most topics are idle.
+            self._bursty_until -= seconds  # `_times` does not advance while the topic is idle.
             return 0.0
         if (now := times[-1] + seconds) <= times[-1]:
             return rate if mean is None else mean
@@ -149,7 +150,8 @@ class SmoothedRate:
         """Discard all samples, so that the value is unknown."""
         if self.value is not None:
             del self._times[:-1], self._records[:-1], self._rates[:]
-            self._shift, self._stalled_rate, self.value = 0, 0.0, None
+            self._shift, self._is_in_batch, self.value = 0, False, None
+            self._bursty_until = self._stalled_rate = self._floor = 0.0
 
     @classmethod
     def _of(cls, rates: Sequence[float]) -> float:

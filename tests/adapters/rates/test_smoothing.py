@@ -160,3 +160,29 @@ def test_long_runs_after_a_single_batch_average_to_their_true_rate() -> None:
     made = SmoothedRate()
     rates = [0] * 30 + [9_000] * 5 + [0] * 25 + ([1_000] * 30 + [0] * 60) * 8
     assert sum([made.add(rate, 1.0) for rate in rates][330:]) == pytest.approx(sum(rates[330:]), rel=0.1)
+
+
+def test_idle_topic_forgets_a_burst() -> None:
+    rates = [0] * 70 + [1_000] * 6 + [0] * 300
+    assert shown(*rates, *[200] * 4).value == 200
+    assert shown(*rates, *[200] * 20, *[0] * 4).value == 0
+
+
+def test_reset_forgets_a_burst() -> None:
+    made = shown(*[0] * 70, *[1_000] * 6, *[0] * 10)
+    made.reset()
+    assert [made.add(rate, 1.0) for rate in [200] * 10 + [0] * 4][-1] == 0
+
+
+@pytest.mark.parametrize(
+    ("before", "batch"),
+    [
+        ([500] * 70 + [0] * 20 + [500] * 20, [5_000] * 6 + [500] * 24),
+        ([0] * 70, [5_000] * 5 + [300] * 10 + [0] * 45),
+    ],
+    ids=["after a stall", "with a slow end"],
+)
+def test_batches_are_not_mistaken_for_catching_up(before: list[int], batch: list[int]) -> None:
+    made = shown(*before, *batch * 6)
+    figures = [made.add(rate, 1.0) for rate in batch * 2]
+    assert figures == pytest.approx([sum(batch) / len(batch)] * len(figures), rel=0.05)
