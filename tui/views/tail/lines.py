@@ -26,6 +26,7 @@ from ktui.tui.text.labels import ABSENT, EMPTY
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.tail._binary_keys import LEADING_ZEROS, SharedKeyStarts
 from ktui.tui.views.tail.formats import console_hint
 from ktui.tui.views.tail.json_columns import (
     MAX_PARSED_BYTES,
@@ -36,7 +37,7 @@ from ktui.tui.views.tail.json_columns import (
 )
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, TextRun, Tone
-from ktui.widgets.text.fitting import ELLIPSIS, fit, text_width
+from ktui.widgets.text.fitting import fit, text_width
 
 TOO_LARGE: Final = "The value is too large to copy. Open the record and press ctrl+e to export it."
 TIME_WIDTH: Final = 12
@@ -46,9 +47,6 @@ _SETTLED_SAMPLE_SIZE: Final = 20
 """The number of records after which the choice of columns is final, so that they do not change while being read."""
 _MIN_KEY_WIDTH: Final = 6
 _MAX_PARSED_KEY_LENGTH: Final = 256
-_LEADING_ZEROS: Final = ("\0\0", r"\x00\x00", "0x0000")
-"""The start of an undecoded key with a schema ID, in each form in which such keys are shown."""
-_ESCAPE_OR_CHARACTER: Final = re.compile(r"\\x[0-9a-f]{2}|.")
 _LINE_BREAKS: Final = re.compile(r"\s*[\r\n]\s*")
 _DECODE_WARNING: Final = TextRun("▲ ", Tone.WARN)
 """The symbol in front of a value that was not fully decoded. The record's page gives the reason."""
@@ -105,6 +103,9 @@ class TailLineFormatter:
     columns: JsonColumns = field(default_factory=JsonColumns)
     _judged: int = 0
     """The number of records that the columns were chosen from."""
+    _key_starts: SharedKeyStarts = field(
+        default_factory=SharedKeyStarts, init=False, repr=False, compare=False
+    )
 
     def is_valid_for(self, times: TimeFormatter, width: int, now: float) -> bool:
         """Return whether the lines formatted so far are still correct for these time settings, width and time.
@@ -117,7 +118,7 @@ class TailLineFormatter:
     @property
     def layout(self) -> tuple[object, ...]:
         """Return the current column layout. Lines must be formatted again when it changes."""
-        return self.key_width, self.offset_width, self.partition_width, self.columns
+        return self.key_width, self.offset_width, self.partition_width, self.columns, self._key_starts.layout
 
     @property
     def max_key_width(self) -> int:
@@ -129,8 +130,10 @@ class TailLineFormatter:
             self.offset_width = max(self.offset_width, len(f"{record.offset:,}"))
             self.partition_width = max(self.partition_width, len(str(record.partition)))
             may_grow = self.key_width < self.max_key_width or self.decoder.has_format(record, RecordPart.KEY)
-            if record.key is not None and may_grow:
+            if record.key is not None and (may_grow or record.key[:2] == b"\0\0"):
                 key = self.decode_key(record)
+                if key.text.startswith(LEADING_ZEROS):
+                    self._key_starts.add(key.text)
                 # Windowed keys often differ only at their end.
                 limit = self.width // 2 if key.form is TextForm.WINDOWED else self.max_key_width
                 self.key_width = max(self.key_width, min(limit, text_width(safe(key.text))))
@@ -233,9 +236,8 @@ class TailLineFormatter:
         if decoded.form is TextForm.NULL:
             return TextRun(fit(ABSENT, self.key_width), Tone.MUTED)
         text, most = decoded.text, max(self.key_width, self.max_key_width)
-        # A schema ID is the same in every row, and would fill the column.
-        if text.startswith(_LEADING_ZEROS):
-            return TextRun(fit(_end_of_key(text, self.key_width), self.key_width), Tone.ACCENT)
+        if text.startswith(LEADING_ZEROS):
+            return TextRun(fit(self._key_starts.shorten(text, self.key_width), self.key_width), Tone.ACCENT)
         # Field names are the same in every row, so the values get the space.
         if most < len(text) <= _MAX_PARSED_KEY_LENGTH and (fields := parse_json_object(text)):
             text = "{" + ",".join(f"…{format_json_value(value)}" for value in fields.values()) + "}"
@@ -260,14 +262,6 @@ class TailLineFormatter:
         mark = (_DECODE_WARNING,) if decoded.note and not decoded.is_json else ()
         type_label = (TextRun(f"{safe(decoded.short_type)} ", Tone.MUTED),) if decoded.type_name else ()
         return (*mark, *type_label, TextRun(one_line(decoded.text, self.width)))
-
-
-def _end_of_key(text: str, width: int) -> str:
-    """Return as much of the end of an undecoded key as fits, without splitting an escape."""
-    pieces = _ESCAPE_OR_CHARACTER.findall(safe(text[-width - len(r"\x00") :]))
-    while len(pieces) > 1 and text_width("".join(pieces)) > width:
-        pieces[:2] = [ELLIPSIS]
-    return "".join(pieces)
 
 
 def one_line(text: str, most: int) -> str:

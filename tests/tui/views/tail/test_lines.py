@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from ktui.adapters.common.data_formats import DataFormat, RecordFormats
@@ -29,13 +31,30 @@ def test_json_key_loses_its_field_names_before_its_values(width: int, shown: str
     assert shown in plain(formatter.line(order_line))
 
 
+AVRO = b"\0\0\0\0\5"
+BINARY_KEYS = {
+    "string": [
+        AVRO + bytes([2 * len(name)]) + name
+        for name in (b"customer-9", b"customer-12", b"customer-123", b"customer-124")
+    ],
+    "long": [AVRO + bytes([number, 0xDE, 3]) + b"\1" for number in (0x8A, 0x8C, 0x8E)],
+    "large": [AVRO + b"\x90\x30" + b"c" * 3_000 + last for last in (b"1", b"2", b"3")],
+    "id first": [AVRO + bytes([number, 3]) + b" acme-europe-west" for number in (0x8A, 0x8C, 0x8E)],
+    "id in the middle": [AVRO + b"\x08acme\x06%d\x08west\x08west" % number for number in (197, 198, 199)],
+    "padded int": [number.to_bytes(4) + bytes(20) for number in (199, 200, 201)],
+}
+
+
 @pytest.mark.parametrize("form", [DataFormat.AUTO, DataFormat.TEXT])
-@pytest.mark.parametrize("prefix", [b"\x18customer-12", b"\x90\xde", b"\x90\x03" + b"c" * 199])
-def test_avro_keys_without_a_registry_differ_at_80_columns(form: DataFormat, prefix: bytes) -> None:
+@pytest.mark.parametrize("kind", BINARY_KEYS)
+def test_undecoded_keys_with_a_shared_start_differ_at_80_columns(form: DataFormat, kind: str) -> None:
     formatter = TailLineFormatter(Decoder(formats=RecordFormats(form)), TimeFormatter(), 80, 0.0)
-    records = [record(key=b"\0\0\0\0\5" + prefix + last, value=b"v") for last in (b"1", b"2", b"3")]
-    formatter.widen(records)
+    records = [record(key=key, value=b"v") for key in BINARY_KEYS[kind]]
+    formatter.widen(records[:1])
+    layout = formatter.layout
+    formatter.widen(records[1:])
     lines = {plain(formatter.line(each)) for each in records}
     assert len(lines) == len(records)
-    assert not any("18customer" in text for text in lines), "half of an escape looks like data"
     assert {text.rindex("v") for text in lines} == {plain(formatter.heading()).index("VALUE")}
+    assert not any(re.search(r"…x[0-9a-f]{2}|\\x?.?…", text) for text in lines), "an escape is split"
+    assert kind == "large" or formatter.layout != layout, "the first line must be drawn again"
