@@ -29,10 +29,7 @@ from ktui.adapters.problems.model import (
 )
 
 _RELEASE: Final = re.compile(r"(\d+)\.(\d+)")
-_NO_SPARE: Final = (
-    "min.insync.replicas is {}, so acks=all writes need every replica; lower it, or raise the replication "
-    "factor to {}"
-)
+_NO_SPARE: Final = "min.insync.replicas is {}, so acks=all writes need every replica; lower it{}"
 _note: Final = partial(Problem, severity=Severity.NOTE)
 _single_replica_cache: Final[WeakKeyDictionary[TopicChunk, tuple[str, ...]]] = WeakKeyDictionary()
 
@@ -56,12 +53,13 @@ def check_single_replica_topics(
         if topic.health.offline or (min_isr and topic.health.under_min_isr):
             continue
         factor = safe_replication_factor(topic)
-        action = SuggestedAction.REASSIGN if factor <= len(snapshot.brokers) else SuggestedAction.LOOK
+        has_room = factor <= len(snapshot.brokers)
+        alternative = f", or raise the replication factor to {factor}" if has_room else ""
         yield _note(
             ProblemKind.ONE_COPY,
             ProblemSubject(topic=name),
-            next=action,
-            reason=_NO_SPARE.format(min_isr, factor) if min_isr else None,
+            next=SuggestedAction.REASSIGN if has_room else SuggestedAction.LOOK,
+            reason=_NO_SPARE.format(min_isr, alternative) if min_isr else None,
             replication_factor=factor,
             min_isr=min_isr,
         )

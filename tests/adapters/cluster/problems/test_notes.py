@@ -9,6 +9,7 @@ import pytest
 
 from ktui.adapters.cluster.model import HIDDEN_TOPICS, BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.problems.notes import check_single_replica_topics
+from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
 from ktui.tui.problems.descriptions import problem_title, shell_step
@@ -36,6 +37,13 @@ def test_single_replica_topic_gets_a_notice_unless_the_cluster_has_only_one_brok
         SuggestedAction.REASSIGN,
     )
     assert notes(kraft([alone], brokers=(broker(2),))) == ()
+
+
+@pytest.mark.parametrize("brokers", [3, 4])
+def test_note_suggests_another_replica_only_if_a_broker_can_take_it(brokers: int) -> None:
+    strict = replace(topic("ledger", [partition(0, (1, 2, 3))]), settings=TopicSettings(min_isr=3))
+    (note,) = notes(kraft([strict], brokers=tuple(map(broker, range(1, brokers + 1)))))
+    assert ("lower" in note.reason, "factor to 4" in note.reason) == (True, brokers == 4)
 
 
 def test_first_fifty_single_replica_topics_are_named_and_the_rest_are_grouped() -> None:
