@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import shlex
+
 import pytest
 
+from ktui.adapters.common._suggestions import naming_cluster
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule, Masks
 from ktui.adapters.groups.causes.facts import GroupFacts, OpenTransaction
@@ -29,6 +32,8 @@ from ktui.tui.views.causes.explanations import (
     no_cause_message,
     without_masked_keys,
 )
+from ktui.tui.views.causes.rows import finding_detail_lines
+from ktui.widgets.text.cells import plain
 from tests.adapters.groups.causes.fact_builders import NOW as NOW_THERE
 from tests.adapters.groups.causes.fact_builders import commits, group, part, unread
 from tests.tui.builders import NOW
@@ -158,3 +163,14 @@ def test_lag_diagnosis_summarizes_the_groups_state_if_no_cause_is_found(
 def test_lag_explanations_show_keys_in_a_form_that_tail_finds(key: bytes, text: str) -> None:
     finding = Finding(LagCause.STUCK_RECORD, StuckRecordEvidence(1, "a"), "orders", 0, 1, key)
     assert f"(key {text})" in explain_finding(finding, NOW)
+
+
+@pytest.mark.parametrize("width", [60, 80, 160])
+def test_command_in_the_details_can_be_pasted_whole(width: int) -> None:
+    options = ["--bootstrap-server", "127.0.0.1:1,127.0.0.1:2,127.0.0.1:3", "--zookeeper", "127.0.0.1:4"]
+    finding = Finding(LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(LIVE, 4), "orders", 2, 12)
+    with naming_cluster(options):
+        lines = [plain(line) for line in finding_detail_lines(finding, NOW, width)]
+    assert max(map(len, lines)) <= width
+    commands = [line for line in "\n".join(lines).replace("\\\n", "").splitlines() if "ktui" in line]
+    assert list(map(shlex.split, commands)) == [["ktui", "transaction", "fence", "billing-tx", *options]]

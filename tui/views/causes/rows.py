@@ -8,12 +8,12 @@ from typing import Final
 from ktui.adapters.groups.causes.finding import Finding, LagCause
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.values import time_cell
+from ktui.tui.text._console_commands import wrap_around_commands
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.causes.explanations import TITLES, explain_finding, format_finding_position
 from ktui.tui.views.detailed_table import heading
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
-from ktui.widgets.text.fitting import wrap_line
 
 COLUMNS: Final = (
     ColumnSpec("cause", "CAUSE", 30, min_width=26, holds_status=True),
@@ -55,7 +55,7 @@ def finding_key(finding: Finding) -> tuple[LagCause, str | None, int | None]:
 def finding_detail_lines(finding: Finding, now: float, width: int) -> Iterator[Line]:
     """Yield a heading and the finding's evidence and advice, wrapped to `width`."""
     yield heading((TextRun(TITLES[finding.cause], Tone.TITLE),), width)
-    wrapped = wrap_line((TextRun(explain_finding(finding, now)),), width - 2 * len(_INDENT))
+    wrapped = wrap_around_commands(explain_finding(finding, now), width - 2 * len(_INDENT))
     yield from ((TextRun(_INDENT), *line) for line in wrapped)
 
 

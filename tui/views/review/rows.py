@@ -7,6 +7,7 @@ from typing import Final, TypeAlias
 
 from ktui.adapters.review.model import Finding, FindingKind
 from ktui.tui.cells.values import size_cell, text_cell
+from ktui.tui.text._console_commands import wrap_command
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.topic_review import Explanation
 from ktui.widgets.tables.rows import Row
@@ -59,8 +60,7 @@ def detail_lines(explanation: Explanation, command: str | None, width: int) -> I
         ("Command", command, Tone.ACCENT),
         ("Caveat", explanation.caveat, Tone.MUTED),
     ):
-        lines = (
-            () if text is None else wrap_line((TextRun(safe(text), tone),), max(20, width - _LABEL_WIDTH - 1))
-        )
+        wrap = wrap_command if label == "Command" else wrap_line
+        lines = () if text is None else wrap((TextRun(safe(text), tone),), max(20, width - _LABEL_WIDTH - 1))
         for number, line in enumerate(lines):
             yield (TextRun(f" {'' if number else label:<{_LABEL_WIDTH}}", Tone.TITLE), *line)
