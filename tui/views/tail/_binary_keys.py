@@ -11,6 +11,7 @@ from ktui.widgets.text.fitting import ELLIPSIS, text_width
 LEADING_ZEROS: Final = ("\0\0", r"\x00\x00", "0x0000")
 """The start of such a key, in each form in which it is shown."""
 _MAX_SHARED_LENGTH: Final = 128
+_END_WIDTH: Final = 6
 _ESCAPE_LENGTH: Final = len(r"\x00")
 _ESCAPE_OR_CHARACTER: Final = re.compile(r"\\x[0-9a-f]{2}|.")
 
@@ -48,7 +49,7 @@ class SharedKeyStarts:
         if text_width("".join(rest)) < width:
             return ELLIPSIS + "".join(rest)
         # The first difference may be a mere length, and the end may be a constant field.
-        head = _fitting(rest, (width - 1) // 2)
+        head = _fitting(rest, width - 2 - min(_END_WIDTH, (width - 2) // 2))
         end = _fitting(rest[::-1], width - 2 - text_width("".join(head)))
         return "".join((ELLIPSIS, *head, ELLIPSIS, *reversed(end)))
 
