@@ -254,3 +254,15 @@ async def test_partitions_without_a_commit_are_named_beside_a_cause(
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "stuck on one record" in ui.text and "orders-4" in ui.text)
+
+
+async def test_advice_stays_visible_if_a_transaction_blocks_many_partitions(
+    responses: list[GroupFacts | AdapterError],
+) -> None:
+    transaction = OpenTransaction(7, 50, NOW - 90)
+    responses[:] = [
+        group(*(part(n, end=90, committed=50, transaction=transaction, held_s=90.0) for n in range(20)))
+    ]
+    async with console(small(), cluster=CLUSTER, size=(80, 24)) as ui:
+        await open_causes(ui)
+        await ui.until(lambda: "holds back 40 offsets" in " ".join(ui.text.split()))

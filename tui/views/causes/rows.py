@@ -55,8 +55,7 @@ def finding_key(finding: Finding) -> tuple[LagCause, str | None, int | None]:
 def finding_detail_lines(finding: Finding, now: float, width: int) -> Iterator[Line]:
     """Yield a heading and the finding's evidence and advice, wrapped to `width`."""
     yield heading((TextRun(TITLES[finding.cause], Tone.TITLE),), width)
-    wrapped = wrap_around_commands(explain_finding(finding, now), width - 2 * len(_INDENT))
-    yield from ((TextRun(_INDENT), *line) for line in wrapped)
+    yield from wrap_around_commands(explain_finding(finding, now), width - 2 * len(_INDENT), _INDENT)
 
 
 def finding_location(finding: Finding, group: str) -> Location:

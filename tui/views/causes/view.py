@@ -72,6 +72,8 @@ class CausesView(PageTabView, DetailedTableView):
     The group is inspected repeatedly while the view is visible.
     """
 
+    KEEPS_DETAILS = True
+    TABLE_SHARE = 0.4
     ABOUT = HelpPage(
         "Why this consumer group is lagging, and since when.",
         (

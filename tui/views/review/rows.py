@@ -60,7 +60,14 @@ def detail_lines(explanation: Explanation, command: str | None, width: int) -> I
         ("Command", command, Tone.ACCENT),
         ("Caveat", explanation.caveat, Tone.MUTED),
     ):
-        wrap = wrap_command if label == "Command" else wrap_line
-        lines = () if text is None else wrap((TextRun(safe(text), tone),), max(20, width - _LABEL_WIDTH - 1))
+        if text is None:
+            continue
+        room, indent = max(20, width - _LABEL_WIDTH - 1), " " * (_LABEL_WIDTH + 1)
+        if label == "Command":
+            first, *rest = wrap_command(safe(text), room, indent)
+            yield TextRun(f" {label:<{_LABEL_WIDTH}}", Tone.TITLE), TextRun(first.removeprefix(indent), tone)
+            yield from ((TextRun(part, tone),) for part in rest)
+            continue
+        lines = wrap_line((TextRun(safe(text), tone),), room)
         for number, line in enumerate(lines):
             yield (TextRun(f" {'' if number else label:<{_LABEL_WIDTH}}", Tone.TITLE), *line)
