@@ -174,10 +174,11 @@ async def test_lag_diagnosis_waits_for_a_rebalance_to_finish_before_giving_a_res
 async def test_lag_diagnosis_shows_an_error_if_reading_the_group_times_out(
     responses: list[GroupFacts | AdapterError],
 ) -> None:
-    responses[:] = [NoResponseError("no response within 5 s")]
+    responses[:] = [NoResponseError("no response within 5 s.")]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "Cannot inspect the group: no response within 5 s." in ui.text)
+        assert ".." not in ui.text
 
 
 async def test_lag_diagnosis_shows_a_hot_key_unless_it_is_masked(

@@ -188,5 +188,5 @@ def empty_table_message(error: Exception | None, *, no_authorizer: bool, what: s
     if no_authorizer:
         return "No authorizer is configured, so all operations are allowed."
     if error is not None:
-        return f"{what} could not be read: {safe(str(error))}."
+        return f"{what} could not be read: {safe(str(error)).rstrip('.')}."
     return "Loading…"

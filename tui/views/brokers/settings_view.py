@@ -120,7 +120,9 @@ class BrokerSettingsView(PageTabView, TableView):
     def empty_text(self, model: RowModel) -> str:
         if self._configs is None:
             error = self._reader.error
-            return "Loading…" if error is None else f"Cannot read the configs: {safe(str(error))}."
+            return (
+                "Loading…" if error is None else f"Cannot read the configs: {safe(str(error)).rstrip('.')}."
+            )
         return self.name_filter.no_match_message
 
     def offered_commands(self) -> frozenset[str]:

@@ -254,7 +254,7 @@ class CausesView(PageTabView, DetailedTableView):
     def empty_text(self, model: RowModel) -> str:
         diagnosis, error = self._diagnosis, self._reader.error
         if diagnosis is None and error is not None:
-            return f"Cannot inspect the group: {safe(str(error))}."
+            return f"Cannot inspect the group: {safe(str(error)).rstrip('.')}."
         if diagnosis is not None and not diagnosis.is_unsettled:
             return no_cause_message(diagnosis.facts)
         problems = self.state.problems.problems

@@ -251,7 +251,7 @@ class MayStopView(DetailedTableView):
 
     def empty_text(self, model: RowModel) -> str:
         error = self._poller.error
-        return "Checking…" if error is None else f"Cannot query the cluster: {safe(str(error))}."
+        return "Checking…" if error is None else f"Cannot query the cluster: {safe(str(error)).rstrip('.')}."
 
     def _is_mark_valid(self, marked: Hashable) -> bool:
         """Return whether a marked node still exists. Marks are kept until the first verdicts arrive."""

@@ -136,7 +136,9 @@ class ReassignmentsView(TableView):
     def empty_text(self, model: RowModel) -> str:
         if self._reassignments is None:
             error = self._reader.error
-            return "Loading…" if error is None else f"Cannot list reassignments: {safe(str(error))}."
+            return (
+                "Loading…" if error is None else f"Cannot list reassignments: {safe(str(error)).rstrip('.')}."
+            )
         return "No reassignments are in progress." if self.name_filter.is_empty else super().empty_text(model)
 
     def offered_commands(self) -> frozenset[str]:
