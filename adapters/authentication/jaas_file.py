@@ -13,11 +13,11 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text, strip_comments
 
 LOGIN_CONFIG: Final = "java.security.auth.login.config"
-_QUOTED: Final = r""""(?:[^"\\]|\\.)*+"|'(?:[^'\\]|\\.)*+'"""
+_QUOTED: Final = r""""(?>[^"\\]|\\.)*+"|'(?>[^'\\]|\\.)*+'"""
 _SECTION: Final = re.compile(
-    rf"""(?<![\w.-])(?P<name>[\w.-]++)"?\s*+\{{(?P<body>(?:[^{{}}"']|{_QUOTED})*+)\}}"""
+    rf"""(?<![\w.-])(?P<name>[\w.-]++)"?\s*+\{{(?P<body>(?>[^{{}}"']|{_QUOTED})*+)\}}"""
 )
-_ENTRY: Final = re.compile(rf"""(?=\S)(?:[^;"']|{_QUOTED})++;?""")
+_ENTRY: Final = re.compile(rf"""(?=\S)(?>[^;"']|{_QUOTED})++;?""")
 _DEFINITION: Final = re.compile(r"""-D([\w.]+)==?("[^"]*"|'[^']*'|[^\s"']*)""")
 _EXPANSION: Final = re.compile(r"\$\{([\w.]+)\}")
 _FILE_URL: Final = re.compile(r"file:(?://(?:localhost)?(?=/))?(?P<path>.*)")

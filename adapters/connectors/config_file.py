@@ -17,7 +17,7 @@ from ktui.adapters.connectors.model import PAUSED, RUNNING, STOPPED
 
 _INITIAL_STATE: Final = "initial_state"
 INITIAL_STATES: Final = (RUNNING, PAUSED, STOPPED)
-_BEFORE_JSON: Final = re.compile(r"(?:\s*+(?://|#|```)[^\n]*+|\s*+/\*(?:(?!\*/).)*+\*/)++\s*+\{", re.DOTALL)
+_BEFORE_JSON: Final = re.compile(r"(?>\s*+(?://|#|```)[^\n]*+|\s*+/\*(?>(?!\*/).)*+\*/)++\s*+\{", re.DOTALL)
 """Matches comments or a Markdown code fence before the start of a JSON object."""
 
 

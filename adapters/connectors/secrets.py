@@ -25,7 +25,7 @@ _EXCEPTION_NAME: Final = re.compile(r"(?:exception|error)$", re.IGNORECASE)
 _NON_SETTING_PREFIXES: Final = ("//", "@", "configuration ")
 """Text that precedes a host and port, or a worker's complaint about a setting, instead of an assignment."""
 _VALUE: Final = re.compile(
-    r"""(?P<quote>\\*+["'])(?:(?!(?<!\\)(?P=quote)).)*+(?:(?P=quote)|$)|\[[^]]*+\]?|[^\s&;,"'\[][^\s&;,"']*+""",
+    r"""(?P<quote>\\*+["'])(?>(?!(?<!\\)(?P=quote)).)*+(?:(?P=quote)|$)|\[[^]]*+\]?|[^\s&;,"'\[][^\s&;,"']*+""",
     re.MULTILINE,
 )
 """Matches an assigned value, including in JSON that is embedded in a JSON string with escaped quotes."""

@@ -42,7 +42,7 @@ _MODULE: Final = re.compile(r"\b(?P<name>Plain|Scram)LoginModule\b")
 _LINE_CONTINUATION: Final = re.compile(r"(?<!\\)((?:\\\\)*)\\(?:\r\n?|\n)")
 """A backslash that continues a line, in a properties file or in a shell."""
 _HTTP_URL: Final = re.compile(r"^https?://(?P<place>[^/]+)/.*$")
-_URL_CREDENTIALS: Final = re.compile(r"(?:^\W*+(?P<web>https?://)?+|(?<=@)(?P<place>[^\s,;@]++))[^@]*@")
+_URL_CREDENTIALS: Final = re.compile(r"(?:^\W*+(?>(?P<web>https?://)?)|(?<=@)(?P<place>[^\s,;@]++))[^@]*@")
 """The credentials before an `@`, with any address that precedes them. A password may contain any address separator."""
 _STORE_SETTINGS: Final = {
     "ca": ("ssl.ca.location", "ssl.truststore.location"),

@@ -5,15 +5,15 @@ from __future__ import annotations
 import re
 from typing import Final
 
-_WORD: Final = re.compile(r"""(?:[^\s,]|,(?!["']?\w+://))++""")
+_WORD: Final = re.compile(r"""(?>[^\s,]|,(?!["']?\w+://))++""")
 """An address without spaces. A password can contain any punctuation."""
 _BEFORE_LOGIN: Final = re.compile(r"""[^:]*://|[^:]*["'(]""")
 _PHRASE: Final = re.compile(
     r"""(?P<start>(?P<quote>["'])(?:\w++://|(?=\*{3}@|[^\s"':]++:))|\b\w++://)"""
-    r"""(?P<rest>(?:\\.|(?!(?P=quote)|["']?\b\w++://).)*+)"""
+    r"""(?P<rest>(?>\\.|(?!(?P=quote)|["']?\b\w++://).)*+)"""
 )
 """A URL or a quoted address, up to its closing quote, the next URL or the end of the line."""
-_HOST_BEFORE_SLASH: Final = re.compile(r"(?:[\w.-]++|\[[^]]*+\])(?::\d++)?+(?::?\s|[,;)]|(?=/))[^/]*+/")
+_HOST_BEFORE_SLASH: Final = re.compile(r"(?:[\w.-]++|\[[^]]*+\])(?>:\d++)?+(?::?\s|[,;)]|(?=/))[^/]*+/")
 """A login cannot contain a slash, so an `@` after this is part of a path or of other text."""
 _SPACED_PASSWORD: Final = re.compile(r"[\w.-]++:\d++/\S*+\s")
 _HOST_AND_PORT: Final = re.compile(r"[\w.-]++:\d")

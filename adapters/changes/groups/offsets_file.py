@@ -22,7 +22,7 @@ GroupOffsets = dict[str, dict[TopicPartition, int]]
 _FIELDS: Final = ("group", "topic", "partition", "offset")
 _SEPARATORS: Final = (",", ";", "\t")
 """The accepted separators. The one that Excel writes depends on the user's locale."""
-_ROW: Final = re.compile(r'(?:"(?:[^"]|"")*+"(?=[,;\t]))?[^\n]*\n?')
+_ROW: Final = re.compile(r'(?:"(?>[^"]|"")*+"(?=[,;\t]))?[^\n]*\n?')
 """One row. Only its first cell, a quoted group name, may contain line breaks."""
 _ESCAPE: Final = re.compile(r"\\(x[0-9a-f]{2}|u[0-9a-f]{4}|U00(?:0[0-9a-f]|10)[0-9a-f]{4})")
 """The escape sequence that `--export` prints for a control character."""

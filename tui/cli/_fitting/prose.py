@@ -14,8 +14,8 @@ import click
 from ktui.adapters.common._suggestions import split_commands
 
 _QUOTED: Final = r"""`[^`]*+`|"[^"]*+"|(?<!\w)'[^']*+'"""
-_SPACED_PATH: Final = r"(?<![^ ])~?/[^ ]++(?<![.,:;])(?: [^ /]++/[^ ]*+)++"
-_WORD: Final = re.compile(rf"( *+)((?:{_QUOTED}|{_SPACED_PATH}|(?<![\w-])--[a-z-]++ (?! )|[^ ])++)")
+_SPACED_PATH: Final = r"(?<![^ ])~?/[^ ]++(?<![.,:;])(?> [^ /]++/[^ ]*+)++"
+_WORD: Final = re.compile(rf"( *+)((?>{_QUOTED}|{_SPACED_PATH}|(?<![\w-])--[a-z-]++ (?! )|[^ ])++)")
 _LABEL: Final = re.compile(r"ktui: |[> ] \d+\. |.{1,12}? {2,}(?<!.{17})(?=\S)(?!(?:.*?\S  ){3})")
 """The start of a line below which its continuation lines stay blank. The first of many fields is no label."""
 _FIELD_GAP: Final = "  "
