@@ -68,7 +68,9 @@ def header_segments(
     The cluster's name, its environment and its health are shortened but never dropped. With `keeps_name`, the
     name is shortened last. The lock and the data's age always stay.
     """
-    parts = [*_identity_segments(around, keeps_name=keeps_name), _verdict_segment(around.verdict)]
+    is_roomy = around.width >= _STANDARD_WIDTH and not keeps_name
+    parts = _identity_segments(around, keeps_name=keeps_name)
+    parts.append(_verdict_segment(around.verdict, keeps_impact=is_roomy))
     if around._skips_safeguards:
         parts.append(StatusSegment((TextRun("safeguards off", Tone.WARN),), grow_right=True))
     lock = _lock_indicator(around)
@@ -78,8 +80,7 @@ def header_segments(
         parts.append(StatusSegment(_broker_count(snapshot, around.problems), rank=1, grow_right=True))
     if snapshot.controller is not None and not snapshot.is_unanswered:
         is_outage = count_brokers_up(snapshot, around.problems) < len(snapshot.brokers)
-        is_kept = is_outage and around.width >= _STANDARD_WIDTH and not keeps_name
-        parts.append(_controller_segment(snapshot.controller.id, is_kept=is_kept))
+        parts.append(_controller_segment(snapshot.controller.id, is_kept=is_outage and is_roomy))
     if snapshot.knows_topics:
         topics, partitions = len(snapshot.topics), snapshot.topics.partition_count
         parts.append(StatusSegment(_muted_line(counted(topics, "topic")), rank=6, grow_right=True))
@@ -115,16 +116,19 @@ def _identity_segments(context: HeaderContext, *, keeps_name: bool) -> list[Stat
 
 
 def _controller_segment(controller: int, *, is_kept: bool) -> StatusSegment:
-    """Return the active controller. If it `is_kept`, it outlasts the rate, and then shrinks to its symbol."""
+    """Return the active controller. If it `is_kept`, it outlasts the rate, and shrinks to its symbol first."""
     whole, short = (_muted_line(f"{label} {controller}") for label in ("controller", CONTROLLER_SYMBOL))
     if is_kept:
-        return StatusSegment(whole, rank=3, grow_right=True, shorten=lambda _: short)
+        return StatusSegment(whole, rank=3, grow_right=True, shorten=lambda _: short, _drop_rank=1)
     return StatusSegment(whole, rank=5, grow_right=True)
 
 
-def _verdict_segment(verdict: HealthIndicator) -> StatusSegment:
+def _verdict_segment(verdict: HealthIndicator, *, keeps_impact: bool) -> StatusSegment:
+    """Return the cluster's health. With `keeps_impact`, the controller and the broker count give way to the impact."""
+    min_width = max(_MIN_VERDICT_WIDTH, verdict._min_width if keeps_impact else 0)
+
     def shorten(width: int) -> Line:
-        room = max(_MIN_VERDICT_WIDTH, width - text_width(f"{verdict.sign} "))
+        room = max(min_width, width - text_width(f"{verdict.sign} "))
         words = verdict.shorten(room) if verdict.shorten else cut(verdict.words, room)
         return (replace(verdict, words=words).run,)
 

@@ -25,7 +25,9 @@ class StatusSegment:
     rank: int = 0
     grow_right: bool = False
     shorten: Callable[[int], Line] | None = field(default=None, compare=False, repr=False)
-    """A function that fits the segment in fewer cells, as far as it can. Such a segment is never dropped."""
+    """A function that fits the segment in fewer cells, as far as it can. It replaces dropping the segment."""
+    _drop_rank: int = 0
+    """The rank at which a shortened segment is dropped after all. It must be lower than `rank`, and 0 means never."""
 
 
 def arrange(segments: Sequence[StatusSegment], width: int) -> Line:
@@ -55,16 +57,19 @@ def _fitting(segments: Sequence[StatusSegment], width: int) -> list[StatusSegmen
         whole, room = segments[index], cell_width(kept[index].runs) + spare()
         kept[index] = whole if room >= cell_width(whole.runs) else replace(whole, runs=shorten(room))
 
-    for index in sorted(kept, key=lambda index: (segments[index].rank, index), reverse=True):
+    steps = [(segment.rank, index) for index, segment in kept.items()]
+    steps += [(segment._drop_rank, index) for index, segment in kept.items() if segment._drop_rank]
+    for rank, index in sorted(steps, reverse=True):
         if spare() >= 0:
             break
-        if shorten := segments[index].shorten:
+        if (shorten := segments[index].shorten) and rank == segments[index].rank:
             resize(index, shorten)
             shortened.append((index, shorten))
-        elif segments[index].rank:
+        elif rank:
             del kept[index]
     for index, shorten in reversed(shortened):
-        resize(index, shorten)
+        if index in kept:
+            resize(index, shorten)
     return list(kept.values())
 
 

@@ -1,6 +1,8 @@
 from __future__ import annotations
 
+import re
 from dataclasses import replace
+from itertools import product
 
 import pytest
 
@@ -88,6 +90,30 @@ def test_header_keeps_the_cluster_the_badge_the_lock_and_the_fact_with_long_name
         assert lock in line
         assert "broker 2" in line or width < 74
         assert "under min ISR" in line or "blocked" in line or width < 96
+
+
+@pytest.mark.parametrize("name", ["127.0.0.1:39211", "payments-platform-eu-west-1"])
+@pytest.mark.parametrize(
+    ("safeguards", "is_tailing"), list(product(["", "locked", "safeguards off"], [False, True]))
+)
+def test_header_keeps_the_impact_of_an_outage_beside_other_indicators(
+    name: str, safeguards: str, is_tailing: bool
+) -> None:
+    snapshot = without_broker_2(small())
+    context = HeaderContext(
+        name,
+        "production",
+        is_locked=safeguards == "locked",
+        age=age_line(0.1, 1.0),
+        verdict=health_verdict(snapshot, ProblemDetector().check(snapshot, now=NOW)),
+        _skips_safeguards=safeguards == "safeguards off",
+    )
+    tail = [StatusSegment(text_line("tailing"), grow_right=True)] * is_tailing
+    for width in range(80, 130):
+        line = plain(arrange((*header_segments(snapshot, replace(context, width=width)), *tail), width))
+        assert re.search(r"broker 2( is)?( down)?: .*(blocked|under min ISR)", line)
+        assert safeguards in line
+        assert "101" in line or (width < 100 and (safeguards or is_tailing))
 
 
 def test_narrow_header_drops_its_least_important_details_first() -> None:
