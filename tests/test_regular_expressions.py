@@ -7,8 +7,10 @@ from importlib import import_module
 from pathlib import Path
 from re import _parser
 
+from ktui.adapters.metadata_log.decoding import change_runs
+
 ROOT = Path(__file__).parents[1]
-POSSESSIVE_GROUP = re.compile(r"\)(?:[*+?]|\{[\d,]+\})\+")
+POSSESSIVE_GROUP = re.compile(r"\)(?:[*+?]|\{[^}]+\})\+")
 
 
 def has_unsafe_repeat(node: object) -> bool:
@@ -35,6 +37,8 @@ def test_groups_with_a_possessive_quantifier_are_atomic() -> None:
         if POSSESSIVE_GROUP.search(path.read_text(encoding="utf-8")):
             module = import_module(".".join(("ktui", *path.relative_to(ROOT).with_suffix("").parts)))
             patterns = [each for each in vars(module).values() if isinstance(each, re.Pattern)]
+            if module is change_runs:
+                patterns += change_runs._compile_patterns((b"ab", b"cd"))
             assert patterns, f"{path} must compile its pattern at module level"
             assert [
                 each for each in patterns if has_unsafe_repeat(_parser.parse(each.pattern, each.flags))

@@ -149,4 +149,4 @@ _leader_isr_cache: Final = _LeaderIsrCache()
 def _compile_patterns(shapes: tuple[bytes, ...]) -> tuple[re.Pattern[bytes], re.Pattern[bytes]]:
     """Compile one possessive pattern for a run of records with these layouts, and one pattern for a single record."""
     record = b"|".join(shapes)
-    return re.compile(rb"(?s)(?:%b){1,%d}+" % (record, _MAX_RUN_RECORDS)), re.compile(b"(?s)" + record)
+    return re.compile(rb"(?s)(?>%b){1,%d}+" % (record, _MAX_RUN_RECORDS)), re.compile(b"(?s)" + record)
