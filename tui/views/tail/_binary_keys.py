@@ -11,47 +11,58 @@ from ktui.widgets.text.fitting import ELLIPSIS, text_width
 LEADING_ZEROS: Final = ("\0\0", r"\x00\x00", "0x0000")
 """The start of such a key, in each form in which it is shown."""
 _MAX_SHARED_LENGTH: Final = 128
-_END_WIDTH: Final = 6
 _ESCAPE_LENGTH: Final = len(r"\x00")
 _ESCAPE_OR_CHARACTER: Final = re.compile(r"\\x[0-9a-f]{2}|.")
 
 
-class SharedKeyStarts:
-    """The start that all keys seen so far share, for each form. It only shrinks, so that the column stays steady."""
+class SharedKeyParts:
+    """The start and end that all keys seen so far share, for each form. They only shrink, so the column is steady."""
 
     def __init__(self) -> None:
-        self._starts: dict[str, str] = {}
+        self._shared: dict[str, tuple[str, str]] = {}
 
     @property
-    def layout(self) -> tuple[str, ...]:
-        return tuple(self._starts.values())
+    def layout(self) -> tuple[tuple[str, str], ...]:
+        return tuple(self._shared.values())
 
     def add(self, key: str) -> None:
         """Take a key into account. It must have `LEADING_ZEROS`."""
-        start = self._starts.get(key[:2])
-        if start is None or not key.startswith(start):
-            self._starts[key[:2]] = _common_start(start or key[:_MAX_SHARED_LENGTH], key)
+        shared = self._shared.get(key[:2])
+        if shared is None or not (key.startswith(shared[0]) and key.endswith(shared[1])):
+            self._shared[key[:2]] = self._shared_with(key)
+
+    def _shared_with(self, key: str) -> tuple[str, str]:
+        start, end = self._shared.get(key[:2], (key[:_MAX_SHARED_LENGTH], key[-_MAX_SHARED_LENGTH:]))
+        return _common_start(start, key), _common_start(end[::-1], key[: -len(end) - 1 : -1])[::-1]
 
     def shorten(self, key: str, width: int) -> str:
-        """Cut as much of the shared start as necessary, and then the middle. An escape is never split."""
+        """Cut as much of the shared start as necessary, then the shared end, then the middle. No escape is split."""
         if len(key) > (most := _MAX_SHARED_LENGTH + _ESCAPE_LENGTH * width) * 2:
             key = key[:most] + key[-most:]
-        pieces = _ESCAPE_OR_CHARACTER.findall(shown := safe(key))
-        excess = text_width(shown) - width
-        if excess <= 0:
+        if text_width(shown := safe(key)) <= width:
             return shown
-        shared = len(safe(_common_start(self._starts.get(key[:2], key), key)))
-        first = dropped = 0
-        while dropped <= excess and first < len(pieces) and dropped + len(pieces[first]) <= shared:
-            dropped += len(pieces[first])
-            first += 1
-        rest = pieces[first:]
+        start, end = (len(safe(part)) for part in self._shared_with(key))
+        rest = _without_shared(_ESCAPE_OR_CHARACTER.findall(shown), start, width - 1)
         if text_width("".join(rest)) < width:
             return ELLIPSIS + "".join(rest)
-        # The first difference may be a mere length, and the end may be a constant field.
-        head = _fitting(rest, width - 2 - min(_END_WIDTH, (width - 2) // 2))
-        end = _fitting(rest[::-1], width - 2 - text_width("".join(head)))
-        return "".join((ELLIPSIS, *head, ELLIPSIS, *reversed(end)))
+        inner = _without_shared(rest[::-1], end, width - 2)[::-1]
+        suffix = ELLIPSIS if len(inner) < len(rest) else ""
+        if text_width("".join(inner)) <= width - 2:
+            return "".join((ELLIPSIS, *inner, suffix))
+        # The first difference may be a mere length, or a field with few values.
+        room = width - 2 - len(suffix)
+        head = _fitting(inner, room - room // 2)
+        tail = _fitting(inner[::-1], room - text_width("".join(head)))
+        return "".join((ELLIPSIS, *head, ELLIPSIS, *reversed(tail), suffix))
+
+
+def _without_shared(pieces: list[str], shared: int, width: int) -> list[str]:
+    """Drop the first pieces until the rest fits in `width` cells, but no more than `shared` characters."""
+    excess, first, dropped = text_width("".join(pieces)) - width, 0, 0
+    while dropped < excess and first < len(pieces) and dropped + len(pieces[first]) <= shared:
+        dropped += len(pieces[first])
+        first += 1
+    return pieces[first:]
 
 
 def _common_start(first: str, second: str) -> str:

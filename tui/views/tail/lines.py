@@ -26,7 +26,7 @@ from ktui.tui.text.labels import ABSENT, EMPTY
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.tail._binary_keys import LEADING_ZEROS, SharedKeyStarts
+from ktui.tui.views.tail._binary_keys import LEADING_ZEROS, SharedKeyParts
 from ktui.tui.views.tail.formats import console_hint
 from ktui.tui.views.tail.json_columns import (
     MAX_PARSED_BYTES,
@@ -103,8 +103,8 @@ class TailLineFormatter:
     columns: JsonColumns = field(default_factory=JsonColumns)
     _judged: int = 0
     """The number of records that the columns were chosen from."""
-    _key_starts: SharedKeyStarts = field(
-        default_factory=SharedKeyStarts, init=False, repr=False, compare=False
+    _shared_parts: SharedKeyParts = field(
+        default_factory=SharedKeyParts, init=False, repr=False, compare=False
     )
 
     def is_valid_for(self, times: TimeFormatter, width: int, now: float) -> bool:
@@ -118,7 +118,13 @@ class TailLineFormatter:
     @property
     def layout(self) -> tuple[object, ...]:
         """Return the current column layout. Lines must be formatted again when it changes."""
-        return self.key_width, self.offset_width, self.partition_width, self.columns, self._key_starts.layout
+        return (
+            self.key_width,
+            self.offset_width,
+            self.partition_width,
+            self.columns,
+            self._shared_parts.layout,
+        )
 
     @property
     def max_key_width(self) -> int:
@@ -133,7 +139,7 @@ class TailLineFormatter:
             if record.key is not None and (may_grow or record.key[:2] == b"\0\0"):
                 key = self.decode_key(record)
                 if key.text.startswith(LEADING_ZEROS):
-                    self._key_starts.add(key.text)
+                    self._shared_parts.add(key.text)
                 # Windowed keys often differ only at their end.
                 limit = self.width // 2 if key.form is TextForm.WINDOWED else self.max_key_width
                 self.key_width = max(self.key_width, min(limit, text_width(safe(key.text))))
@@ -237,7 +243,7 @@ class TailLineFormatter:
             return TextRun(fit(ABSENT, self.key_width), Tone.MUTED)
         text, most = decoded.text, max(self.key_width, self.max_key_width)
         if text.startswith(LEADING_ZEROS):
-            return TextRun(fit(self._key_starts.shorten(text, self.key_width), self.key_width), Tone.ACCENT)
+            return TextRun(fit(self._shared_parts.shorten(text, self.key_width), self.key_width), Tone.ACCENT)
         # Field names are the same in every row, so the values get the space.
         if most < len(text) <= _MAX_PARSED_KEY_LENGTH and (fields := parse_json_object(text)):
             text = "{" + ",".join(f"…{format_json_value(value)}" for value in fields.values()) + "}"

@@ -41,14 +41,20 @@ BINARY_KEYS = {
     "large": [AVRO + b"\x90\x30" + b"c" * 3_000 + last for last in (b"1", b"2", b"3")],
     "id first": [AVRO + bytes([number, 3]) + b" acme-europe-west" for number in (0x8A, 0x8C, 0x8E)],
     "id in the middle": [AVRO + b"\x08acme\x06%d\x08west\x08west" % number for number in (197, 198, 199)],
+    "id before a short constant": [
+        AVRO + tenant + b"\x18order-%d\x04eu" % number
+        for tenant in (b" acme-corporation", b"(globex-international")
+        for number in (100_001, 100_002, 100_101)
+    ],
     "padded int": [number.to_bytes(4) + bytes(20) for number in (199, 200, 201)],
 }
 
 
 @pytest.mark.parametrize("form", [DataFormat.AUTO, DataFormat.TEXT])
 @pytest.mark.parametrize("kind", BINARY_KEYS)
-def test_undecoded_keys_with_a_shared_start_differ_at_80_columns(form: DataFormat, kind: str) -> None:
-    formatter = TailLineFormatter(Decoder(formats=RecordFormats(form)), TimeFormatter(), 80, 0.0)
+@pytest.mark.parametrize("width", [80, 120, 200])
+def test_undecoded_keys_with_a_shared_start_look_different(form: DataFormat, kind: str, width: int) -> None:
+    formatter = TailLineFormatter(Decoder(formats=RecordFormats(form)), TimeFormatter(), width, 0.0)
     records = [record(key=key, value=b"v") for key in BINARY_KEYS[kind]]
     formatter.widen(records[:1])
     layout = formatter.layout
