@@ -58,8 +58,7 @@ def health_verdict(
         tone, sign = SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity]
         if _is_blocking_broker(worst):
             fit = partial(_cause_and_impact, worst, others, snapshot.topics)
-            text = fit(title_width + _CAUSE_WIDTH + len(others))
-            return HealthIndicator(text, tone, sign, fit, text_width(_broker_and_impact(worst)))
+            return HealthIndicator(fit(title_width + _CAUSE_WIDTH + len(others)), tone, sign, fit)
         brief = partial(_brief_headline, worst, others, snapshot.topics, times, now)
         is_partial = _is_partly_offline(worst, snapshot.topics)
         text = headline(worst, times, now, title_width, _is_partial=is_partial) + others
@@ -85,32 +84,25 @@ def _is_blocking_broker(problem: Problem) -> bool:
 
 
 def _cause_and_impact(problem: Problem, others: str, topics: TopicMap, width: int) -> str:
-    """Return as much as fits of a headline such as `broker 2 is down: audit is offline`."""
+    """Return as much as fits of a headline such as `broker 2 is down: audit is offline`. The impact stays longest."""
     effect, cause = problem.effect, fit_problem_title(problem, 0)
-    short, (blocked, state) = cause.replace(" is ", " "), _blocked_partitions(problem)
+    short, blocked = cause.replace(" is ", " "), effect.offline + effect.refuse_writes
+    state = "blocked" if effect.refuse_writes else "offline"
+    if not effect.offline and effect.config_age_s is not None:
+        state = "probably blocked"
     forms = [f"{each}: {counted(blocked, 'partition')} {state}" for each in (cause, short)]
     if not (effect.offline and effect.refuse_writes):
         impact = headline(problem, LOCAL, 0.0, width, _is_partial=_is_partly_offline(problem, topics))
         count = f"{counted(blocked, 'partition')} {'offline' if effect.offline else under_min_isr(effect)}"
         forms[:0] = f"{cause}: {impact}", f"{short}: {impact.replace(' is ', ' ')}", f"{short}: {count}"
     forms.append(f"{short}: {number(blocked)} {state}")
-    candidates = (*(form + others for form in forms), forms[-1], _broker_and_impact(problem), cause)
+    candidates = [*(form + others for form in forms), forms[-1]]
+    if not others:  # With other problems, the count may not be this broker's alone.
+        candidates.append(f"broker {problem.about.broker}: {number(blocked)} {state}")
+    if not effect.offline:
+        candidates.append(f"{number(blocked)} {under_min_isr(effect)}")
+    candidates += f"{number(blocked)} {state}", cause
     return next((text for text in candidates if text_width(text) <= width), cut(short, width))
-
-
-def _broker_and_impact(problem: Problem) -> str:
-    """Return the shortest headline that gives the impact, such as `broker 2: 6 offline`."""
-    blocked, state = _blocked_partitions(problem)
-    return f"broker {problem.about.broker}: {number(blocked)} {state}"
-
-
-def _blocked_partitions(problem: Problem) -> tuple[int, str]:
-    """Return the number of partitions that a problem blocks, and the word for their state."""
-    effect = problem.effect
-    state = "blocked" if effect.refuse_writes else "offline"
-    if not effect.offline and effect.config_age_s is not None:
-        state = "probably blocked"
-    return effect.offline + effect.refuse_writes, state
 
 
 def _brief_headline(

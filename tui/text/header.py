@@ -36,6 +36,7 @@ _MIN_NAME_WIDTH: Final = 13
 """Twelve characters and an ellipsis."""
 _MIN_ENVIRONMENT_WIDTH: Final = 7
 _MIN_VERDICT_WIDTH: Final = 18
+_MIN_OUTAGE_WIDTH: Final = len("broker 2: 12 offline")
 _STANDARD_WIDTH: Final = 80
 
 
@@ -68,9 +69,10 @@ def header_segments(
     The cluster's name, its environment and its health are shortened but never dropped. With `keeps_name`, the
     name is shortened last. The lock and the data's age always stay.
     """
-    is_roomy = around.width >= _STANDARD_WIDTH and not keeps_name
-    parts = _identity_segments(around, keeps_name=keeps_name)
-    parts.append(_verdict_segment(around.verdict, keeps_impact=is_roomy))
+    may_detail = around.width >= _STANDARD_WIDTH and not keeps_name
+    details_outage = may_detail and count_brokers_up(snapshot, around.problems) < len(snapshot.brokers)
+    verdict = _verdict_segment(around.verdict, _MIN_OUTAGE_WIDTH if details_outage else _MIN_VERDICT_WIDTH)
+    parts = [*_identity_segments(around, keeps_name=keeps_name), verdict]
     if around._skips_safeguards:
         parts.append(StatusSegment((TextRun("safeguards off", Tone.WARN),), grow_right=True))
     lock = _lock_indicator(around)
@@ -79,8 +81,7 @@ def header_segments(
     if snapshot.brokers_loaded or snapshot.is_loaded:
         parts.append(StatusSegment(_broker_count(snapshot, around.problems), rank=1, grow_right=True))
     if snapshot.controller is not None and not snapshot.is_unanswered:
-        is_outage = count_brokers_up(snapshot, around.problems) < len(snapshot.brokers)
-        parts.append(_controller_segment(snapshot.controller.id, is_kept=is_outage and is_roomy))
+        parts.append(_controller_segment(snapshot.controller.id, is_kept=details_outage))
     if snapshot.knows_topics:
         topics, partitions = len(snapshot.topics), snapshot.topics.partition_count
         parts.append(StatusSegment(_muted_line(counted(topics, "topic")), rank=6, grow_right=True))
@@ -123,10 +124,7 @@ def _controller_segment(controller: int, *, is_kept: bool) -> StatusSegment:
     return StatusSegment(whole, rank=5, grow_right=True)
 
 
-def _verdict_segment(verdict: HealthIndicator, *, keeps_impact: bool) -> StatusSegment:
-    """Return the cluster's health. With `keeps_impact`, the controller and the broker count give way to the impact."""
-    min_width = max(_MIN_VERDICT_WIDTH, verdict._min_width if keeps_impact else 0)
-
+def _verdict_segment(verdict: HealthIndicator, min_width: int) -> StatusSegment:
     def shorten(width: int) -> Line:
         room = max(min_width, width - text_width(f"{verdict.sign} "))
         words = verdict.shorten(room) if verdict.shorten else cut(verdict.words, room)

@@ -26,8 +26,6 @@ class HealthIndicator:
     sign: str = ALARM_SYMBOL
     shorten: Callable[[int], str] | None = field(default=None, compare=False, repr=False)
     """A function that rewords the text for fewer cells, if truncating it would lose the fact."""
-    _min_width: int = field(default=0, compare=False, repr=False)
-    """The fewest cells in which `shorten` still gives the impact on clients."""
 
     @property
     def run(self) -> TextRun:

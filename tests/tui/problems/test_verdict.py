@@ -144,9 +144,7 @@ def test_header_says_partly_offline_if_another_partition_has_a_leader(state: Bro
     verdict = verdict_for(kraft([audit], brokers=(broker(1), broker(2, state), broker(3))))
     assert verdict.words.endswith("audit is partly offline")
     assert verdict.shorten is not None
-    short = ("partly offline: audit", "1 offline")
-    if state is BrokerState.MISSING:
-        short = ("broker 2: 1 offline", "broker 2 is down")
+    short = ("partly offline: audit" if state is BrokerState.UP else "broker 2: 1 offline", "1 offline")
     assert (verdict.shorten(21), verdict.shorten(18)) == short
 
 

@@ -7,7 +7,7 @@ from itertools import product
 import pytest
 
 from ktui.adapters.client.connections.config import COLORS
-from ktui.adapters.cluster.model import NO_BROKER, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.tui.problems.verdict import health_verdict
 from ktui.tui.text.header import BADGES, HeaderContext, age_line, header_segments, stale_age
@@ -19,7 +19,7 @@ from ktui.widgets.lines.segments import StatusSegment, arrange
 from ktui.widgets.text.cells import Tone, plain
 from ktui.widgets.text.cells import line as text_line
 from tests.support.naming import LONG_NAMINGS, Naming, renamed
-from tests.tui.builders import NOW, small, topic, without_broker_2
+from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2
 
 OK = topic("orders", 2)
 
@@ -82,14 +82,14 @@ def test_header_keeps_the_cluster_the_badge_the_lock_and_the_fact_with_long_name
         age=age_line(0.1, 1.0),
         verdict=health_verdict(snapshot, ProblemDetector().check(snapshot, now=NOW)),
     )
-    segments = (*header_segments(snapshot, context), StatusSegment(text_line("tailing"), grow_right=True))
+    tail = StatusSegment(text_line("tailing"), grow_right=True)
     for width in range(60, 200):
-        line = plain(arrange(segments, width))
+        line = plain(arrange((*header_segments(snapshot, replace(context, width=width)), tail), width))
         name, badge, *_ = line.split()
         assert (name[:6], name[-6:], badge[:4].lower(), len(line)) == ("paymen", "y-blue", "prod", width)
         assert lock in line
-        assert "broker 2" in line or width < 74
-        assert "under min ISR" in line or "blocked" in line or width < 96
+        assert "broker 2" in line or width < 80
+        assert "under min ISR" in line or "blocked" in line or width < 74
 
 
 @pytest.mark.parametrize("name", ["127.0.0.1:39211", "payments-platform-eu-west-1"])
@@ -114,6 +114,19 @@ def test_header_keeps_the_impact_of_an_outage_beside_other_indicators(
         assert re.search(r"broker 2( is)?( down)?: .*(blocked|under min ISR)", line)
         assert safeguards in line
         assert "101" in line or (width < 100 and (safeguards or is_tailing))
+
+
+def test_crowded_header_does_not_blame_one_broker_for_the_partitions_of_two() -> None:
+    topics = [topic(f"only-on-{node}", [partition(0, [node], [node], leader=-1)]) for node in (2, 3)]
+    missing = [broker(node, BrokerState.MISSING) for node in (2, 3)]
+    snapshot = kraft(topics, brokers=(broker(1), *missing))
+    verdict = health_verdict(snapshot, ProblemDetector().check(snapshot, now=NOW))
+    context = HeaderContext(
+        "127.0.0.1:39211", "production", is_read_only=True, age=age_line(0.1, 1.0), verdict=verdict, width=80
+    )
+    tail = StatusSegment(text_line("tailing"), grow_right=True)
+    line = plain(arrange((*header_segments(snapshot, context), tail), 80))
+    assert ("✕ 2 offline" in line, "1/3 brokers" in line) == (True, True)
 
 
 def test_narrow_header_drops_its_least_important_details_first() -> None:
