@@ -11,6 +11,7 @@ from ktui.widgets.text.fitting import ELLIPSIS, text_width
 LEADING_ZEROS: Final = ("\0\0", r"\x00\x00", "0x0000")
 """The start of such a key, in each form in which it is shown."""
 _MAX_SHARED_LENGTH: Final = 128
+_END_WIDTH: Final = 6
 _ESCAPE_LENGTH: Final = len(r"\x00")
 _ESCAPE_OR_CHARACTER: Final = re.compile(r"\\x[0-9a-f]{2}|.")
 
@@ -51,7 +52,7 @@ class SharedKeyParts:
             return "".join((ELLIPSIS, *inner, suffix))
         # The first difference may be a mere length, or a field with few values.
         room = width - 2 - len(suffix)
-        head = _fitting(inner, room - room // 2)
+        head = _fitting(inner, room - min(_END_WIDTH, room // 2))
         tail = _fitting(inner[::-1], room - text_width("".join(head)))
         return "".join((ELLIPSIS, *head, ELLIPSIS, *reversed(tail), suffix))
 

@@ -64,3 +64,16 @@ def test_undecoded_keys_with_a_shared_start_look_different(form: DataFormat, kin
     assert {text.rindex("v") for text in lines} == {plain(formatter.heading()).index("VALUE")}
     assert not any(re.search(r"…x[0-9a-f]{2}|\\x?.?…", text) for text in lines), "an escape is split"
     assert kind == "large" or formatter.layout != layout, "the first line must be drawn again"
+
+
+def test_undecoded_keys_show_an_id_of_varying_length_before_a_field_with_few_values() -> None:
+    names = [b"customer-%d" % number for number in (80, 87, 115, 122, 353)]
+    keys = [
+        AVRO + bytes([2 * len(name)]) + name + b"\x12" + region
+        for name in names
+        for region in (b"eu-west-1", b"us-east-2")
+    ]
+    formatter = TailLineFormatter(Decoder(), TimeFormatter(), 120, 0.0)
+    records = [record(key=key, value=b"v") for key in keys]
+    formatter.widen(records)
+    assert len({plain(formatter.line(each)) for each in records}) == len(records)
