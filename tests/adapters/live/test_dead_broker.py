@@ -15,6 +15,7 @@ import pytest
 
 from ktui.adapters.alerts.causes import problem_sightings
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import ConnectError
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.live.state_publisher import ClusterState, StateListener
 from ktui.adapters.polling import liveness
@@ -216,6 +217,22 @@ def test_closed_idle_connections_blame_no_broker_and_cause_ever_fewer_probes(
     cluster.watch(scenario)
     assert all(is_shown_up(state, 2) for state in cluster.states)
     assert 0 < len(cluster.probes[2]) - len(cluster.probes[3]) <= 8
+
+
+def test_flood_of_refused_connections_causes_one_probe_per_second(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = Cluster(monkeypatch)
+
+    async def scenario() -> None:
+        cluster.dial_errors[2] = ConnectionRefusedError()  # Its open connections work, so it is never silent.
+        cluster.probes.clear()
+        for _ in range(50):
+            with pytest.raises(ConnectError):
+                await cluster.poll_state.pool.open(2, timeout_s=1)
+            await asyncio.sleep(0.1)
+
+    cluster.watch(scenario)
+    assert 4 <= len(cluster.probes[2]) <= 6
+    assert all(is_shown_up(state, 2) for state in cluster.states)
 
 
 @pytest.mark.parametrize("brokers", [(2,), (1, 2, 3)])
