@@ -90,7 +90,8 @@ class ConfigSourcePoller(Poller):
         with suppress(AdapterError):
             if await reader.connect(self.state.any_broker()) is not None:
                 return True
-        return False if reader.suspects_outage and not self._policy.allows() else None
+        is_down = self._policy.has_stopped() or (reader.suspects_outage and not self._policy.allows())
+        return False if is_down else None
 
     async def check_ensemble(self, snapshot: ClusterSnapshot) -> None:
         """Dial the discovered ensemble for `status`, which may have needed no configs."""

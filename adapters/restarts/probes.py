@@ -106,6 +106,8 @@ class StopProbes:
             registered = None if reader is None else await reader.registered_brokers(link)
             if registered and broker in registered:
                 return VERIFIED
+            if reader is not None and (reason := await reader.outage_reason(link)):
+                return unverified_blocks(MissingEvidence.ZOOKEEPER, reason)
         try:
             blocks = await _check_topic_configs(link, _probed_topics(snapshot, visible))
         except DeniedByPolicyError as error:

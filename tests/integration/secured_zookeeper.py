@@ -40,25 +40,32 @@ TLS: Final = (
 HIDDEN: Final = ("/brokers/ids", "/brokers/topics", "/brokers/topics/orders")
 
 
+def tls_settings(port: int) -> dict[str, str]:
+    """Return the settings that give a ZooKeeper server a TLS port."""
+    return {
+        "secureClientPort": str(port),
+        "secureClientPortAddress": HOST,
+        "serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory",
+        "ssl.keyStore.location": str(CERTIFICATES / "server.pem"),
+        "ssl.keyStore.type": "PEM",
+        "ssl.trustStore.location": str(CERTIFICATES / "authority.pem"),
+        "ssl.trustStore.type": "PEM",
+    }
+
+
 class Server:
     """A ZooKeeper server with a plaintext port and a TLS port."""
 
     def __init__(self, folder: Path, overrides: dict[str, str] | None = None) -> None:
         self.port, self.tls_port = claim_ports(folder, 2)
-        store = {"location": str(CERTIFICATES / "server.pem"), "type": "PEM"}
-        trusted = {"location": str(CERTIFICATES / "authority.pem"), "type": "PEM"}
         settings = {
             "dataDir": str(folder / "data"),
             "clientPort": str(self.port),
             "clientPortAddress": HOST,
-            "secureClientPort": str(self.tls_port),
-            "secureClientPortAddress": HOST,
-            "serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory",
             "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
             "admin.enableServer": "false",
             "4lw.commands.whitelist": "*",
-            **{f"ssl.keyStore.{key}": value for key, value in store.items()},
-            **{f"ssl.trustStore.{key}": value for key, value in trusted.items()},
+            **tls_settings(self.tls_port),
             **(overrides or {}),
         }
         self._config, jaas = folder / "zoo.cfg", folder / "jaas.conf"

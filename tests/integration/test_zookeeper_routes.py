@@ -186,5 +186,5 @@ def test_status_doctor_and_watch_report_an_ensemble_that_is_gone(site, tmp_path)
         strict = site.run(state, "status", "--strict", "--json")
         assert (strict.returncode, json.loads(strict.stdout)["not_known"]) == (2, ["ZooKeeper"])
         assert site.run(state, "status").returncode == 0
-        assert "was readable" in site.run(state, "doctor").stdout
+        assert "was reachable" in site.run(state, "doctor").stdout
         wait_until(lambda: "ZooKeeper seems down" in watch.printed, SERVER_PATIENCE_S, "the alert fires")

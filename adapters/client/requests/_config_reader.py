@@ -34,6 +34,9 @@ class ConfigReader(Protocol):
     async def blocking_link(self, link: Link) -> Link:
         """Return the link to use instead of `link` for a blocking read."""
 
+    async def outage_reason(self, link: Link) -> str | None:
+        """Return the evidence that a discovered ensemble is gone, or None if there is none or the user insists."""
+
     async def registered_brokers(self, link: Link) -> frozenset[int] | None:
         """Return the brokers that ZooKeeper lists now, or None if it is not readable."""
 

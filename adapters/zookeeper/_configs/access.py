@@ -5,13 +5,14 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Sequence
+from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final, Protocol
 
 from ktui.adapters.client.connections.blocking._policy import Reach
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
-from ktui.adapters.zookeeper._configs.discovery import CLOSED, find_server
+from ktui.adapters.zookeeper._configs.discovery import CLOSED, find_server, probe_tls_ports
 from ktui.adapters.zookeeper._configs.route import (
     NO_ACCESS_RETRY_S,
     Cause,
@@ -30,6 +31,8 @@ if TYPE_CHECKING:
 RESPONSE_TIMEOUT_S: Final = 4.0
 _CONNECT_S: Final = 1.0
 _LOCK_POLL_S: Final = 0.02
+_FRESH_S: Final = 5.0
+"""For this long, a rejection shows that the servers are running. The batches of one read then share a dial."""
 _RETRY_S: Final = {
     Reach.READABLE: 0.0,
     Reach.DOWN: 3.0,
@@ -94,13 +97,17 @@ class DiscoveredAccess:
         allowance_s: Callable[[], float],
         *,
         is_given: bool,
+        requires_tls: bool = False,
     ) -> None:
         self.ensemble = ensemble
         self._config = config
         self._cluster_id = cluster_id
         self._allowance_s = allowance_s
         via = "" if config.via is None else config.via.written
-        self._route = RouteRecord(cluster_id, str(ensemble), via, is_given=is_given)
+        self._requires_tls = requires_tls
+        self._route = RouteRecord(
+            cluster_id, str(ensemble), via, is_given=is_given, requires_tls=requires_tls
+        )
         self._expects_access = is_given or not (self._route.is_saved and self._route.state.lacks_access)
         """Whether a dial is worth waiting for."""
         self.failure: DialFailure | None = None
@@ -118,12 +125,20 @@ class DiscoveredAccess:
             return Reach.READABLE
         if self._route.state.lacks_access and not self._expects_access:
             return Reach.OUT_OF_REACH
-        has_no_quorum = self.failure is not None and self.failure.cause is Cause.NO_QUORUM
-        return Reach.DOWN if self._has_had_session or has_no_quorum else Reach.DOUBTFUL
+        return Reach.DOWN if self._has_had_session or self.has_no_quorum else Reach.DOUBTFUL
+
+    @property
+    def has_no_quorum(self) -> bool:
+        return self.failure is not None and self.failure.cause is Cause.NO_QUORUM
+
+    @property
+    def has_stopped(self) -> bool:
+        """Whether the ensemble is gone, and does not merely drop packets, as it would behind a new firewall."""
+        return self.is_gone and (self.failure is None or self.failure.cause is not Cause.BLOCKED)
 
     @property
     def is_gone(self) -> bool:
-        """Whether the ensemble has no quorum, or was readable and no longer responds."""
+        """Whether the ensemble has no quorum, or was reachable and no longer responds."""
         return self.reach is Reach.DOWN or (self.failure is not None and self._route.state is RouteState.LOST)
 
     @property
@@ -136,14 +151,19 @@ class DiscoveredAccess:
         await self.check()
         return self._session
 
-    async def check(self, *, always_waits: bool = False) -> None:
-        """Dial if that is due. Wait only on a route that may work, and not again after a failure."""
+    async def check(self, *, always_waits: bool = False, precedes_read: bool = False) -> None:
+        """Dial if that is due. Wait only on a route that may work, and not again after a failure.
+
+        No session reveals the death of an ensemble that rejects ktui, so that one is dialled before a broker's read.
+        """
         if self._session is not None:
             if self._session.state is SessionState.CONNECTED:
                 return
             await self.discard(self._session)
         # A route that this process has used may only be interrupted, whatever the record says.
         retry_s = min(_RETRY_S[self.reach], _RETRY_S[Reach.DOUBTFUL] if self._has_had_session else inf)
+        if self._route.state is RouteState.REJECTED and (precedes_read or self.failure is None):
+            retry_s, always_waits = _FRESH_S, True
         is_due = self._expects_access or time.monotonic() - self._attempted_at >= retry_s
         if self._attempt is None or (self._attempt.done() and is_due and self._session is None):
             self._attempt = asyncio.create_task(self._dial(), name="discover ZooKeeper")
@@ -179,7 +199,9 @@ class DiscoveredAccess:
             await self.discard(self._session)
 
     async def _dial(self, *, has_broker_read: bool = False) -> None:
-        found = await find_server(self.ensemble, self._config, _CONNECT_S + self._allowance_s())
+        probe = partial(probe_tls_ports, was_reached=self._route.state.was_reached)
+        find = probe if self._requires_tls else find_server
+        found = await find(self.ensemble, self._config, _CONNECT_S + self._allowance_s())
         is_proven = self._route.state is RouteState.READABLE and self._route.is_saved
         if isinstance(found, DialFailure):
             self._record(found, has_broker_read)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 import random
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -35,11 +35,14 @@ def may_discover(target: ConnectionConfig) -> bool:
     return target.discovers_zookeeper and switch not in ("0", "false", "no", "off")
 
 
+def requires_tls(broker: Configs) -> bool:
+    """Return whether a broker connects to its ensemble with TLS."""
+    return _TLS in broker and (broker[_TLS].value or "").strip().lower() == "true"
+
+
 def discovered_ensemble(broker: Configs, broker_hosts: Iterable[str]) -> Ensemble | str:
     """Return the ensemble that a broker uses, or the reason why an anonymous client should not dial it."""
     values = {key: config.value or "" for key, config in broker.items()}
-    if values.get(_TLS, "").strip().lower() == "true":
-        return _REQUIRES_TLS
     try:
         ensemble = parse_ensemble(values.get(_CONNECT, ""), _CONNECT)
     except ConfigError:
@@ -61,15 +64,9 @@ async def find_server(
     """
     queries = [SrvrQuery(address, config, detects_tls=True) for address in ensemble.addresses]
     random.shuffle(queries)
-    running = {daemon_thread.start(query.run, "zookeeper srvr"): query for query in queries}
-    finished: list[SrvrQuery] = []
-    waited_s = 0.0  # Counted in steps, so that a stalled process does not mistake itself for a firewall.
-    while running and (waited_s < connect_s or any(query.is_connected for query in running.values())):
-        done, _ = await asyncio.wait(running, timeout=_CHECK_INTERVAL_S, return_when=asyncio.FIRST_COMPLETED)
-        waited_s += 0 if done else _CHECK_INTERVAL_S
-        finished += map(running.pop, done)
-        if serving := [query for query in finished if query.is_serving]:
-            return [random.choice(serving)]
+    finished = await _run_until(lambda query: bool(query.is_serving), queries, connect_s)
+    if serving := [query for query in finished if query.is_serving]:
+        return [random.choice(serving)]
     if any(query.requires_tls for query in finished):
         return DialFailure(Cause.BLOCKED, _REQUIRES_TLS)
     has_no_quorum = any(query.has_no_quorum for query in finished)
@@ -82,6 +79,41 @@ async def find_server(
     if has_no_quorum and not candidates:
         return DialFailure(Cause.NO_QUORUM, "the ensemble has no quorum")
     return candidates or _classify(finished, is_tunnelled=config.via is not None)
+
+
+async def probe_tls_ports(
+    ensemble: Ensemble, config: ZkConfig, connect_s: float, *, was_reached: bool
+) -> DialFailure:
+    """Return what the ports of a TLS ensemble show. A refusal suggests an outage only if the route `was_reached`.
+
+    A server logs a line for every connection, so the others are tried only if a random one fails. Nothing is
+    sent, because plain text or a handshake without a certificate would add a stack trace.
+    """
+    queries = [SrvrQuery(address, config, only_connects=True) for address in ensemble.addresses]
+    random.shuffle(queries)
+    finished: list[SrvrQuery] = []
+    for group in (queries[:1], queries[1:]):
+        finished += await _run_until(lambda query: query.is_connected, group, connect_s)
+        if any(query.is_connected for query in finished):
+            return DialFailure(Cause.AUTHENTICATION, _REQUIRES_TLS)
+    failure = _classify(finished, is_tunnelled=config.via is not None)
+    return failure if was_reached else DialFailure(Cause.BLOCKED, f"{_REQUIRES_TLS} ({failure.reason})")
+
+
+async def _run_until(
+    is_enough: Callable[[SrvrQuery], bool], queries: Sequence[SrvrQuery], connect_s: float
+) -> list[SrvrQuery]:
+    """Run the queries at once, and return those that have finished by the time that one is enough."""
+    running = {daemon_thread.start(query.run, "zookeeper srvr"): query for query in queries}
+    finished: list[SrvrQuery] = []
+    waited_s = 0.0  # Counted in steps, so that a stalled process does not mistake itself for a firewall.
+    while running and (waited_s < connect_s or any(query.is_connected for query in running.values())):
+        done, _ = await asyncio.wait(running, timeout=_CHECK_INTERVAL_S, return_when=asyncio.FIRST_COMPLETED)
+        waited_s += 0 if done else _CHECK_INTERVAL_S
+        finished += map(running.pop, done)
+        if any(map(is_enough, finished)):
+            break
+    return finished
 
 
 def _classify(failed: Sequence[SrvrQuery], *, is_tunnelled: bool) -> DialFailure:

@@ -35,7 +35,12 @@ from ktui.adapters.zookeeper._configs.access import (
     EnsembleAccess,
     SourceAccess,
 )
-from ktui.adapters.zookeeper._configs.discovery import DISCOVERY_KEYS, discovered_ensemble, may_discover
+from ktui.adapters.zookeeper._configs.discovery import (
+    DISCOVERY_KEYS,
+    discovered_ensemble,
+    may_discover,
+    requires_tls,
+)
 from ktui.adapters.zookeeper._configs.last_values import LastValues
 from ktui.adapters.zookeeper._configs.notifications import ChangeNotifications
 from ktui.adapters.zookeeper._configs.route import may_seem_down
@@ -91,6 +96,8 @@ class TopicConfigReader:
         self.outdated_before = -inf
         """The time before which a last value is read again, if the policy allows."""
         self._policy.reach = lambda: self.reach
+        self._policy.has_no_quorum = lambda: self.discovered is not None and self.discovered.has_no_quorum
+        self._policy.has_stopped = lambda: self.discovered is not None and self.discovered.has_stopped
         if self._policy.role is Role.CONSOLE and not self._policy.is_overridden:
             self.last_values = LastValues(StoredDocument(cluster_id, "configs"), topic_ids)
 
@@ -120,7 +127,7 @@ class TopicConfigReader:
         return self.discovered is not None and self.discovered.is_gone
 
     async def read(self, link: Link, names: Sequence[str], keys: Sequence[str] | None) -> ConfigsByTopic:
-        if self._policy.is_overridden or PURPOSE.get() is Purpose.ESSENTIAL:
+        if self._policy.is_exempt:
             return await self.describe(link, names, keys)
         results = await self._read_znodes(link, names)
         if results is None and self.last_values is None:
@@ -154,10 +161,19 @@ class TopicConfigReader:
     async def blocking_link(self, link: Link) -> Link:
         if self._policy.is_restricted:
             await self.registered_brokers(link)  # The session of a hung server stays connected for seconds.
+        await self._check_before_read(link)
         # A change reads its result back from the broker that knows of it.
         is_spread = self._policy.allows() and PURPOSE.get() is not Purpose.ESSENTIAL
         chosen = await self._broker.choose() if is_spread and len(live_brokers(self._pool)) > 1 else None
         return link if chosen is None else _redirect(link, chosen[1])
+
+    async def outage_reason(self, link: Link) -> str | None:
+        await self._check_before_read(link)
+        if self._policy.is_exempt or (access := self.discovered) is None or not access.is_gone:
+            return None
+        return f"ZooKeeper at {access.ensemble} seems down" + (
+            f": {access.failure.reason}" if access.failure else ""
+        )
 
     async def registered_brokers(self, link: Link) -> frozenset[int] | None:
         ids = await self._with_session(link, lambda session: self._with_timeout(session.children(BROKER_IDS)))
@@ -208,6 +224,14 @@ class TopicConfigReader:
     async def _locate(self, link: Link) -> None:
         if self.defaults is None and not self._is_disabled:
             await self._read_defaults(link)
+
+    async def _check_before_read(self, link: Link) -> None:
+        """Check a discovered ensemble if a broker is about to be asked. With `-z`, the guard does so."""
+        policy = self._policy
+        if not (policy.is_exempt or self._target.zookeeper) and (not policy.is_restricted or policy.allows()):
+            await self._locate(link)
+            if self.discovered is not None:
+                await self.discovered.check(precedes_read=True)
 
     async def _on_read_by_broker(self, link: Link) -> None:
         if self._access is None and self.defaults is None and may_seem_down(self._cluster_id):
@@ -278,23 +302,32 @@ class TopicConfigReader:
             self.undiscovered_reason = ensemble
         else:
             allowance_s = partial(self._pool.network.allowance_s, None)
+            is_given = target.zookeeper is not None
             self.discovered = DiscoveredAccess(
-                ensemble, config, self._cluster_id, allowance_s, is_given=target.zookeeper is not None
+                ensemble,
+                config,
+                self._cluster_id,
+                allowance_s,
+                is_given=is_given,
+                requires_tls=not is_given and requires_tls(configs),
             )
 
     async def _describe_if_allowed(
         self, link: Link, names: Sequence[str], keys: Sequence[str] | None
     ) -> ConfigsByTopic:
+        await self._check_before_read(link)
         # In an incident, everybody lists topics, and can do without their configs.
-        is_pointless = (
-            self._policy.role is Role.COMMAND and self.reach is Reach.DOUBTFUL and self.suspects_outage
-        )
+        is_pointless = self._policy.role is Role.COMMAND and self._seems_down
         with suppress(DeniedByPolicyError):
             if self._policy.allows() and not is_pointless:
                 return await self.describe(link, names, keys)
         if self.reach is Reach.READABLE and (results := await self._read_znodes(link, names)) is not None:
             return _only_keys(results, keys)  # A dial in the background has just regained access.
         return dict.fromkeys(names, _NotReadError(0, "NOT_SENT", str(self._policy.denial("DescribeConfigs"))))
+
+    @property
+    def _seems_down(self) -> bool:
+        return self.is_ensemble_gone or (self.reach is Reach.DOUBTFUL and self.has_overdue_read)
 
     async def _recall(self, values: LastValues, link: Link, names: Sequence[str]) -> ConfigsByTopic:
         """Return the last values. During a pass, first read all configs of the topics that need it, for any screen."""

@@ -37,16 +37,20 @@ class RouteState(StrEnum):
     UNKNOWN = "unknown"
     READABLE = "readable"
     LOST = "lost"
-    """The route was readable, and now fails."""
+    """The route was readable or rejected, and now fails."""
     FAILING = "failing"
-    """The route has never been readable, and fails as it would in an outage."""
+    """The route has never worked, and fails as it would in an outage."""
     NO_ACCESS = "no-access"
     REJECTED = "rejected"
-    """The servers require authentication. They do respond, so a later refusal suggests an outage."""
+    """The servers require SASL or TLS. They do respond, so a later refusal suggests an outage."""
 
     @property
     def seems_down(self) -> bool:
         return self in (RouteState.LOST, RouteState.FAILING)
+
+    @property
+    def was_reached(self) -> bool:
+        return self in (RouteState.READABLE, RouteState.REJECTED, RouteState.LOST)
 
     @property
     def lacks_access(self) -> bool:
@@ -62,7 +66,7 @@ def state_after(state: RouteState, cause: Cause, *, age_s: float, has_broker_rea
         is_firewalled = cause is Cause.BLOCKED and state in (RouteState.UNKNOWN, RouteState.REJECTED)
         if has_broker_read or has_expired or is_firewalled or state is RouteState.NO_ACCESS:
             return RouteState.NO_ACCESS
-    return RouteState.LOST if state in (RouteState.READABLE, RouteState.LOST) else RouteState.FAILING
+    return RouteState.LOST if state.was_reached else RouteState.FAILING
 
 
 def may_seem_down(cluster_id: str | None) -> bool:
@@ -75,7 +79,9 @@ def may_seem_down(cluster_id: str | None) -> bool:
 class RouteRecord:
     """The state of one route, which all processes with this state directory share. Its file's time dates it."""
 
-    def __init__(self, cluster_id: str | None, ensemble: str, via: str, *, is_given: bool) -> None:
+    def __init__(
+        self, cluster_id: str | None, ensemble: str, via: str, *, is_given: bool, requires_tls: bool = False
+    ) -> None:
         self._is_given = is_given
         self._key = digest(f"{ensemble} {via} {is_given}")
         self._record = StoredDocument(cluster_id, f"route-{self._key}")
@@ -83,7 +89,8 @@ class RouteRecord:
         self.session_lock = self._failed_session.lock()
         """The lock that keeps processes that start together from each failing to authenticate."""
         self._saved = _saved_state(self._record)
-        self.state = self._saved if self.is_saved else _legacy_state(cluster_id)
+        # The flag of 0.5.0 cannot stem from a discovered TLS ensemble, which that release never dialled.
+        self.state = self._saved if self.is_saved or requires_tls else _legacy_state(cluster_id)
 
     @property
     def is_saved(self) -> bool:

@@ -22,9 +22,12 @@ _TLS_REACTION_S: Final = 0.5
 class SrvrQuery:
     """One query, whose progress another thread can follow."""
 
-    def __init__(self, address: Address, config: ZkConfig, *, detects_tls: bool = False) -> None:
+    def __init__(
+        self, address: Address, config: ZkConfig, *, detects_tls: bool = False, only_connects: bool = False
+    ) -> None:
         self.address = address
         self._config = config
+        self._only_connects = only_connects
         self._detects_tls = detects_tls and config.tls is None and config.via is None
         self._has_rejected_header = False
         self.is_connected = False
@@ -41,6 +44,8 @@ class SrvrQuery:
         try:
             with dial((host, self.address.port), host, tls, self._config.via, at_step=steps.append) as sock:
                 self.is_connected = True
+                if self._only_connects:
+                    return
                 steps.append(ConnectStep.PROTOCOL)
                 sock.sendall(b"srvr")
                 deadline = time.monotonic() + CONNECT_TIMEOUT_S

@@ -92,21 +92,30 @@ class BlockingPolicy:
         self.role = Role.COMMAND
         self.is_overridden = False
         self.reach: Callable[[], Reach] = lambda: Reach.DOUBTFUL
+        self.has_no_quorum: Callable[[], bool] = lambda: False
+        """Whether a discovered ensemble reports that it has no quorum."""
+        self.has_stopped: Callable[[], bool] = lambda: False
+        """Whether a discovered ensemble is gone, and dropped packets do not explain it."""
         self.pass_allowed_in: tuple[Reach, ...] = ()
         """The situations in which a console's current pass over the topic configs may use a broker."""
 
     @property
+    def is_exempt(self) -> bool:
+        """Whether the current task's requests are sent whatever ZooKeeper's state."""
+        return self.is_overridden or PURPOSE.get() is Purpose.ESSENTIAL
+
+    @property
     def is_restricted(self) -> bool:
-        """Whether the current task's requests depend on ZooKeeper's state."""
-        return not (self.is_overridden or self.role is Role.COMMAND or PURPOSE.get() is Purpose.ESSENTIAL)
+        """Whether the current task's requests depend on `reach`."""
+        return not (self.is_exempt or self.role is Role.COMMAND)
 
     def allows(self) -> bool:
         """Return whether the current task may send a blocking request."""
         if not self.is_restricted:
-            return True
+            return self.is_exempt or not self.has_no_quorum()
         reach = self.reach()
         if self.role is Role.WATCH:
-            return reach is not Reach.READABLE
+            return reach is not Reach.READABLE and not self.has_stopped()
         if self.role is Role.STATUS:
             # A new container does not know of the threads that its predecessors have left blocked.
             return reach is Reach.OUT_OF_REACH and has_persistent_state()
@@ -122,6 +131,11 @@ class BlockingPolicy:
     def explain(self) -> str:
         reach = self.reach()
         if self.role is not Role.CONSOLE:
+            if self.has_no_quorum():
+                return (
+                    "ZooKeeper has no quorum, and the request would block a broker thread. "
+                    f"To send it anyway, use {OVERRIDE}"
+                )
             if reach is Reach.DOUBTFUL:
                 return (
                     f"ZooKeeper seems down, and the request would block a broker thread. {how_to_end_wait()}"

@@ -82,6 +82,8 @@ def inject(fault, lab, monkeypatch):
             monkeypatch.setattr(lab.zookeeper, "requires_sasl", True)
         case "tls":
             monkeypatch.setattr(lab.zookeeper, "_srvr", lambda: b"\x15\x03\x03\0\x02\x02\x46")
+        case "tls only":
+            lab.configs["zookeeper.ssl.client.enable"] = "true"
         case "hung":
             lab.zookeeper.is_silent = True
             monkeypatch.setattr(attempts, "CONNECT_TIMEOUT_S", 0.2)

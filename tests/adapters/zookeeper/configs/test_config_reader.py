@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import random
+from unittest.mock import Mock
 
 import pytest
 
@@ -18,6 +19,7 @@ from ktui.adapters.client.connections.blocking._policy import (
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.restarts.probes import StopProbes
 from ktui.adapters.zookeeper._configs import access, reader
 from ktui.adapters.zookeeper._configs.discovery import discovered_ensemble
 from ktui.adapters.zookeeper._configs.stored import StoredDocument
@@ -56,11 +58,51 @@ async def test_new_consoles_and_status_ask_no_broker_while_zookeeper_seems_down(
     assert [await lab.run(Role.CONSOLE), await lab.run(Role.STATUS)] == [WITHHELD, WITHHELD]
     assert lab.blocking_requests == 0
     assert await lab.run(Role.STATUS, configs_from_brokers=True) == FROM_BROKER
-    assert await lab.run(Role.WATCH) == FROM_BROKER
+    assert await lab.run(Role.WATCH) == (WITHHELD if fault == "no quorum" else FROM_BROKER)
+
+
+@pytest.mark.parametrize("role", Role)
+@pytest.mark.parametrize("fault", ["refused", "hung", "no quorum"])
+async def test_no_role_asks_a_broker_once_a_readable_ensemble_has_failed(lab, fault, role, monkeypatch):
+    await lab.run(Role.COMMAND)
+    inject(fault, lab, monkeypatch)
+
+    assert await lab.run(role) == WITHHELD
+    assert lab.blocking_requests == 0
+
+
+async def test_command_reads_from_a_broker_without_a_quorum_only_if_the_user_insists(lab, monkeypatch):
+    async def config_get(**options):
+        async with lab.process(Role.COMMAND, **options) as lookup:
+            await KafkaClient(lookup.pool, timeout_s=PROCESS_PATIENCE_S).topic_configs("orders")
+
+    inject("no quorum", lab, monkeypatch)
+
+    assert await lab.run(Role.COMMAND) == WITHHELD
+    with pytest.raises(DeniedByPolicyError, match=r"no quorum.*--configs-from-brokers"):
+        await config_get()
+    assert lab.blocking_requests == 0
+    await config_get(configs_from_brokers=True)
+    with sending_as(Purpose.ESSENTIAL):
+        await config_get()
+    assert lab.blocking_requests == 2
+
+
+@pytest.mark.parametrize("fault", ["refused", "hung", "no quorum"])
+async def test_stop_probe_asks_no_broker_once_a_readable_ensemble_has_failed(lab, fault, monkeypatch):
+    await lab.run(Role.COMMAND)
+    inject(fault, lab, monkeypatch)
+    async with lab.process(Role.COMMAND) as lookup:
+        lookup.pool.learn(lab.cluster.addresses)
+        probes = StopProbes(lookup.pool, timeout_s=PROCESS_PATIENCE_S)
+        (block,) = await probes._check_without_source(1, Mock(topics=()), ["orders"])
+
+    assert "seems down" in block.detail
+    assert lab.blocking_requests == 0
 
 
 @pytest.mark.parametrize(
-    "fault", ["firewall", "other cluster", "hidden znode", "denied", "off", "sasl", "tls"]
+    "fault", ["firewall", "other cluster", "hidden znode", "denied", "off", "sasl", "tls", "tls only"]
 )
 async def test_console_asks_a_broker_only_on_request_if_zookeeper_is_out_of_reach(lab, fault, monkeypatch):
     inject(fault, lab, monkeypatch)
@@ -151,11 +193,11 @@ async def test_saved_values_open_and_damaged_ones_are_ignored(lab, content, expe
         ("z1:2181,z2/kafka", "false", "b1", "z1:2181,z2:2181/kafka"),
         ("localhost:2181", "false", "127.0.0.1", "localhost:2181"),
         ("localhost:2181", "false", "b1", "None"),
-        ("z1:2182", "true", "b1", "None"),
+        ("z1:2182", "true", "b1", "z1:2182"),
         (None, "false", "b1", "None"),
     ],
 )
-def test_discovery_skips_tls_and_the_loopback_address_of_a_remote_broker(connect, tls, host, expected):
+def test_discovery_skips_only_the_loopback_address_of_a_remote_broker(connect, tls, host, expected):
     values = {"zookeeper.connect": connect, "zookeeper.ssl.client.enable": tls}
     configs = {
         key: ConfigValue(key, value, ConfigSource.STATIC, False, True) for key, value in values.items()

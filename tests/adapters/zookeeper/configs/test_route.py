@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import socket
+from unittest.mock import Mock
 
 import pytest
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.blocking._persistence import has_persistent_state
 from ktui.adapters.client.connections.blocking._policy import (
+    Purpose,
     Role,
+    sending_as,
 )
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.adapters.zookeeper._configs import access
@@ -23,6 +26,7 @@ from tests.adapters.zookeeper.configs.lab import (
     FROM_ZNODES,
     WITHHELD,
     inject,
+    min_isr,
 )
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.team import age_files
@@ -171,3 +175,61 @@ async def test_route_without_access_is_not_waited_for_and_can_become_readable(la
     async with asyncio.timeout(PROCESS_PATIENCE_S):
         while (result := await status()) != FROM_ZNODES:
             assert result == FROM_BROKER
+
+
+@pytest.mark.parametrize("rejection", ["sasl", "tls only"])
+async def test_refusal_after_a_rejection_is_an_outage_until_the_next_connection(
+    lab, status, rejection, monkeypatch
+):
+    inject(rejection, lab, monkeypatch)
+    assert await status() == FROM_BROKER
+    with monkeypatch.context() as outage:
+        inject("refused", lab, outage)
+        for role in (Role.STATUS, Role.COMMAND, Role.WATCH):
+            assert await lab.run(role) == WITHHELD
+        assert await lab.request() == WITHHELD
+        async with lab.process(Role.COMMAND) as lookup:
+            assert "now seems down" in (await discovered_ensemble_lines(lookup.pool, lookup.target))[0]
+    assert lab.blocking_requests == 1
+    assert await status() == FROM_BROKER
+
+
+@pytest.mark.parametrize("fault", ["hung", "no quorum"])
+async def test_ensemble_that_requires_sasl_is_checked_before_a_broker_is_asked(lab, status, fault, monkeypatch):
+    inject("sasl", lab, monkeypatch)
+    await status()
+    inject(fault, lab, monkeypatch)
+    assert await status() == WITHHELD
+
+
+@pytest.mark.parametrize("has_old_flag", [False, True])
+@pytest.mark.parametrize("fault", ["refused", "firewall"])
+async def test_tls_port_that_was_never_reached_is_no_outage(lab, status, fault, has_old_flag, monkeypatch):
+    if has_old_flag:
+        StoredDocument(CLUSTER_ID, "reach").save(readable=True)
+    inject("tls only", lab, monkeypatch)
+    inject(fault, lab, monkeypatch)
+    assert [await status(), await status()] == [FROM_BROKER] * 2
+
+
+async def test_healthy_tls_ensemble_gets_one_empty_connection_per_run(lab, status, monkeypatch):
+    inject("tls only", lab, monkeypatch)
+    lab.configs["zookeeper.connect"] += f",localhost:{lab.zookeeper.ensemble.addresses[0].port}"
+    monkeypatch.setattr(lab.zookeeper, "_srvr", srvr := Mock(return_value=b""))
+    for runs in (1, 2):
+        async with lab.process(Role.STATUS) as lookup:
+            assert [await min_isr(lookup) for _ in range(3)] == [FROM_BROKER] * 3
+        assert len(lab.zookeeper.connections) == runs
+    assert (srvr.call_count, lab.zookeeper.opcodes) == (0, [])
+
+
+@pytest.mark.parametrize("role", [Role.WATCH, Role.STATUS, Role.COMMAND, Role.CONSOLE])
+async def test_running_process_checks_a_tls_ensemble_before_each_read(lab, status, role, monkeypatch):
+    inject("tls only", lab, monkeypatch)
+    monkeypatch.setattr(access, "_FRESH_S", 0)
+    with sending_as(Purpose.REQUESTED):
+        async with lab.process(role) as lookup:
+            assert await min_isr(lookup) == FROM_BROKER
+            inject("refused", lab, monkeypatch)
+            assert await min_isr(lookup) == WITHHELD
+    assert lab.blocking_requests == 1
