@@ -26,6 +26,7 @@ from ktui.adapters.cluster.model import (
     _CUT_OFF,
     HUNG,
     INTERNAL_TOPIC,
+    MIN_ISR,
     VERSIONS,
     BrokerState,
     ClusterSnapshot,
@@ -63,6 +64,8 @@ if TYPE_CHECKING:
 GRACE_S: Final = 0.5
 """The extra time that lets a request hit its own timeout first, so that its error names the address and step."""
 CHECK_INTERVAL_S: Final = 0.05
+_STUCK_READ_S: Final = 3.0
+"""A ZooKeeper-mode broker that takes longer to return topic configs is probably waiting for ZooKeeper."""
 _MIN_ISR_TIMEOUT_S: Final = 3.0
 TOPICS: Final = "topics"
 """The `what` of the failure reported when the topics could not be read."""
@@ -380,8 +383,17 @@ class OpenCluster:
             pending["metadata log", "controllers"] = ""
         reported = {(fault.what, fault.where) for fault in snapshot.faults}
         timeout_message = f"timed out after {self.target.timeout_s:g} s"
+        stuck_before = time.time() - _STUCK_READ_S
+        is_stuck = any(permit.request.sent_at < stuck_before for permit in self.pool.guard._pending_reads)
         timeouts = [
             ReadFailure(
+                *key,
+                f"{timeout_message}; ZooKeeper may be down or have no quorum",
+                time.time(),
+                kind=FailureKind.ZOOKEEPER_SUSPECTED,
+            )
+            if is_stuck and key[0] == MIN_ISR
+            else ReadFailure(
                 *key,
                 f"{timeout_message}{remaining}; increase --timeout",
                 time.time(),

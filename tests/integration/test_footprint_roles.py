@@ -9,6 +9,7 @@ import json
 import os
 import shutil
 import subprocess
+import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
@@ -141,7 +142,9 @@ def tls_site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Site]:
         return properties.zookeeper_properties(data_dir, state, node) + added
 
     monkeypatch.setattr(storage, "zookeeper_properties", with_tls)
-    monkeypatch.setattr(properties, "MANAGED_PROPERTIES", properties.MANAGED_PROPERTIES - {"zookeeper.connect"})
+    monkeypatch.setattr(
+        properties, "MANAGED_PROPERTIES", properties.MANAGED_PROPERTIES - {"zookeeper.connect"}
+    )
     overrides = {
         "zookeeper.connect": ",".join(f"{HOST}:{port}" for port in ports),
         "zookeeper.clientCnxnSocket": "org.apache.zookeeper.ClientCnxnSocketNetty",
@@ -183,13 +186,15 @@ def test_no_role_blocks_a_handler_in_any_outage_of_a_plaintext_ensemble(plain_si
 
 def test_no_role_blocks_a_handler_once_a_tls_ensemble_refuses_connections(tls_site: Site) -> None:
     site, logged = tls_site, len(tls_site.ensemble_log())
-    healthy = json.loads(site.run("status", "--json").stdout)
-    assert (healthy["counts"]["under_min_isr"], healthy["not_known"]) == (1, [])
-    assert len(site.ensemble_log()) - logged <= 1
+    for _ in range(3):
+        healthy = json.loads(site.run("status", "--json").stdout)
+        assert (healthy["counts"]["under_min_isr"], healthy["not_known"]) == (1, [])
+    assert len(site.ensemble_log()) - logged <= (0 if sys.platform == "linux" else 3)
 
     for outage in site.outages():
         if outage == "dead":
             assert_outage_is_detected(site, outage)
         else:  # The port still accepts connections. Each role but the console asks a broker, once.
-            site.run_every_role()
+            status = site.run_every_role()[Role.STATUS]
             assert site.newly_blocked_handlers() == len(Role) - 1, outage
+            assert ("ZooKeeper may be" in status, "--timeout" in status) == (True, False), status

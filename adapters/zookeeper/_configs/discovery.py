@@ -86,7 +86,7 @@ async def probe_tls_ports(
 ) -> DialFailure:
     """Return what the ports of a TLS ensemble show. A refusal suggests an outage only if the route `was_reached`.
 
-    A server logs a line for every connection, so the others are tried only if a random one fails. Nothing is
+    A server may log a line for the check, so the others are tried only if a random one fails. Nothing is
     sent, because plain text or a handshake without a certificate would add a stack trace.
     """
     queries = [SrvrQuery(address, config, only_connects=True) for address in ensemble.addresses]

@@ -10,6 +10,7 @@ from typing import Final
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep, FailureKind
 from ktui.adapters.tunnels.tunnel import TunnelError
+from ktui.adapters.zookeeper.connection._port_check import check_port
 from ktui.adapters.zookeeper.connection.attempts import CONNECT_TIMEOUT_S, describe_dial_error, dial
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 
@@ -42,10 +43,12 @@ class SrvrQuery:
         steps, host = [ConnectStep.CONNECT], self.address.host
         tls = self._config.tls.context() if self._config.tls else None
         try:
+            if self._only_connects:
+                check_port(self.address, self._config.via)
+                self.is_connected = True
+                return
             with dial((host, self.address.port), host, tls, self._config.via, at_step=steps.append) as sock:
                 self.is_connected = True
-                if self._only_connects:
-                    return
                 steps.append(ConnectStep.PROTOCOL)
                 sock.sendall(b"srvr")
                 deadline = time.monotonic() + CONNECT_TIMEOUT_S

@@ -36,5 +36,7 @@ async def discovered_ensemble_lines(pool: BrokerPool, target: ConnectionConfig) 
         return [f"{start}: no access: {access.failure.reason}", _NO_ACCESS_HINT]
     if access.reach is Reach.DOWN:
         return [f"{start} is down: {access.failure.reason}"]
-    verdict = "was reachable, and now seems down" if access.is_gone else "seems down or closed to this machine"
+    verdict = (
+        "was reachable, and now seems down" if access.is_gone else "seems down or closed to this machine"
+    )
     return [f"{start} {verdict}: {access.failure.reason}", f"{_INDENT} {how_to_end_wait()}"]

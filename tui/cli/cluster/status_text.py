@@ -26,6 +26,7 @@ from ktui.adapters.cluster.problems.node_states import (
     count_brokers_up,
 )
 from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem
 from ktui.tui.cli._fitting.width import output_width
@@ -69,7 +70,9 @@ def status_lines(
     ]
     lines += list(_unhealthy_partition_lines(snapshot, limit))
     if snapshot._has_timed_out:
-        lines += ["", "INCOMPLETE: timed out before all data was read. Try a longer --timeout."]
+        suspects_zookeeper = any(fault.kind is FailureKind.ZOOKEEPER_SUSPECTED for fault in snapshot.faults)
+        advice = "Check ZooKeeper." if suspects_zookeeper else "Try a longer --timeout."
+        lines += ["", f"INCOMPLETE: timed out before all data was read. {advice}"]
     elif snapshot.is_partial:
         lines += ["", "INCOMPLETE: min ISR is unknown for partitions that lack replicas."]
     warnings = [fault for fault in snapshot.faults if fault.what == CERTIFICATE]

@@ -78,6 +78,7 @@ def inject(fault, lab, monkeypatch):
     match fault:
         case "refused":
             monkeypatch.setattr(_srvr, "dial", refused)
+            monkeypatch.setattr(_srvr, "check_port", refused)
         case "sasl":
             monkeypatch.setattr(lab.zookeeper, "requires_sasl", True)
         case "tls":
@@ -93,6 +94,7 @@ def inject(fault, lab, monkeypatch):
             )
         case "firewall":
             monkeypatch.setattr(_srvr, "dial", dropped)
+            monkeypatch.setattr(_srvr, "check_port", dropped)
         case "other cluster":
             lab.zookeeper.tree.put("/cluster/id", {"version": "1", "id": "other"})
         case "hidden znode":

@@ -18,6 +18,7 @@ from ktui.adapters.client.connections.blocking._policy import (
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.adapters.zookeeper._configs import access
 from ktui.adapters.zookeeper._configs.stored import StoredDocument
+from ktui.adapters.zookeeper.connection import _srvr
 from ktui.adapters.zookeeper.source import ZooKeeperSource
 from ktui.tui.cli.cluster._doctor_ensemble import discovered_ensemble_lines
 from tests.adapters.client.connections.blocking.guard_helpers import CLUSTER_ID
@@ -195,7 +196,9 @@ async def test_refusal_after_a_rejection_is_an_outage_until_the_next_connection(
 
 
 @pytest.mark.parametrize("fault", ["hung", "no quorum"])
-async def test_ensemble_that_requires_sasl_is_checked_before_a_broker_is_asked(lab, status, fault, monkeypatch):
+async def test_ensemble_that_requires_sasl_is_checked_before_a_broker_is_asked(
+    lab, status, fault, monkeypatch
+):
     inject("sasl", lab, monkeypatch)
     await status()
     inject(fault, lab, monkeypatch)
@@ -212,14 +215,15 @@ async def test_tls_port_that_was_never_reached_is_no_outage(lab, status, fault, 
     assert [await status(), await status()] == [FROM_BROKER] * 2
 
 
-async def test_healthy_tls_ensemble_gets_one_empty_connection_per_run(lab, status, monkeypatch):
+async def test_healthy_tls_ensemble_gets_one_port_check_per_run(lab, status, monkeypatch):
     inject("tls only", lab, monkeypatch)
     lab.configs["zookeeper.connect"] += f",localhost:{lab.zookeeper.ensemble.addresses[0].port}"
     monkeypatch.setattr(lab.zookeeper, "_srvr", srvr := Mock(return_value=b""))
+    monkeypatch.setattr(_srvr, "check_port", check_port := Mock(wraps=_srvr.check_port))
     for runs in (1, 2):
         async with lab.process(Role.STATUS) as lookup:
             assert [await min_isr(lookup) for _ in range(3)] == [FROM_BROKER] * 3
-        assert len(lab.zookeeper.connections) == runs
+        assert check_port.call_count == runs
     assert (srvr.call_count, lab.zookeeper.opcodes) == (0, [])
 
 
