@@ -91,11 +91,12 @@ def test_polling_during_a_zookeeper_outage_blocks_at_most_one_request_handler_pe
             assert_brokers_serve(sandbox)
         record_property("may-stop runs", runs)
         record_property("most blocked handlers", most_seen)
-        assert has_zookeeper_address or most_seen == 1, (
-            "the thread dumps must be able to show a blocked handler"
-        )
-        run(state, *read_configs)  # Each process asks only one broker, so the other may still be free.
+        assert has_zookeeper_address or most_seen == 0
+        for _ in BROKERS:  # Each process asks only one broker, so the other may still be free.
+            run(state, *read_configs)
         withheld = run(state, *read_configs)
+        blocked = [BrokerProbe(sandbox, each).blocked_handlers(of=2) for each in BROKERS]
+        assert has_zookeeper_address or max(blocked) == 1, "the thread dumps must show a blocked handler"
         assert withheld.returncode == 2
         assert "DescribeConfigs not sent: ZooKeeper" in withheld.stderr
         assert console.poll() is None
