@@ -1,16 +1,19 @@
-"""Has Kafka validate the change of a dry run, where that is possible, permitted and harmless."""
+"""Has Kafka validate a planned change, where that is possible, permitted and harmless."""
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.changes._validate_only import EARLY_KRAFT
+from ktui.adapters.changes._validate_only import validation_obstacle
+from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.operation import Operation, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError, WrongClusterError
 
@@ -18,40 +21,65 @@ if TYPE_CHECKING:
     from ktui.adapters.changes.executor import ChangeExecutor
 
 NO_VALIDATION: Final = "Kafka has no way to validate this kind of change"
-_NO_VERDICT: Final = frozenset(
-    {ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_CONTROLLER, ErrorCode.THROTTLING_QUOTA_EXCEEDED}
+_NO_VERDICT: Final = frozenset({ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_CONTROLLER})
+_CLIENT_ID: Final = "ktui"
+_ONE_PARTITION: Final = (
+    "Kafka validated only one partition, because validation counts toward your controller mutation quota."
 )
 
 
-async def validate_if_possible(executor: ChangeExecutor, plan: ChangePlan) -> str | None:
-    """Return None if Kafka accepts the change, or why it gave no verdict. Raises RequestError if it rejects it."""
-    try:
-        if obstacle := await _obstacle(executor, plan):
-            return obstacle
-        await executor.validate(plan.change)
-    except AuthorizationError:
-        return "you lack the permission to make it"
-    except AdapterError as error:
-        if isinstance(error, WrongClusterError) or (
-            isinstance(error, RequestError) and error.code not in _NO_VERDICT
-        ):
-            raise
-        return str(error).rstrip(".")
-    return None
+async def validate_if_possible(executor: ChangeExecutor, plan: ChangePlan) -> tuple[ChangePlan, str | None]:
+    """Return the plan with any new warning, and why Kafka gave no verdict, or None if it accepts the change.
 
-
-async def _obstacle(executor: ChangeExecutor, plan: ChangePlan) -> str | None:
+    Raises RequestError if Kafka rejects the change.
+    """
     if type(operation_for(plan.change)).validate is Operation.validate:
-        return NO_VALIDATION
+        return plan, NO_VALIDATION
     if any(refusal.guard is not GuardName.LOCKED for refusal in plan.refusals):
-        return "it would be blocked"
-    release = None if plan.mode is Mode.UNKNOWN else (await executor.admin.identity()).release
-    if release in (None, KAFKA_COMPATIBLE):
-        return "a server other than Apache Kafka might apply it instead"
-    if plan.mode is Mode.KRAFT and release in EARLY_KRAFT:
-        return f"Kafka {release} in KRaft mode might apply it instead"
-    if executor.snapshot().has_no_controller:
-        return "the cluster has no active controller"
-    if plan.mode is not Mode.KRAFT and not await executor._can_read_zookeeper():
-        return "ktui cannot read ZooKeeper, and during an outage the request blocks a broker thread"
-    return None
+        return plan, "it would be blocked"
+    smaller: Change | None = None
+    try:
+        context = executor._plan_context(await executor.admin.identity())
+        if obstacle := await validation_obstacle(context):
+            return plan, obstacle
+        smaller = await _within_quota(context, plan)
+        await executor.validate(smaller or plan.change)
+    except AdapterError as error:
+        if (reason := lack_of_verdict(error, is_reduced=smaller is not None)) is None:
+            raise
+        return plan, reason
+    return plan if smaller is None else replace(plan, warnings=(*plan.warnings, _ONE_PARTITION)), None
+
+
+def lack_of_verdict(error: AdapterError, *, is_reduced: bool) -> str | None:
+    """Return why a failed validation says nothing about the change, or None if the change would fail too."""
+    if isinstance(error, AuthorizationError):
+        return "you lack the permission to make it"
+    if not isinstance(error, RequestError):
+        return None if isinstance(error, WrongClusterError) else str(error).rstrip(".")
+    if error.code == ErrorCode.THROTTLING_QUOTA_EXCEEDED:
+        return "your controller mutation quota is used up for now"
+    if error.code == ErrorCode.POLICY_VIOLATION and is_reduced:
+        return (
+            f"ktui tried only one partition to spare any mutation quota, and a policy rejected that ({error})"
+        )
+    return str(error).rstrip(".") if error.code in _NO_VERDICT else None
+
+
+async def _within_quota(context: PlanContext, plan: ChangePlan) -> Change | None:
+    """Return a change with one partition if validating the real one is known to spend a quota. Only KRaft charges."""
+    from ktui.adapters.acls.quota_precedence import CLIENT, USER
+    from ktui.adapters.acls.requests.client_quotas import describe_quotas
+
+    smaller = operation_for(plan.change)._with_one_partition(plan, plan.change)
+    if smaller is None or plan.mode is Mode.ZOOKEEPER:
+        return None
+    reading = context.admin.client.on_any_broker(ApiKey.DESCRIBE_CLIENT_QUOTAS, describe_quotas)
+    quotas = unknown_to_none(await best_effort(reading, within_s=context.target.timeout_s)) or ()
+    own = {USER: context.principal and context.principal.removeprefix("User:"), CLIENT: _CLIENT_ID}
+    applies = any(
+        "controller_mutation_rate" in quota.limits
+        and all(name is None or name == own.get(kind) for kind, name in quota.entity.items())
+        for quota in quotas
+    )
+    return smaller if applies else None

@@ -38,6 +38,8 @@ class Precondition(Generic[T]):
     """Whether the change destroys records, so that even an advisory fact must be readable."""
     is_in_recheck: bool = False
     """Whether `Operation.recheck` verifies the fact. The executor verifies all others."""
+    topic: str | None = None
+    """In a change that sends one request per topic, the topic that the fact is about."""
 
     async def observed(self, admin: AdminClient) -> Precondition[T]:
         """Return the precondition with its value, reading it only if the plan has not."""

@@ -108,6 +108,8 @@ async def back_up_first(context: ApplyContext, changes: Sequence[DeleteTopic]) -
     # The check for new records comes last, because a missed record is worse than a missed commit.
     final = await gather_all(_with_final_offsets(context, change, backup) for change, backup in backups)
     await gather_all(_check_unchanged(context, change, backup) for change, backup in backups)
+    for change, backup in backups:
+        context._quota.last_checks[change.name] = partial(_check_unchanged, context, change, backup)
     return tuple(
         note
         for backup in final

@@ -7,11 +7,13 @@ import contextlib
 import copy
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import field, replace
+from functools import partial
 from pathlib import Path
 from typing import Final
 
 from ktui.adapters.changes._observer import OBSERVER
 from ktui.adapters.changes._preconditions import verify_all
+from ktui.adapters.changes._quota_wait import DEFAULT_LIMIT_S, QuotaWait
 from ktui.adapters.changes._user_sources import shared_user_sources
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_folder
@@ -143,7 +145,7 @@ class ChangeExecutor:
         self._audit = AuditLog(self._paths.audit)
         self._wait_policy = patience or WaitPolicy()
         self._is_interruptible = self._obeys_lock = True
-        self._can_read_zookeeper: Callable[[], Awaitable[bool]] = _has_no_zookeeper_access
+        self._can_read_zookeeper: Callable[[], Awaitable[bool]] | None = None
 
     async def defaults(self) -> TopicDefaults:
         """Read the brokers' defaults for new topics."""
@@ -191,10 +193,7 @@ class ChangeExecutor:
                 intent = self._unplanned_intent(change)
                 await asyncio.to_thread(self._audit.write_refusal, intent, str(refused))
             raise
-        target = with_safeguards(self._target, identity.cluster_id)
-        context = PlanContext(
-            self.admin, target, identity, self.snapshot(), self._principal, self.state_folder
-        )
+        context = self._plan_context(identity)
         if operation._overlaps_checks:
             draft, missing = await gather_pair(
                 self._draft(context, change), self._missing_permissions(change)
@@ -207,6 +206,18 @@ class ChangeExecutor:
             plan = replace(plan, warnings=(_NO_CONTROLLER_WARNING, *plan.warnings))
         reminder = self._last_attempt(plan.operation, plan.cluster_id, plan.subject).reminder()
         return plan if reminder is None else replace(plan, warnings=(reminder, *plan.warnings))
+
+    def _plan_context(self, identity: ClusterInfo) -> PlanContext:
+        target = with_safeguards(self._target, identity.cluster_id)
+        return PlanContext(
+            self.admin,
+            target,
+            identity,
+            self.snapshot(),
+            self._principal,
+            self.state_folder,
+            self._can_read_zookeeper,
+        )
 
     async def _draft(self, context: PlanContext, change: Change) -> PlanDraft:
         operation = operation_for(change)
@@ -455,6 +466,13 @@ class ChangeExecutor:
         except WrongClusterError as error:
             raise wrong_cluster_refusal(error, operation.not_done_text(plan.change)) from error
 
+    async def _recheck_topic(self, plan: ChangePlan, topic: str) -> None:
+        """Repeat the checks for one topic after a wait. The change may have deleted its other topics by now."""
+        await self._check_guards(plan, plan.confirmation.expected)
+        facts = (one for one in plan._preconditions if one.topic in (None, topic))
+        with optional_reads_timeout(self._target.timeout_s):
+            await verify_all(self.admin, (one for one in facts if plan._is_reviewed or not one.is_advisory))
+
     def _save_definitions(self, plan: ChangePlan) -> tuple[Path, ...]:
         """Save the definitions of the topics to delete and return their paths. If one fails, none is kept."""
         saved: list[Path] = []
@@ -480,7 +498,9 @@ class ChangeExecutor:
         Returns the outcome, and a warning if the result could not be logged.
         """
         operation = OPERATIONS_BY_NAME[plan.operation]
-        context = ApplyContext(self.admin, self._wait_policy, self._target.timeout_s, stages.hear)
+        limit_s = self._target.timeout_s if self._target._is_timeout_typed else DEFAULT_LIMIT_S
+        quota = QuotaWait(limit_s, partial(self._recheck_topic, plan), stages.hear)
+        context = ApplyContext(self.admin, self._wait_policy, self._target.timeout_s, stages.hear, quota)
         result, detail = "unknown", "ktui exited before the outcome was known"
         audit_note: str | None = None
         try:
@@ -577,10 +597,6 @@ def _delete_definitions(definitions: Sequence[Path]) -> None:
     for path in definitions:
         with contextlib.suppress(OSError):
             path.unlink()
-
-
-async def _has_no_zookeeper_access() -> bool:
-    return False
 
 
 def _ignore_progress(progress: ChangeProgress) -> None:

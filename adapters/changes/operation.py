@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
 
 from ktui.adapters.changes._preconditions import Preconditions, verify_all
+from ktui.adapters.changes._quota_wait import QuotaWait
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.changes.change import (
@@ -63,6 +64,7 @@ class PlanContext:
     """The authenticated principal, or None if it is unknown."""
     state_folder: Path = field(default_factory=default_state_folder)
     """The directory that holds the audit log and other saved state of changes."""
+    _can_read_zookeeper: Callable[[], Awaitable[bool]] | None = None
 
 
 @method_aliases(
@@ -82,6 +84,7 @@ class ApplyContext:
     timeout_s: float
     """The timeout for the change request itself."""
     report: ReportProgress
+    _quota: QuotaWait = field(default_factory=QuotaWait)
 
     def report_sent(self, plan: ChangePlan) -> None:
         """Report that the request is being sent to the plan's receiver."""
@@ -201,6 +204,8 @@ class Operation(ABC, Generic[C]):
 
     That exposes stale brokers too, so the list needs no confirmation of its own.
     """
+    _spends_quota: ClassVar[bool] = False
+    """Whether a KRaft controller charges a validation of the change to the mutation quota."""
     _has_journal: ClassVar[bool] = False
     """Whether the operation keeps its own record of an interrupted run, and explains it in the next plan."""
 
@@ -333,6 +338,10 @@ class Operation(ABC, Generic[C]):
     async def validate(self, admin: AdminClient, change: C, timeout_s: float) -> ChangeResult:
         """Ask the controller to validate the change without applying it. Raises `NotSupportedError` by default."""
         raise NotSupportedError(f"{self.name} does not support validation without applying the change.")
+
+    def _with_one_partition(self, plan: ChangePlan, change: C) -> C | None:
+        """Return the change with only its first new partition, or None if that would spend no less quota."""
+        return None
 
     def dry_run_message(self, change: C, answer: ChangeResult) -> str:
         """Return the message for a dry run that the cluster accepted."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import field
 from enum import StrEnum
 from pathlib import Path
@@ -178,3 +179,5 @@ class ChangeProgress:
 
     stage: ChangeStage
     sentence: str
+    _cancel_wait: Callable[[], object] | None = field(default=None, compare=False, repr=False)
+    """Set while a throttled request waits to be resent. Any thread may call it, and the request is then refused."""

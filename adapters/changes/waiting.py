@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable, Collection
 from functools import partial
 from typing import TypeVar
 
+from ktui.adapters.changes._validate_only import might_apply_validation
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.topics.warnings import brokers_with_verb, missing_brokers
@@ -175,7 +176,8 @@ async def _check_deletion(
         identity = await admin.identity()
         if identity.mode in (Mode.KRAFT, Mode.MIGRATING) or topic is not None:
             return DeletionStatus(True, None, successor=topic)
-        is_marked = await admin.is_marked_for_deletion(name)
+        # That check can validate a new topic with the same name.
+        is_marked = False if might_apply_validation(identity) else await admin.is_marked_for_deletion(name)
     except AdapterError as error:
         return DeletionStatus(False, f"its state cannot be checked: {error}")
     if is_marked is None:

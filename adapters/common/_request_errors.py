@@ -14,6 +14,14 @@ class PreconditionError(RequestError):
         super().__init__(0, name, message)
 
 
+class MutedError(RequestError):
+    """Raised instead of sending a change that a throttling broker would not read for another `left_s` seconds."""
+
+    def __init__(self, code: IntEnum, message: str, left_s: float) -> None:
+        super().__init__(code, code.name, message)
+        self.left_s = left_s
+
+
 def kafka_error(code: IntEnum, message: str) -> RequestError:
     """Return the error for a condition that ktui has found, with the `ErrorCode` that a broker would respond with."""
     return RequestError(code, code.name, message)

@@ -227,9 +227,9 @@ def confirm(terminal: Terminal, typed: str, end: str) -> None:
     terminal.wait_for(end, 30)
 
 
-async def set_mutation_quota(servers: str) -> None:
-    """Limit every client to one mutation per 100 seconds (AlterClientQuotas)."""
-    quota = {"key": "controller_mutation_rate", "value": 0.01, "remove": False}
+async def set_mutation_quota(servers: str, rate: float = 0.01) -> None:
+    """Limit every client to `rate` mutations per second (AlterClientQuotas)."""
+    quota = {"key": "controller_mutation_rate", "value": rate, "remove": False}
     entry = {"entity": [{"entity_type": "client-id", "entity_name": None}], "ops": [quota]}
     request = build_entity(
         load_request_schema(ALTER_CLIENT_QUOTAS, 1), {"entries": [entry], "validate_only": False}
@@ -266,14 +266,34 @@ def test_topic_changes_fail_with_a_quota_error_if_the_controller_mutation_quota_
             terminal.press("+")
             terminal.wait_for("Add partitions: some0", 30)
             terminal.press("9", "ctrl+s")
-            terminal.wait_for(
-                lambda lines: "controller mutation quota" in "".join(lines) or "5 → 9" in "".join(lines), 30
-            )
-            # The dry run may already report the quota, and then there is nothing to confirm.
-            if not terminal.shows("controller mutation quota"):
-                confirm(terminal, "yes", "controller mutation quota")
+            terminal.wait_for("5 → 9", 30)
+            confirm(terminal, "yes", "controller mutation quota")
         assert real.client.metadata().topics == before
         assert len(real.client.topic("some0")) == 5
+
+
+@MODES
+def test_dry_run_spares_the_mutation_quota_and_throttled_changes_wait_for_it(
+    mode: SandboxMode, tmp_path: Path
+) -> None:
+    with running_sandbox(SandboxSpec(mode, tmp_path / "sandbox", 1, 1)) as sandbox:
+        real = Real.of(sandbox, tmp_path)
+        asyncio.run(set_mutation_quota(sandbox.bootstrap_servers, 1))
+
+        def waits(*arguments: str) -> bool:
+            ran = real.ktui("topic", *arguments)
+            assert ran.returncode == 0, ran.stderr
+            return "Waiting" in ran.stderr
+
+        # Validating all of these partitions would use up the quota for many minutes.
+        dry_run = real.ktui("topic", "create", "large", "--partitions", "900", "--dry-run")
+        assert (dry_run.returncode, "only one partition" in dry_run.stderr) == (0, mode is SandboxMode.KRAFT)
+        assert not waits("create", "first", "--partitions", "26")
+        assert waits("create", "second", "--partitions", "14")
+        assert waits("alter", "second", "--partitions", "28")
+        assert len(real.client.topic("second")) == 28
+        assert waits("delete", "first", "--confirm", "first")
+        assert real.client.metadata().topics & {"large", "first", "second"} == {"second"}
 
 
 @pytest.mark.kraft

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import re
 from collections.abc import Callable
 from typing import TYPE_CHECKING, ClassVar, Final
@@ -11,6 +10,7 @@ from typing import TYPE_CHECKING, ClassVar, Final
 from textual.binding import Binding, BindingType
 from textual.message import Message
 
+from ktui.adapters.changes._dry_run import validate_if_possible
 from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, ConfirmKind
 from ktui.adapters.changes.groups.reset_change import ResetOffsets
@@ -19,10 +19,11 @@ from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.concurrency import shielded
-from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.aliases import method_aliases
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs._quota_notice import QuotaNotice
 from ktui.tui.dialogs.change_plan import READING, is_successful, outcome_lines, plan_lines, target_line
 from ktui.tui.text._console_commands import for_console
 from ktui.tui.text.sanitise import safe
@@ -60,7 +61,7 @@ _RESTART_HINT: Final = (line("You can restart the group's members now."),)
 class ChangeDialog(ConfirmName):
     """A dialog that shows a change's plan, asks for typed confirmation and applies the change.
 
-    Closing the dialog after confirmation does not stop the change, and the outcome is still reported. The
+    Closing the dialog after confirmation stops only a wait for a quota, and the outcome is still reported. The
     dialog closes itself on success and stays open on failure.
     """
 
@@ -120,6 +121,7 @@ class ChangeDialog(ConfirmName):
         """Whether the dialog had to wait for a group's members to stop."""
         self._command = ""
         self._failure_lines: tuple[Line, ...] = ()
+        self._quota_notice = QuotaNotice(self)
 
     def _describe(self, change: Change) -> tuple[ChangeSubject, Confirmation]:
         """Return the resources that a change applies to, and the confirmation that it requires."""
@@ -169,9 +171,9 @@ class ChangeDialog(ConfirmName):
         return plan
 
     async def _validate(self, cluster: LiveCluster, plan: ChangePlan) -> None:
-        if not plan.refusals:
-            with contextlib.suppress(NotSupportedError):
-                await cluster.operator.validate(plan.change)
+        """Spare the user from confirming what Kafka rejects, unless that spends the quota that the change needs."""
+        if not plan.refusals and not operation_for(plan.change)._spends_quota:
+            await validate_if_possible(cluster.operator, plan)
 
     async def _send(self, cluster: LiveCluster, plan: ChangePlan) -> ChangeOutcome:
         """Apply the confirmed plan. This runs on the feed's thread."""
@@ -218,6 +220,7 @@ class ChangeDialog(ConfirmName):
 
     def handle_confirmation(self) -> None:
         """Start applying the change after the user has confirmed it."""
+        self._quota_notice.start()
         # The application owns the worker, so the change is followed to its end even if this dialog closes.
         self.app.run_worker(self._apply(), group="change", exit_on_error=False)
 
@@ -246,8 +249,8 @@ class ChangeDialog(ConfirmName):
 
     def _post_progress(self, progress: ChangeProgress) -> None:
         """Post a progress update to the dialog. This runs on the feed's thread, where posting is safe."""
-        message = progress.sentence
-        if progress.stage is ChangeStage.SENT:
+        message = self._quota_notice.hear(progress)
+        if progress.stage is ChangeStage.SENT and not progress._cancel_wait:
             message = "Deleting…" if self._action.startswith("Delete") else "Applying the change…"
         self.post_message(self.Progressed(message, is_running=progress.stage is ChangeStage.WAITING))
 
@@ -275,6 +278,11 @@ class ChangeDialog(ConfirmName):
         self._notify_outcome(lines, succeeded=succeeded)
         if self.is_open:
             self.action_leave()
+
+    def action_leave(self) -> None:
+        """Close the dialog, and give up any request that is waiting for a quota."""
+        self._quota_notice.cancel()
+        super().action_leave()
 
     def close_for_typeahead(self) -> None:
         """Close the dialog because the user has moved on, first copying any displayed failure to a notification."""

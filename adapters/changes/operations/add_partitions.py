@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from functools import partial
 
 from ktui.adapters.changes._preconditions import Preconditions
 from ktui.adapters.changes._user_warnings import read_partition_warnings
@@ -90,6 +91,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         OVERRIDE,
     )  # fmt: skip
     supports_validation = True
+    _spends_quota = True
     done = "changed"
 
     def hints(self, snapshot: ClusterSnapshot, here: Values) -> Mapping[str, str]:
@@ -174,11 +176,16 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             raise _request_error(change, result)
         return result
 
+    def _with_one_partition(self, plan: ChangePlan, change: AddPartitions) -> AddPartitions | None:
+        current = plan.impact.partitions if plan.impact else None
+        if current is None or change.count == current + 1:
+            return None
+        return replace(change, count=current + 1, assignment=change.assignment and change.assignment[:1])
+
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: AddPartitions) -> ChangeEvidence:
         context.report_sent(plan)
-        result, lost = await context.await_result(
-            _send_request(context.admin, change, context.timeout_s, validate_only=False)
-        )
+        send = partial(_send_request, context.admin, change, context.timeout_s, validate_only=False)
+        result, lost = await context.await_result(context._quota.send(change.topic, send))
         if result is not None and result.code:
             raise _request_error(change, result)
         if lost is None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 
 from ktui.adapters.changes._broker_availability import read_cordoned, read_fenced
 from ktui.adapters.changes._preconditions import Precondition, Preconditions
@@ -69,6 +70,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
     fields = CREATE_FIELDS
     supports_validation = True
     _overlaps_checks = True
+    _spends_quota = True
 
     def build_change(self, values: Values) -> CreateTopic:
         return topic_from_values(values)
@@ -141,6 +143,13 @@ class CreateTopicOperation(Operation[CreateTopic]):
             raise _request_error(change, result)
         return result
 
+    def _with_one_partition(self, plan: ChangePlan, change: CreateTopic) -> CreateTopic | None:
+        if plan.impact is not None and plan.impact.partitions == 1:
+            return None
+        if change.assignment is not None:
+            return replace(change, assignment=change.assignment[:1])
+        return replace(change, partitions=1)
+
     def dry_run_message(self, change: CreateTopic, answer: ChangeResult) -> str:
         """Return the message for a successful dry run, with the partition count and replication factor if known."""
         count, factor = answer.partitions, answer.replication_factor
@@ -151,9 +160,8 @@ class CreateTopicOperation(Operation[CreateTopic]):
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: CreateTopic) -> ChangeEvidence:
         context.report_sent(plan)
-        result, lost = await context.await_result(
-            context.admin.create(change, validate_only=False, timeout_s=context.timeout_s)
-        )
+        send = partial(context.admin.create, change, validate_only=False, timeout_s=context.timeout_s)
+        result, lost = await context.await_result(context._quota.send(change.name, send))
         if result is not None and result.code:
             raise _request_error(change, result)
         topic_id = result.topic_id if result is not None else None

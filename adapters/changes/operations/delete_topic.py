@@ -306,7 +306,11 @@ async def send_deletion(
 
     Raises RequestError if the cluster rejects the request.
     """
-    result, lost = await context.await_result(context.admin.delete(change, timeout_s=context.timeout_s))
+    send = partial(context.admin.delete, change, timeout_s=context.timeout_s)
+    # A deletion's backup has a stricter check. Without one, the topic must still be the same, and undisputed.
+    still_same = partial(topic_to_delete, context.admin, change, is_thorough=False)
+    context._quota.last_checks.setdefault(change.name, still_same)
+    result, lost = await context.await_result(context._quota.send(change.name, send))
     if result is not None and result.code:
         raise await _request_error(context.admin, change, result)
     if lost is None:

@@ -119,7 +119,11 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             ),
             definitions=tuple(definition for draft in drafts for definition in draft.definitions),
             refusals=tuple(refusal for draft in drafts for refusal in draft.refusals),
-            _preconditions=tuple(fact for draft in drafts for fact in draft._preconditions),
+            _preconditions=tuple(
+                replace(fact, topic=name)
+                for name, draft in zip(names, drafts, strict=True)
+                for fact in draft._preconditions
+            ),
         )
 
     async def _refreshed(self, admin: AdminClient, plan: ChangePlan) -> ChangePlan:
@@ -135,9 +139,8 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
 
     def _preconditions(self, change: DeleteTopics) -> Preconditions:
         for one in change.topics:
-            yield Precondition(
-                "topic", one.topic_id, partial(require_topic, name=one.name, topic_id=one.topic_id)
-            )
+            read = partial(require_topic, name=one.name, topic_id=one.topic_id)
+            yield Precondition("topic", one.topic_id, read, topic=one.name)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopics) -> ChangeEvidence:
         notes = await take_planned_backups(context, change.topics)

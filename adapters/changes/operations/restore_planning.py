@@ -12,7 +12,8 @@ from ktui.adapters.backups.backup import backup_warnings
 from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
 from ktui.adapters.backups.retention import cleanup_policies
 from ktui.adapters.backups.verification import VerifiedBackup
-from ktui.adapters.changes._validate_only import EarlyKRaftError
+from ktui.adapters.changes._dry_run import lack_of_verdict
+from ktui.adapters.changes._validate_only import validation_obstacle
 from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.inherited_configs import read_new_topic_defaults
@@ -157,14 +158,21 @@ class RestorePlanner:
         return {**kept, **self._change.configs}
 
     async def _without_unknown_configs(self, create: CreateTopic) -> CreateTopic:
-        """Have the controller validate the topic, and drop the backup's configs that this Kafka version lacks."""
-        while not self._context.target.is_read_only:
+        """Have the controller validate the topic, and drop the backup's configs that this Kafka version lacks.
+
+        It validates one partition, because all of them could spend the mutation quota that the restore needs.
+        """
+        context = self._context
+        obstacle = await validation_obstacle(context)
+        while not (obstacle or context.target.is_read_only):
             try:
-                await _CREATE.validate(self._context.admin, create, self._context.target.timeout_s)
+                await _CREATE.validate(context.admin, replace(create, partitions=1), context.target.timeout_s)
                 break
-            except EarlyKRaftError:
-                break
+            except AuthorizationError:
+                raise
             except RequestError as error:
+                if obstacle := lack_of_verdict(error, is_reduced=create.partitions != 1):
+                    break
                 unknown = match[1] if (match := _UNKNOWN_CONFIG.search(str(error))) else ""
                 if unknown not in create.configs or unknown in self._change.configs:
                     raise
@@ -172,6 +180,8 @@ class RestorePlanner:
             create = replace(
                 create, configs={key: text for key, text in create.configs.items() if key != unknown}
             )
+        if obstacle:
+            self._warnings.append(f"The cluster has not validated the new topic: {obstacle}.")
         return create
 
     async def _check_creation(self, create: CreateTopic) -> None:

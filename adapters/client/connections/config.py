@@ -97,6 +97,8 @@ class ConnectionConfig:
     """Address overrides: the host and port to connect to instead of an advertised address. See `Security`."""
     timeout_s: float = 10.0
     """How long a sub-command waits for each response."""
+    _is_timeout_typed: bool = field(default=False, kw_only=True, compare=False, repr=False)
+    """Whether the user chose `timeout_s`, which then also limits the waits that are normally longer."""
     rates_bytes_per_s: int = 250_000
     """The traffic that measuring throughput may cause, both directions together."""
     traffic_bytes_per_s: int | None = None

@@ -6,7 +6,8 @@ A request that is sent meanwhile waits in the socket. It would time out, and a c
 from __future__ import annotations
 
 import asyncio
-from math import ceil
+from contextvars import ContextVar
+from math import ceil, inf
 from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey
@@ -14,7 +15,7 @@ from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.protocol.error_codes import ErrorCode, ThrottledError
-from ktui.adapters.common._request_errors import kafka_error
+from ktui.adapters.common._request_errors import MutedError
 
 _THROTTLE_TIME_AT: Final[dict[int, int]] = {ApiKey.OFFSET_DELETE: 2, **dict.fromkeys((
     ApiKey.FETCH, ApiKey.OFFSET_COMMIT, ApiKey.CREATE_TOPICS, ApiKey.DELETE_TOPICS, ApiKey.DELETE_RECORDS,
@@ -27,6 +28,8 @@ _THROTTLE_TIME_AT: Final[dict[int, int]] = {ApiKey.OFFSET_DELETE: 2, **dict.from
 ), 0)}  # fmt: skip
 """The position of `throttle_time_ms` in each response."""
 _FIRST_VERSION: Final[dict[int, int]] = {ApiKey.OFFSET_COMMIT: 3}
+LONGEST_MUTED_WAIT_S: Final = ContextVar("longest_muted_wait_s", default=inf)
+"""A limit for callers that prefer to wait themselves, so that they can show the wait and check again after it."""
 
 
 def throttle_s(request: RawRequest, response: bytes) -> float:
@@ -44,11 +47,11 @@ async def wait_until_unmuted(connection: Connection, lane: Lane, timeout_s: floa
         return
     if lane is Lane.FETCH:
         raise ThrottledError(left_s)
-    if left_s > timeout_s:
+    if left_s > min(timeout_s, LONGEST_MUTED_WAIT_S.get()):
         code = ErrorCode.THROTTLING_QUOTA_EXCEEDED
         message = (
             "The request was not sent: your controller mutation quota (controller_mutation_rate) or request quota "
             f"is exceeded. Try again in {ceil(left_s)}s."
         )
-        raise kafka_error(code, message)
+        raise MutedError(code, message, left_s)
     await asyncio.sleep(left_s)

@@ -57,6 +57,9 @@ class AdminCluster(LogCluster):
             log.leader = self.brokers[index % len(self.brokers)]
         return logs
 
+    throttled_deletions = 0
+    """The number of DeleteTopics requests that the mutation quota will still reject."""
+
     def freeze(self, broker: int) -> None:
         """Make a broker serve the current metadata, logs and groups from now on.
 
@@ -116,6 +119,10 @@ class AdminCluster(LogCluster):
     def _delete_topics(self, broker: int, request: Any) -> Values:
         (topic,) = request.topics
         name = topic.name or {UUID(bytes=id): name for name, id in self.topic_ids.items()}.get(topic.topic_id)
+        if self.throttled_deletions:
+            self.throttled_deletions -= 1
+            code = ErrorCode.THROTTLING_QUOTA_EXCEEDED
+            return {"responses": [{"name": name, "topic_id": topic.topic_id, "error_code": code}]}
         code = 0 if self.topics.pop(name, None) else ErrorCode.UNKNOWN_TOPIC_ID
         for group, offsets in self.groups.items():
             self.groups[group] = {key: offset for key, offset in offsets.items() if key[0] != name}

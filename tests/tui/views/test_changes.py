@@ -17,6 +17,7 @@ from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.cluster.model import BrokerState, ReadFailure
@@ -126,7 +127,7 @@ async def test_submitting_the_form_creates_the_topic_and_opens_its_page(
         await ui.press("ctrl+s")
         await ui.until(lambda: ui.lines[2].startswith("fresh  ID "))
         wanted = CreateTopic("fresh", 1, 3, {})
-        assert admin.dry_runs == [wanted]
+        assert admin.dry_runs == []
         assert admin.sent == [wanted]
         assert ui.feed.refreshes == 1
         await ui.until(lambda: "Created fresh" in ui.text)
@@ -176,7 +177,7 @@ async def test_rejected_topic_creation_shows_the_controllers_message(cluster: An
         await ui.press("ctrl+s")
         await ui.until(lambda: "the request violates a cluster policy: No topic" in ui.text)
         assert "> fresh" in ui.text
-        assert admin.sent == []
+        assert "fresh" not in admin.topics
 
 
 @pytest.mark.thorough
@@ -380,3 +381,19 @@ async def test_delete_command_shows_an_error_unless_it_is_given_an_existing_topi
         await ui.type("delete")
         await ui.press("enter")
         await ui.until(lambda: ":delete requires a topic name." in ui.text)
+
+
+@pytest.mark.parametrize("is_deletion", [False, True])
+async def test_escape_cancels_the_wait_for_a_mutation_quota(
+    cluster: Any, admin: FakeAdmin, is_deletion: bool
+) -> None:
+    admin.answer = ChangeResult(ErrorCode.THROTTLING_QUOTA_EXCEEDED, throttled_s=50)
+    async with topics(cluster) as ui:
+        await opened(ui, "ctrl+d" if is_deletion else "n")
+        await ui.until(lambda: not is_deletion or "will be lost" in ui.text)
+        await ui.type(ui.app.screen._typed_text if is_deletion else "fresh")
+        await ui.press("enter" if is_deletion else "ctrl+s")
+        await ui.until(lambda: "Waiting 50s" in ui.text)
+        await ui.press("escape")
+        await ui.until(lambda: " was not " in ui.text)
+        assert (len(admin.sent), "╭" in ui.text) == (1, not is_deletion)

@@ -95,7 +95,7 @@ async def execute_change(
     plan = change if isinstance(change, ChangePlan) else await operator.plan(change)
     if operator.is_dry_run:
         try:
-            obstacle = await validate_if_possible(operator, plan)
+            plan, obstacle = await validate_if_possible(operator, plan)
         except RequestError:
             _print_objections(plan)  # They often explain the rejection.
             raise
@@ -249,7 +249,7 @@ async def prompt_line(prompt: str) -> str | None:
 class _ProgressPrinter:
     """A printer of change progress on standard error.
 
-    It always reports lost responses. It reports reassignment progress only on request.
+    It always reports lost responses and waits for a quota. It reports reassignment progress only on request.
     """
 
     def __init__(self, reports_reassignments: bool) -> None:
@@ -258,7 +258,7 @@ class _ProgressPrinter:
 
     def report(self, progress: ChangeProgress) -> None:
         """Print the progress message, unless its stage is not reported or it repeats the previous message."""
-        should_print = progress.stage is ChangeStage.LOST or (
+        should_print = _is_always_shown(progress) or (
             self._reports_reassignments and progress.stage is ChangeStage.WAITING
         )
         if should_print and progress.sentence != self._last:
@@ -267,9 +267,16 @@ class _ProgressPrinter:
 
 
 def report_lost(progress: ChangeProgress) -> None:
-    """Print a progress message only if it reports a lost response. `run_command` reports interruptions."""
-    if progress.stage is ChangeStage.LOST:
+    """Print a progress message only if it reports a lost response or a wait for a quota.
+
+    `run_command` reports interruptions.
+    """
+    if _is_always_shown(progress):
         print_error(safe(progress.sentence))
+
+
+def _is_always_shown(progress: ChangeProgress) -> bool:
+    return progress.stage is ChangeStage.LOST or progress._cancel_wait is not None
 
 
 def report_outcome(outcome: ChangeOutcome, tells: Callable[[str], None] = print_change_result) -> int:

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
 from ktui.adapters.changes.admin import TopicDefaults
-from ktui.adapters.changes.plan import ChangeOutcome
+from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress
 from ktui.adapters.changes.shell import format_create_command
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.changes.topics.create_fields import (
@@ -27,11 +26,12 @@ from ktui.adapters.cluster._fenced import fenced_brokers
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs._quota_notice import QuotaNotice
 from ktui.tui.dialogs.change_form import input_spec
 from ktui.tui.dialogs.config_help import config_help_text
 from ktui.tui.text.formats import UNKNOWN, duration_ms
@@ -89,7 +89,7 @@ _LAYOUT: Final[Mapping[str, Mapping[str, Any]]] = {
 class CreateTopicForm(FormScreen):
     """A form that creates a topic.
 
-    The input is checked while it is typed, and validated by the controller before the topic is created.
+    The input is checked while it is typed. A validation would spend the mutation quota that the creation needs.
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -115,6 +115,7 @@ class CreateTopicForm(FormScreen):
         self._known = known or {}
         self._defaults = defaults
         self.outcome: ChangeOutcome | None = None
+        self._quota_notice = QuotaNotice(self)
         title = "Create a topic" if like is None else f"Create a topic like {safe(like.topic.name)}"
         title = title if again is None else f"Recreate {safe(again.name)} as an empty topic"
         warning = line(TextRun("▲ Could not read the source topic's configs, so none are copied.", Tone.WARN))
@@ -195,7 +196,8 @@ class CreateTopicForm(FormScreen):
         """Create the topic, and return success or the error to show in the form."""
         try:
             spec = self._build_request(values)
-            self.outcome = await run_on_feed(self._state.feed, lambda cluster: _create_topic(cluster, spec))
+            self._quota_notice.start()
+            self.outcome = await run_on_feed(self._state.feed, lambda cluster: self._create(cluster, spec))
         # A preliminary request failed. A lost create response is an UnknownOutcomeError.
         except NoResponseError as error:
             return FormOutcome(False, f"Nothing was created: {safe(str(error))}")
@@ -203,14 +205,19 @@ class CreateTopicForm(FormScreen):
             return FormOutcome(False, safe(str(error)))
         return FormOutcome(True)
 
+    async def _create(self, cluster: LiveCluster, spec: CreateTopic) -> ChangeOutcome:
+        """Create the topic, and wait until every partition has a leader. This runs on the feed's thread."""
+        return await cluster.operator.apply(await cluster.operator.plan(spec), report=self._post_progress)
 
-async def _create_topic(cluster: LiveCluster, spec: CreateTopic) -> ChangeOutcome:
-    """Plan, validate and apply the creation of a topic, and wait until every partition has a leader."""
-    plan = await cluster.operator.plan(spec)
-    if not plan.refusals:
-        with suppress(NotSupportedError):
-            await cluster.operator.validate(spec)
-    return await cluster.operator.apply(plan)
+    def _post_progress(self, progress: ChangeProgress) -> None:
+        was_waiting, text = self._quota_notice.is_waiting, self._quota_notice.hear(progress)
+        if was_waiting or self._quota_notice.is_waiting:
+            self.call_later(self._show_message, safe(text), Tone.WARN)
+
+    def action_leave(self) -> None:
+        """Give up a wait for the quota, which returns to the form, or else cancel the form."""
+        if not self._quota_notice.cancel():
+            super().action_leave()
 
 
 def _count_replica_hosts(snapshot: ClusterSnapshot) -> int:

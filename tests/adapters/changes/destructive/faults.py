@@ -145,3 +145,7 @@ def join_group(cluster: WiredCluster) -> None:
 
 def coordinate_on(broker: int) -> Fault:
     return lambda cluster: setattr(cluster, "coordinator", broker)
+
+
+def throttle_deletion(cluster: WiredCluster) -> None:
+    cluster.throttled_deletions = 1

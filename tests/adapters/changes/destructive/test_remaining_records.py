@@ -102,6 +102,16 @@ DELETE_TOPIC: Final = {
         {"orders": ORDERS},
         {("orders", 0): 7},
     ),
+    "throttled deletion": Row(
+        DELETE, {at_start: faults.throttle_deletion}, DONE, {"orders": None}, {"orders": ORDERS}
+    ),
+    "write during the wait for the quota": Row(
+        DELETE,
+        {at_start: faults.throttle_deletion, after(ApiKey.DELETE_TOPICS): faults.produce()},
+        KEPT,
+        {"orders": GROWN},
+        {"orders": ORDERS},
+    ),
     "write above the high watermark": Row(
         DELETE, {at_start: faults.produce_unreplicated}, KEPT, {"orders": GROWN}, {"orders": ORDERS}
     ),

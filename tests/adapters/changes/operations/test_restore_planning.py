@@ -13,6 +13,7 @@ from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.restores.request import TIMESTAMP_TYPE, RestoreTopic
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AuthorizationError, ConfigError, NoResponseError
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.operations.group_stage import MEMBER
@@ -196,3 +197,22 @@ async def test_only_the_timestamp_type_is_shown_as_temporary(plan_restore) -> No
 @pytest.mark.parametrize(("cluster_id", "shown"), [("another", "cluster another"), (None, "cluster (no ID)")])
 async def test_plan_names_the_source_cluster(plan_restore, cluster_id, shown) -> None:
     assert shown in (await plan_restore({"cluster_id": cluster_id})).facts[0]
+
+
+@pytest.mark.parametrize("code", [0, ErrorCode.POLICY_VIOLATION, ErrorCode.THROTTLING_QUOTA_EXCEEDED])
+async def test_plan_validates_one_partition_and_needs_no_verdict(stage, plan_restore, code) -> None:
+    stage.admin.answer = ChangeResult(code)
+    partitions = [{"start": 0, "end": 1, "high_watermark": 1}] * 2
+    plan = await plan_restore(
+        {"partitions": partitions, "trailer": {"records": [1, 0], "source_bytes": [0, 0]}}
+    )
+    assert ([one.partitions for one in stage.admin.dry_runs], plan.change.target.create.partitions) == (
+        [1],
+        2,
+    )
+    assert (plan.refusals, "not validated" in str(plan.warnings)) == ((), bool(code))
+
+
+async def test_compatible_server_gets_no_validation(stage, plan_restore) -> None:
+    stage.admin.mode = Mode.UNKNOWN
+    assert ("not validated" in str((await plan_restore()).warnings), stage.admin.dry_runs) == (True, [])

@@ -159,3 +159,10 @@ def test_dry_run_avoids_kraft_releases_that_ignore_validate_only(report, admin, 
     admin.create = AsyncMock(return_value=ChangeResult(0))
     assert (report("topic create new --dry-run").validated, admin.create.called) == (is_sent, is_sent)
     assert report("topic alter orders --partitions 3 --dry-run").validated is is_sent
+
+
+@pytest.mark.parametrize(("option", "waits"), [("", True), ("--timeout 10", False)])
+def test_typed_timeout_limits_the_wait_for_a_quota(report, admin, option, waits):
+    throttled = ChangeResult(ErrorCode.THROTTLING_QUOTA_EXCEEDED, throttled_s=20)
+    admin.create = AsyncMock(side_effect=[throttled, ChangeResult(ErrorCode.INVALID_CONFIG)])
+    assert ("Waiting 20s" in report(f"topic create new {option}", 1).text) is waits
