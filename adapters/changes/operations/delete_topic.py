@@ -95,7 +95,9 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         return ("kafka-topics.sh", "--delete", "--topic", change.name)
 
     async def plan(self, context: PlanContext, change: DeleteTopic) -> PlanDraft:
-        topic = await _topic_to_plan(context, change)
+        # The check after a prompt is thorough, and would take a doubt that the plan had missed for a new one.
+        is_thorough = not change._skips_prompt and change.backup_directory is None
+        topic = await topic_to_delete(context.admin, change, is_thorough=is_thorough)
         reading_overrides = best_effort(context.admin.overrides(topic.name))
         (overrides, settings), defaults, size, last_write_ms, ranges, use = await asyncio.gather(
             gather_pair(reading_overrides, read_settings(context.admin, topic.name)),
@@ -173,16 +175,6 @@ def _request_text(topic: TopicDescription) -> str:
     return f"DeleteTopics: {topic.name}, {method}"
 
 
-def _last_refusal(context: PlanContext, reason: str, topic: str) -> LastAttempt:
-    """Return the memory of a refusal whose cause a plan can miss. Without it, each new plan would be refused too."""
-    return LastAttempt(context.state_folder, reason, context.identity.cluster_id, "topic", topic)
-
-
-async def _topic_to_plan(context: PlanContext, change: DeleteTopic) -> TopicDescription:
-    was_unconfirmed = _last_refusal(context, "unconfirmed", change.name).was_within(_REMEMBERED_S)
-    return await topic_to_delete(context.admin, change, is_thorough=was_unconfirmed)
-
-
 async def _known_ranges(admin: AdminClient, topic: TopicDescription, timeout_s: float) -> _Ranges:
     """Return the offsets that can be read. This outlasts one request, so that a hung leader hides only its own."""
     return unknown_to_none(await best_effort(fetch_offset_ranges(admin, topic), within_s=2 * timeout_s)) or {}
@@ -196,20 +188,20 @@ async def _expecting_no_writes(
     assert isinstance(change, DeleteTopic)
     assert impact is not None
     now_ms, last_ms = int(time.time() * 1000), impact.last_write_ms
-    written = _last_refusal(context, "written", topic.name)  # Timestamps can hide writes.
+    # Timestamps can hide writes. Without a memory of the refusal, each new plan would be refused too.
+    written = LastAttempt(context.state_folder, "written", context.identity.cluster_id, "topic", topic.name)
     may_grow = not impact.is_empty and last_ms is not None and abs(now_ms - last_ms) < _RECENT_WRITE_MS
     if not (impact.is_empty or may_grow):
         may_grow = written.was_within(_REMEMBERED_S) or (
             last_ms is None and await _is_written(context, topic, now_ms)
         )
         impact = replace(impact, _is_written=may_grow)
-    looks_idle = not (may_grow or topic._doubt or impact.offsets is None)
+    looks_idle = not (may_grow or impact.offsets is None)
 
     async def read(admin: AdminClient) -> _Ranges:
         # A leader that is cut off still reports its old end offsets, and may be the first to respond.
         now = await topic_to_delete(admin, change, is_thorough=bool(seen) and not may_grow)
-        if now._doubt and looks_idle and not change._ignores_dispute:
-            _last_refusal(context, "unconfirmed", topic.name).save("")
+        if now._doubt and now._doubt != topic._doubt and looks_idle and not change._ignores_dispute:
             raise unreadable_error(f"the records of {topic.name}", now._doubt.reason)
         return await _known_ranges(admin, now, context.target.timeout_s)
 

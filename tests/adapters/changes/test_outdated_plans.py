@@ -273,14 +273,20 @@ async def test_lasting_dispute_has_an_audited_override(tmp_path: Path) -> None:
     assert stage.audited["ignore_disputed_metadata"]
 
 
-async def test_silent_replica_refuses_a_deletion_until_a_plan_shows_it(tmp_path: Path, monkeypatch) -> None:
+@pytest.mark.parametrize(
+    ("planned", "checked", "guard"),
+    [(2, 2, None), (2, None, None), (None, 2, GuardName.OUTDATED), (2, 3, GuardName.OUTDATED)],
+)
+async def test_silent_replica_refuses_a_deletion_unless_the_plan_shows_it(
+    tmp_path: Path, monkeypatch, planned, checked, guard
+) -> None:
     stage = Stage(tmp_path)
     InMemoryCluster(stage.admin)
-    unconfirmed = AsyncMock(return_value=in_doubt(stage, Verdict.UNCONFIRMED))
-    monkeypatch.setattr(_disputes, "describe_on_all_brokers", unconfirmed)
-    for guard in (GuardName.OUTDATED, None):
-        plan = await stage.plan(DeleteTopic("orders"))
-        assert ("of broker 2" in str(plan.warnings), await refusal(stage, plan)) == (guard is None, guard)
+    doubts = (broker and Doubt(Verdict.UNCONFIRMED, f"of broker {broker}") for broker in (planned, checked))
+    views = [replace(stage.admin.topics["orders"], _doubt=doubt) for doubt in doubts]
+    monkeypatch.setattr(_disputes, "describe_on_all_brokers", AsyncMock(side_effect=views))
+    plan = await stage.plan(DeleteTopic("orders"))
+    assert ("of broker 2" in str(plan.warnings), await refusal(stage, plan)) == (bool(planned), guard)
 
 
 @pytest.mark.parametrize(("end", "guard"), [(None, None), (0, None), (1, GuardName.OUTDATED)])

@@ -85,7 +85,10 @@ async def delete_topics(
         await cluster.wait_until_reachable()
         operator = cluster.operator
         options = (ignores_tiered_storage, backup_directory, None, assumes_compaction, _ignores_dispute)
-        changes = [DeleteTopic(name, None, *options) for name in unique_names]
+        changes = [
+            DeleteTopic(name, None, *options, _skips_prompt=target.is_dry_run or name in confirmed)
+            for name in unique_names
+        ]
         plans = await _plan_deletions(operator, changes, if_exists=if_exists)
         if target.is_dry_run:
             return report_dry_run([replace(plan, warnings=_warnings(plan)) for plan in plans])

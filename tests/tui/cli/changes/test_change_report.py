@@ -166,3 +166,9 @@ def test_typed_timeout_limits_the_wait_for_a_quota(report, admin, option, waits)
     throttled = ChangeResult(ErrorCode.THROTTLING_QUOTA_EXCEEDED, throttled_s=20)
     admin.create = AsyncMock(side_effect=[throttled, ChangeResult(ErrorCode.INVALID_CONFIG)])
     assert ("Waiting 20s" in report(f"topic create new {option}", 1).text) is waits
+
+
+@pytest.mark.parametrize("option", ["--confirm orders", "--dry-run"])
+def test_deletion_without_a_prompt_does_not_wait_for_every_replica(report, monkeypatch, option):
+    monkeypatch.setattr("ktui.adapters.changes._disputes.describe_on_all_brokers", thorough := AsyncMock())
+    assert (len(report(f"topic delete orders {option}").changes), thorough.called) == (1, False)
