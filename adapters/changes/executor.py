@@ -83,6 +83,7 @@ _DECIDED_BY_PLAN: Final = frozenset(
         GuardName.UPGRADE_BLOCKER,
         GuardName.QUORUM,
         GuardName.UNFINISHED_BALANCE,
+        GuardName.REASSIGNMENT,
         GuardName.MIN_ISR,
         GuardName.CLEAN_ELECTION,
         GuardName.TIERED_STORAGE,

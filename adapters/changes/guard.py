@@ -36,6 +36,7 @@ class GuardName(StrEnum):
     UPGRADE_BLOCKER = "upgrade-blocker"
     QUORUM = "unsafe-for-quorum"
     UNFINISHED_BALANCE = "unfinished-balance"
+    REASSIGNMENT = "reassignment-in-progress"
     TIERED_STORAGE = "tiered-storage"
     MIN_ISR = "below-min-isr"
     CLEAN_ELECTION = "unsafe-for-election"

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
 
-from ktui.adapters.changes._preconditions import Preconditions
+from ktui.adapters.changes._preconditions import Precondition, Preconditions
 from ktui.adapters.changes._user_warnings import read_partition_warnings
 from ktui.adapters.changes._validate_only import require_validation
 from ktui.adapters.changes.admin import AdminClient
@@ -22,9 +22,11 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
-from ktui.adapters.changes.reassignments._moving_topic import is_known_to_move
+from ktui.adapters.changes.reassignments._moving_topic import is_known_to_move, read_reassignments
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import require_topic, same_topic
 from ktui.adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
@@ -53,6 +55,18 @@ _KEY_MAPPING_WARNING = (
     "Adding partitions changes which partition many keys map to. This breaks per-key ordering and any joins "
     "that rely on co-partitioned topics."
 )
+_IGNORE_REASSIGNMENT = Field(
+    "_ignores_reassignment",
+    "Ignore a reassignment",
+    "Add partitions during a reassignment, although they may get too many replicas.",
+    option="--ignore-reassignment",
+    is_flag=True,
+    is_for_shell=True,
+)
+_EXTRA_REPLICAS_WARNING = (
+    "The topic is being reassigned. Kafka copies the replica count of an existing partition, with its old and "
+    "new replicas, so the new partitions may permanently get too many."
+)
 
 
 @frozen
@@ -67,6 +81,8 @@ class AddPartitions(Change):
     """The ID of the topic that the plan was made for."""
     ignores_tiered_storage: bool = False
     """Whether the topic may be the index of tiered storage."""
+    _ignores_reassignment: bool = False
+    """Whether partitions may be added during a reassignment, although they may get too many replicas."""
 
 
 class AddPartitionsOperation(Operation[AddPartitions]):
@@ -89,6 +105,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
               metavar="ID:ID,ID:ID", read=parse_assignment_field,
               hint="brokers per new partition, e.g. 1:2,2:3; empty: automatic"),
         OVERRIDE,
+        _IGNORE_REASSIGNMENT,
     )  # fmt: skip
     supports_validation = True
     _spends_quota = True
@@ -117,7 +134,11 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         return ChangeSubject.topics(change.topic)
 
     def command_args(self, change: AddPartitions) -> tuple[str, ...]:
-        override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()
+        flags = (
+            (OVERRIDE, change.ignores_tiered_storage),
+            (_IGNORE_REASSIGNMENT, change._ignores_reassignment),
+        )
+        override = (flag.option for flag, is_set in flags if is_set)
         return ("topic", "alter", Positional(change.topic), *_partition_args(change), *override)
 
     def kafka_command_args(self, change: AddPartitions) -> tuple[str, ...]:
@@ -146,6 +167,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             )
         factors = {len(partition.replicas) for partition in topic.partitions}
         factor = factors.pop() if len(factors) == 1 else None
+        is_moving = await is_known_to_move(context, topic)
         return PlanDraft(
             replace(change, topic_id=topic.id),
             request=f"CreatePartitions: {change.topic}, from {current:,} to {counted(change.count, 'partition')}",
@@ -154,17 +176,19 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             warnings=(
                 *remote_metadata_warnings(topic.name),
                 *await read_partition_warnings(context, topic),
-                *await _replica_warnings(context, topic),
+                *_replica_warnings(context, topic, is_moving=is_moving),
                 _KEY_MAPPING_WARNING,
             ),
             impact=TopicImpact(current, factor, topic_id=topic.id, is_internal=topic.is_internal),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
+            _preconditions=_not_moving(context, change, is_moving=is_moving),
         )
 
     def parameters(self, plan: ChangePlan, change: AddPartitions) -> Mapping[str, object]:
         before = None if plan.impact is None else plan.impact.partitions
         assignment = None if change.assignment is None else format_assignment(change.assignment)
-        return {"partitions": change.count, "before": before, "assignment": assignment}
+        override = {"ignore_reassignment": True} if change._ignores_reassignment else {}
+        return {"partitions": change.count, "before": before, "assignment": assignment, **override}
 
     def _preconditions(self, change: AddPartitions) -> Preconditions:
         yield same_topic(change.topic, change.topic_id)
@@ -204,16 +228,33 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         )
 
 
-async def _replica_warnings(context: PlanContext, topic: TopicDescription) -> tuple[str, ...]:
+def _not_moving(context: PlanContext, change: AddPartitions, *, is_moving: bool) -> Preconditions:
+    """Require that no reassignment inflates the replica count. A ZooKeeper controller checks that itself."""
+    if context.identity.mode is Mode.ZOOKEEPER or change.assignment or change._ignores_reassignment:
+        return ()
+
+    async def read(admin: AdminClient) -> bool:
+        topic = await require_topic(admin, change.topic)
+        return bool(unknown_to_none(await read_reassignments(admin, topic, context.target.timeout_s)))
+
+    refusal = GuardRefusal(
+        GuardName.REASSIGNMENT,
+        f"{change.topic} was not changed, because it is being reassigned. Wait until the reassignment ends, or accept "
+        f"extra replicas by running the change as a command with {_IGNORE_REASSIGNMENT.option}.",
+    )
+    return (
+        Precondition(
+            "reassignment", is_moving, read, lambda now: ((), (refusal,)) if now else None, is_advisory=True
+        ),
+    )
+
+
+def _replica_warnings(context: PlanContext, topic: TopicDescription, *, is_moving: bool) -> tuple[str, ...]:
     """Warn about what the topic's missing or moving replicas mean for its new partitions."""
-    is_moving = await is_known_to_move(context, topic)
     if context.identity.mode is Mode.ZOOKEEPER:
         return ("Kafka refuses to add partitions until the topic's reassignment ends.",) if is_moving else ()
     if is_moving:
-        return (
-            "The topic is being reassigned. Kafka copies the replica count of an existing partition, with its old and "
-            "new replicas, so the new partitions may permanently get too many. Wait until the reassignment ends.",
-        )
+        return (_EXTRA_REPLICAS_WARNING,)
     if any(broker not in context.identity.brokers for row in topic.partitions for broker in row.replicas):
         return (
             "Kafka may place new replicas on brokers that are down, so new partitions can start under min ISR.",

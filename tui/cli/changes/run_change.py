@@ -5,6 +5,7 @@ from __future__ import annotations
 import shlex
 import sys
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import TYPE_CHECKING
 
 from ktui.adapters.changes._dry_run import NO_VALIDATION, validate_if_possible
@@ -64,13 +65,16 @@ async def change_cluster(
 async def _note_differences(cluster: OpenCluster, change: CreateTopic, error: RequestError) -> None:
     """Print how the topic differs from the request, if the error says that it exists."""
     from ktui.adapters.changes.operations.create_topic import is_existing_topic_error
+    from ktui.adapters.changes.reassignments._moving_topic import read_reassignments
     from ktui.adapters.changes.topics._differences import find_differences
 
     if not is_existing_topic_error(error):
         return
     reads_configs = bool(change.configs) and await cluster._reads_configs_safely()
-    with optional_reads_timeout(cluster.operator.timeout_s):
-        differences = await find_differences(cluster.operator.admin, change, reads_configs=reads_configs)
+    admin, timeout_s = cluster.operator.admin, cluster.operator.timeout_s
+    read_moves = partial(read_reassignments, admin, timeout_s=timeout_s)
+    with optional_reads_timeout(timeout_s):
+        differences = await find_differences(admin, change, read_moves, reads_configs=reads_configs)
     current_report().differences = [one._asdict() for one in differences]
     for setting, requested, actual in differences:
         if actual is None:

@@ -6,12 +6,19 @@ from contextlib import nullcontext
 
 import pytest
 
+from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes.operations.add_partitions import AddPartitions
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError, UnknownOutcomeError
+from ktui.adapters.common.errors import (
+    ConfigError,
+    GuardError,
+    NothingToDoError,
+    RequestError,
+    UnknownOutcomeError,
+)
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.tui.builders import kraft, partition, topic
 
@@ -110,3 +117,19 @@ async def test_kafka_command_is_omitted_if_it_would_misread_the_assignment(stage
         "--topic orders --partitions 3"
     )
     assert (await stage.plan(AddPartitions("orders", 3, ((1, 2),)))).kafka_command is None
+
+
+@pytest.mark.parametrize("is_ignored", [False, True])
+@pytest.mark.parametrize("starts_late", [False, True])
+async def test_reassignment_refuses_new_partitions_without_the_override(
+    stage, is_ignored, starts_late
+) -> None:
+    stage.set_partitions(partition(0, (1, 2), (1,)))
+    moving = {("orders", 0): ((2,), (1,))}
+    cluster = InMemoryCluster(stage.admin, moving={} if starts_late else moving)
+    plan = await stage.plan(AddPartitions("orders", 3, _ignores_reassignment=is_ignored))
+    cluster.moving = moving
+    with nullcontext() if is_ignored else pytest.raises(GuardError, match="--ignore-reassignment"):
+        await stage.operator.apply(as_reviewed(plan) if starts_late else plan, typed="yes")
+    assert len(stage.admin.topics["orders"].partitions) == (3 if is_ignored else 1)
+    assert ("--ignore-reassignment" in plan.command) is is_ignored

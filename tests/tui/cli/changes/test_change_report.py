@@ -12,6 +12,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
@@ -172,3 +173,21 @@ def test_typed_timeout_limits_the_wait_for_a_quota(report, admin, option, waits)
 def test_deletion_without_a_prompt_does_not_wait_for_every_replica(report, monkeypatch, option):
     monkeypatch.setattr("ktui.adapters.changes._disputes.describe_on_all_brokers", thorough := AsyncMock())
     assert (len(report(f"topic delete orders {option}").changes), thorough.called) == (1, False)
+
+
+@pytest.mark.parametrize(
+    ("is_moving", "is_listed", "factor", "actual"),
+    [(True, True, 1, []), (True, True, 2, ["1"]), (False, True, 1, ["2"]), (True, False, 1, [None]), (False, False, 2, [])],
+)  # fmt: skip
+def test_moving_replica_does_not_count_toward_the_replication_factor(
+    report, admin, is_moving, is_listed, factor, actual
+):
+    cluster = InMemoryCluster(admin, moving={("orders", 0): ((2,), (1,))} if is_moving else {})
+    if not is_listed:
+        del cluster.admin.link.responses[ApiKey.LIST_PARTITION_REASSIGNMENTS]
+    orders = admin.topics["orders"]
+    admin.topics["orders"] = replace(
+        orders, partitions=(replace(orders.partitions[0], replicas=(2, 1), isr=(1,)),)
+    )
+    found = report(f"topic create orders --if-not-exists --replication-factor {factor}").differences
+    assert [one["actual"] for one in found] == actual
