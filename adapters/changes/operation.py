@@ -323,6 +323,10 @@ class Operation(ABC, Generic[C]):
         """Return whether the plan found the requested state. The change is still sent, as that read may be stale."""
         return False
 
+    def _may_change_nothing(self, change: C) -> bool:
+        """Return whether the cluster does not reveal if the change has any effect."""
+        return False
+
     def _already_text(self, change: C) -> str:
         """Return the clause that says why the change has no effect."""
         return f"the requested values are already in effect for {self.subject(change).text}"

@@ -54,7 +54,8 @@ class ChangeReport:
         self._redirection.close()
         if not self._is_json:
             return
-        states = {outcome["state"] for outcome in self._outcomes.values()} - {"refused", "unchanged"}
+        states = {_effect(self._plans[key], one["state"]) for key, one in self._outcomes.items()}
+        states -= {"refused", "unchanged"}
         document = {
             "changed": None if states == {"unknown"} else bool(states),
             "validated": self.is_validated,
@@ -82,6 +83,17 @@ def current_report() -> ChangeReport:
     """Return the running command's report. Outside a command, nothing reads the result."""
     report = OBSERVER.get()
     return report if isinstance(report, ChangeReport) else ChangeReport()
+
+
+def _effect(plan: ChangePlan, state: str) -> str:
+    """Return the outcome's state, or "unknown" if a change that is done may have had no effect."""
+    from ktui.adapters.changes.registry import operation_for
+
+    return (
+        "unknown"
+        if state == "done" and operation_for(plan.change)._may_change_nothing(plan.change)
+        else state
+    )
 
 
 def _plan_document(plan: ChangePlan) -> dict[str, object]:

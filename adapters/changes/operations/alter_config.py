@@ -32,7 +32,7 @@ from ktui.adapters.changes.elections._config_effects import (
     rejected_write_warnings,
     unclean_election_warnings,
 )
-from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
 from ktui.adapters.changes.groups._config_warnings import group_config_warnings
 from ktui.adapters.changes.inherited_configs import BUILT_IN_DEFAULTS, read_inherited
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
@@ -42,6 +42,7 @@ from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS
 from ktui.adapters.changes.refusals import broker_message_suffix, refusal_error
 from ktui.adapters.changes.topic_checks import require_topic, same_topic
 from ktui.adapters.changes.topics._config_warnings import format_risks
+from ktui.adapters.changes.topics._down_broker import alter_on_controllers
 from ktui.adapters.changes.topics.config_risks import REMOTE_STORAGE, ConfigWarning, config_warnings
 from ktui.adapters.changes.topics.configs import (
     ALL_BROKERS,
@@ -58,7 +59,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests._topic_defaults import effective_values
+from ktui.adapters.client.requests._topic_defaults import effective_values, topic_defaults
 from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
@@ -67,6 +68,7 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common._suggestions import suggest
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.formats import plural
 from ktui.frozen import frozen
@@ -108,6 +110,10 @@ class AlterConfig(Change):
     """The values before the change for the audit log, or None if they are unknown. Set during planning."""
     _settled_keys: frozenset[str] = frozenset()
     """The keys that are known to be as requested already. Set during planning."""
+    _unlisted_deletes: frozenset[str] = frozenset()
+    """The deleted keys for which a broker does not reveal whether it has an override. Set during planning."""
+    _controllers: tuple[Address, ...] | None = None
+    """The controllers that get the request because the broker is down, or else None. Set during planning."""
 
 
 class AlterConfigOperation(Operation[AlterConfig]):
@@ -188,6 +194,10 @@ class AlterConfigOperation(Operation[AlterConfig]):
     def _changes_nothing(self, change: AlterConfig) -> bool:
         return change._settled_keys.issuperset((*change.sets, *change.deletes))
 
+    def _may_change_nothing(self, change: AlterConfig) -> bool:
+        others = {*change.sets, *change.deletes} - change._unlisted_deletes
+        return bool(change._unlisted_deletes) and others <= change._settled_keys
+
     def _preconditions(self, change: AlterConfig) -> Preconditions:
         if change.owner.kind is ConfigResourceType.TOPIC:
             yield same_topic(change.owner.name, change.topic_id)
@@ -209,13 +219,15 @@ class AlterConfigOperation(Operation[AlterConfig]):
         )
         if result is not None and result.code:
             raise alter_config_error(change, result)
+        if lost is None and change._controllers:  # The controller responds once the change is committed.
+            return acknowledged_evidence(_done_text(change))
         if lost is None:
             context.report_waiting("Change accepted. Waiting for the brokers to report it.")
         owner = change.owner.text
         return ChangeEvidence(
             lost,
             await context.wait_for_proof(config_proof(context.admin, change, is_taken=lost is None)),
-            done=f"Changed {owner}: {describe_applied_config_change(_without_settled(change))}.",
+            done=_done_text(change),
             unknown=f"It is unknown whether {change.owner.subject_text} changed: the new values could not be read "
             "back.",
             unconfirmed=f"The change to {owner} was accepted, but the brokers do not report it yet.",
@@ -241,11 +253,12 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
     new = frozenset(key for key in secret if known[key].source is not owner.own_source)
     erases_elr = context.identity.mode is not Mode.ZOOKEEPER and _writes_min_isr(change, known)
     change = replace(change, secret_keys=secret, new_secrets=new, erases_elr=erases_elr)
-    change = _with_current(change, current)
+    change = _with_controllers(context, _with_current(change, current))
     _check_keys_are_writable(change, current)
     inherited = await read_inherited(context, owner, (known[key] for key in reverted if key in known))
     brokers = await _read_each_broker(context) if owner == ConfigOwner.all_brokers() else {}
     risks = [risk for risk in _find_risks(change, known) if _affects_a_broker(risk.key, change, brokers)]
+    risks = await _without_harmless_reverts(context, change, known, inherited, risks)
     is_index = owner.name == REMOTE_METADATA_TOPIC
     endangers = any(risk.key == REMOTE_STORAGE or (is_index and risk.removes_records) for risk in risks)
     is_group = owner.kind is ConfigResourceType.GROUP
@@ -263,7 +276,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
             *_plan_warnings(change, current, risks, context.target.protected_topics, of_topics),
             *(await group_config_warnings(context.admin, owner.name, change.sets) if is_group else ()),
         ),
-        receiver=owner.text if owner.subject.kind is SubjectKind.BROKER else None,
+        receiver=_receiver(change),
         impact=impact,
         _preconditions=_configs_as_planned(change, known, risks),
     )
@@ -280,7 +293,43 @@ def _with_current(change: AlterConfig, current: Mapping[str, ConfigValue] | None
         _has_risky_undo=_undo_removes_records(change, current),
         _old_values={key: _audited_value(change, key, current.get(key)) for key in keys},
         _settled_keys=frozenset(key for key in keys if _is_settled(change, key, current.get(key))),
+        _unlisted_deletes=frozenset(
+            key
+            for key in change.deletes
+            if key not in current and change.owner.own_source is ConfigSource.BROKER
+        ),
     )
+
+
+def _with_controllers(context: PlanContext, change: AlterConfig) -> AlterConfig:
+    """Route a deletion past a broker that is down. New values need the broker, which validates them."""
+    if (
+        change.owner.own_source is not ConfigSource.BROKER
+        or change.sets
+        or context.identity.mode is not Mode.KRAFT
+    ):
+        return change
+    if int(change.owner.name) in context.identity.brokers:
+        return change
+    return replace(
+        change, _controllers=context.target.bootstrap_controllers, _unlisted_deletes=frozenset(change.deletes)
+    )
+
+
+def _receiver(change: AlterConfig) -> str | None:
+    if change._controllers is not None:
+        return f"the active controller, because {change.owner.text} is not active"
+    return change.owner.text if change.owner.subject.kind is SubjectKind.BROKER else None
+
+
+def _done_text(change: AlterConfig) -> str:
+    """Say what has changed, without claiming that an override existed if that is unknown."""
+    owner, unlisted = change.owner.text, ", ".join(sorted(change._unlisted_deletes))
+    known = _without_settled(replace(change, _settled_keys=change._settled_keys | change._unlisted_deletes))
+    doubt = f"{owner.capitalize()} now has no override of {unlisted}, but it is unknown whether it had one."
+    if unlisted and not (known.sets or known.deletes):
+        return doubt
+    return f"Changed {owner}: {describe_applied_config_change(known)}." + (f" {doubt}" if unlisted else "")
 
 
 def _audited_value(change: AlterConfig, key: str, old: ConfigValue | None) -> Mapping[str, object]:
@@ -425,6 +474,8 @@ async def _send_request(
         results = await alter_configs(link, {resource: config_steps(change)}, validate_only=validate_only)
         return results[resource]
 
+    if change._controllers is not None:
+        return await alter_on_controllers(admin, owner.name, change._controllers, send)
     if owner.kind is ConfigResourceType.BROKER and owner.name != ALL_BROKERS:
         return await admin.client.on_broker(ApiKey.INCREMENTAL_ALTER_CONFIGS, int(owner.name), send)
     return await admin.client.on_controller(send, timeout_s)
@@ -527,6 +578,29 @@ def _find_risks(change: AlterConfig, current: Mapping[str, ConfigValue]) -> list
     return config_warnings(values, {**change.sets, **deleted})
 
 
+async def _without_harmless_reverts(
+    context: PlanContext,
+    change: AlterConfig,
+    current: Mapping[str, ConfigValue],
+    inherited: Mapping[str, ConfigValue],
+    risks: Sequence[ConfigWarning],
+) -> list[ConfigWarning]:
+    """Drop the risks of deleted overrides whose inherited values are harmless, such as a longer retention."""
+    before = {key: value.value for key, value in current.items()}
+
+    def risky_keys(parents: Mapping[str, ConfigValue]) -> set[str]:
+        values = {
+            key: parents[key].value if key in parents else None for key in _removed_keys(change, current)
+        }
+        return {risk.key for risk in config_warnings(before, {**change.sets, **values})}
+
+    harmless = {risk.key for risk in risks if risk.key in inherited} - risky_keys(inherited)
+    if harmless and change.owner.kind is ConfigResourceType.TOPIC:  # Each broker can have its own default.
+        for configs in (await _read_each_broker(context)).values():
+            harmless -= risky_keys({**inherited, **topic_defaults(configs)})
+    return [risk for risk in risks if risk.key not in harmless]
+
+
 def _undo_removes_records(change: AlterConfig, current: Mapping[str, ConfigValue]) -> bool:
     """Return whether going back to the current values can remove records that the new ones would keep."""
     before = {key: value.value for key, value in current.items()}
@@ -617,10 +691,13 @@ def _unknown_key_warnings(change: AlterConfig, current: Mapping[str, ConfigValue
     """Warn about the configs that a broker does not list. Kafka accepts any name, because a plugin may read it."""
     if not current or change.owner.own_source is not ConfigSource.BROKER:
         return
-    for key in change.sets:
+    for key in (*change.sets, *change.deletes):
         if key not in current and key not in _UNLISTED_KEYS and not key.startswith("listener.name."):
+            effect = (
+                "it may store the value and ignore it" if key in change.sets else "this may change nothing"
+            )
             yield (
-                f"Broker {change.owner.name} does not list {key}, so it may store the value and ignore it. "
+                f"Broker {change.owner.name} does not list {key}, so {effect}. "
                 "Check the name, and that this Kafka version has the config."
             )
 

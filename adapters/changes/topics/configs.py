@@ -190,9 +190,9 @@ def _without_dynamic_value(value: ConfigValue) -> ConfigValue:
 def normalize_config_value(value: str) -> tuple[str | Decimal, ...]:
     """Return a form of a config value that can be compared regardless of its spelling.
 
-    Brokers report `01000` as 1000, `TRUE` as true and `a, b` as a,b.
+    Brokers report `01000` as 1000, `TRUE` as true and `a, b` as a,b. Kafka 4.4 also drops a list's duplicates.
     """
-    return tuple(_normalize_item(part.strip()) for part in value.split(","))
+    return tuple(dict.fromkeys(_normalize_item(part.strip()) for part in value.split(",")))
 
 
 def _normalize_item(text: str) -> str | Decimal:

@@ -191,3 +191,15 @@ def test_moving_replica_does_not_count_toward_the_replication_factor(
     )
     found = report(f"topic create orders --if-not-exists --replication-factor {factor}").differences
     assert [one["actual"] for one in found] == actual
+
+
+def test_effect_of_deleting_an_unlisted_broker_config_is_unknown(report):
+    typo = report("config delete --broker 1 log.cleaner.thread")
+    assert (typo.changed, "does not list" in typo.text, "Changed" in typo.text) == (None, True, False)
+    assert report("config delete --broker 1 log.cleaner.thread sasl.password").changed is True
+
+
+def test_duplicate_in_a_list_is_no_difference(report):
+    assert (
+        report("topic create orders --if-not-exists --config cleanup.policy=delete,delete").differences == []
+    )
