@@ -64,12 +64,15 @@ WITHOUT_PRECONDITIONS = {
 COUNTS = {
     **dict.fromkeys(("delete-topics", "alter-config", "reassign", "delete-records"), 3),
     "reset-offsets": 4,
+    "add-partitions": 2,
     **dict.fromkeys(("delete-topic", "restore-topic", "alter-configs", "balance-disks"), 2),
     **dict.fromkeys(("delete-group-offsets", "abort-transaction", "delete-schema", "edit-connector"), 2),
     **dict.fromkeys(("set-connector-offsets", "reset-connector-offsets"), 2),
     **dict.fromkeys(WITHOUT_PRECONDITIONS, 0),
 }
-"""The number of preconditions, if it is not one. ZooKeeper has no eligible leader replicas to check."""
+"""The number of preconditions, if it is not one. ZooKeeper has no eligible leader replicas to check, and its
+controller itself refuses new partitions during a reassignment.
+"""
 GUARDED_BY_KAFKA = {("reassign", "4.4"): {"min ISR", "in-sync replicas"}}
 """Kafka 3.7 caps the min ISR at the replica count, and KRaft keeps the last in-sync replica."""
 
@@ -142,6 +145,11 @@ def strand_partition(review: Review) -> None:
     review.admin.link.set_handler(ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda _: response)
 
 
+def start_reassignment(review: Review) -> None:
+    review.set_partition(replicas=(1, 2, 3))
+    review.cluster.moving["orders", 0] = ((3,), ())
+
+
 def start_balance(review: Review) -> None:
     journal = review.plan.change.journal
     journal.path.parent.mkdir(parents=True)
@@ -176,6 +184,7 @@ VIOLATIONS: dict[str, Callable[[Review], object]] = {
     "offline replicas": lambda r: r.admin.brokers.pop(2),
     "quorum": lambda r: r.fake(ApiKey.DESCRIBE_QUORUM).silent_ms.update({102: 60_000, 104: 60_000}),
     "quotas": lambda r: r.fake(ApiKey.ALTER_CLIENT_QUOTAS).quotas[ALICE].update(producer_byte_rate=1.0),
+    "reassignment": start_reassignment,
     "records": lambda r: r.patch.setattr(r.cluster, "end", 11),
     "references": lambda r: r.patch.setattr(
         REGISTRY, "referenced_by", lambda _: (SubjectVersion("other", 1),)
@@ -233,7 +242,9 @@ def test_only_a_violated_precondition_refuses_a_reviewed_plan(name, age, tmp_pat
         await review.confirm()
         assert [phase for phase, _ in phases(review.paths)] == ["intent", "result"]
         facts = {each.name for each in review.plan._preconditions}
-        assert len(facts) == COUNTS.get(name, 1) - ((name, age) == ("alter-config", "old"))
+        assert len(facts) == COUNTS.get(name, 1) - (
+            name in ("alter-config", "add-partitions") and age == "old"
+        )
         for fact in sorted(facts - GUARDED_BY_KAFKA.get((name, release), set())):
             with monkeypatch.context() as patch:
                 await expect_refusal(Review(name, release, tmp_path / fact, patch), fact)

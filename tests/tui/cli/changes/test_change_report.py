@@ -177,7 +177,8 @@ def test_deletion_without_a_prompt_does_not_wait_for_every_replica(report, monke
 
 @pytest.mark.parametrize(
     ("is_moving", "is_listed", "factor", "actual"),
-    [(True, True, 1, []), (True, True, 2, ["1"]), (False, True, 1, ["2"]), (True, False, 1, [None]), (False, False, 2, [])],
+    [(True, True, 1, []), (True, True, 2, ["1"]), (False, True, 1, ["2"]), (True, False, 1, [None]),
+     (False, False, 2, [])],
 )  # fmt: skip
 def test_moving_replica_does_not_count_toward_the_replication_factor(
     report, admin, is_moving, is_listed, factor, actual
