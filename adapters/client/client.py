@@ -117,6 +117,11 @@ class KafkaClient:
         self._timeout_s = timeout_s
         self._retry = retry
         self._is_urgent = is_urgent
+        self._failover_s = _FAILOVER_S
+
+    def _limit_failover(self, timeout_s: float) -> None:
+        """Wait no longer than the user's own timeout for the successor of a dead controller."""
+        self._failover_s = timeout_s
 
     @property
     def _pipelines_reads(self) -> bool:
@@ -426,9 +431,13 @@ class KafkaClient:
             try:
                 return await _retry(attempt, CONTROLLER_MOVED, timeout_s)
             except ConnectError as error:
-                if mode is not Mode.ZOOKEEPER or timeout_s >= _FAILOVER_S or not self._may_be_dead(error):
+                if (
+                    mode is not Mode.ZOOKEEPER
+                    or timeout_s >= self._failover_s
+                    or not self._may_be_dead(error)
+                ):
                     raise
-            return await _retry(attempt, CONTROLLER_MOVED, _FAILOVER_S - timeout_s)
+            return await _retry(attempt, CONTROLLER_MOVED, self._failover_s - timeout_s)
         except ConnectionLostError as error:
             # While the quorum has no leader, a broker holds the request, and would get the blame for the timeout.
             if self._has_no_controller():

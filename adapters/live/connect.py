@@ -99,6 +99,8 @@ class LiveCluster(Generic[Maker]):
             controllers=self.controllers,
             has_no_controller=lambda: self.pictures.snapshot().has_no_controller,
         )
+        if self.target._is_timeout_typed:
+            admin.client._limit_failover(self.target.timeout_s)
         executor = ChangeExecutor(
             admin,
             self.target,

@@ -337,9 +337,11 @@ def test_any_report_collects_the_doubts_about_its_metadata(cluster, run, unreach
     assert run(cluster, work) == [True] * bool(unreachable)
 
 
-@pytest.mark.parametrize(("port", "waits"), [(1, True), (1 + ALIAS, False)])
+@pytest.mark.parametrize(
+    ("port", "typed_s", "waits"), [(1, None, True), (1, 10, False), (1 + ALIAS, None, False)]
+)
 def test_change_outwaits_the_session_of_a_killed_controller_if_other_brokers_are_reachable(
-    cluster, run, monkeypatch, port, waits
+    cluster, run, monkeypatch, port, typed_s, waits
 ):
     monkeypatch.setattr("ktui.adapters.client.client.read_mode", AsyncMock(return_value=Mode.ZOOKEEPER))
 
@@ -352,8 +354,11 @@ def test_change_outwaits_the_session_of_a_killed_controller_if_other_brokers_are
                 raise ConnectError("127.0.0.1:3", ConnectStep.CONNECT, "refused", FailureKind.REFUSED)
             return True
 
+        client = cluster.client
+        if typed_s:
+            client._limit_failover(typed_s)
         try:
-            return await cluster.client.on_controller(send, 10)
+            return await client.on_controller(send, 10)
         except ConnectError:
             return False
 
