@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.changes._validate_only import validation_obstacle
+from ktui.adapters.changes._validate_only import might_apply_validation
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import Operation, PlanContext
@@ -49,6 +49,23 @@ async def validate_if_possible(executor: ChangeExecutor, plan: ChangePlan) -> tu
             raise
         return plan, reason
     return plan if smaller is None else replace(plan, warnings=(*plan.warnings, _ONE_PARTITION)), None
+
+
+async def validation_obstacle(context: PlanContext) -> str | None:
+    """Return why ktui must not send a validation of its own accord, or None if it may."""
+    identity = context.identity
+    if reason := might_apply_validation(identity):
+        return reason
+    if context.snapshot.has_no_controller:
+        return "the cluster has no active controller"
+    # Outside a dry run, the user is preparing the real request, which carries the same risk.
+    may_block, can_read = (
+        context.target.is_dry_run and identity.mode is not Mode.KRAFT,
+        context._can_read_zookeeper,
+    )
+    if may_block and not (can_read and await can_read()):
+        return "ktui cannot read ZooKeeper, and during an outage the request blocks a broker thread"
+    return None
 
 
 def lack_of_verdict(error: AdapterError, *, is_reduced: bool) -> str | None:

@@ -1,4 +1,4 @@
-"""Keeps validate-only requests away from the servers that might apply them, or that they could harm."""
+"""Keeps validate-only requests away from the servers that might apply them."""
 
 from __future__ import annotations
 
@@ -14,7 +14,6 @@ from ktui.adapters.polling.releases import infer_release
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.admin import ClusterInfo
-    from ktui.adapters.changes.operation import PlanContext
 
 EARLY_KRAFT: Final = ("2.8", "3.0", "3.1", "3.2")
 """The releases whose KRaft controllers apply some requests despite validateOnly."""
@@ -26,23 +25,6 @@ _IGNORED_BY: Final = {
 
 class EarlyKRaftError(NotSupportedError):
     """Raised instead of sending a validate-only request that the controller would apply."""
-
-
-async def validation_obstacle(context: PlanContext) -> str | None:
-    """Return why ktui must not send a validation of its own accord, or None if it may."""
-    identity = context.identity
-    if reason := might_apply_validation(identity):
-        return reason
-    if context.snapshot.has_no_controller:
-        return "the cluster has no active controller"
-    # Outside a dry run, the user is preparing the real request, which carries the same risk.
-    may_block, can_read = (
-        context.target.is_dry_run and identity.mode is not Mode.KRAFT,
-        context._can_read_zookeeper,
-    )
-    if may_block and not (can_read and await can_read()):
-        return "ktui cannot read ZooKeeper, and during an outage the request blocks a broker thread"
-    return None
 
 
 def might_apply_validation(identity: ClusterInfo) -> str | None:

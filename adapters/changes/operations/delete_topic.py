@@ -95,9 +95,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         return ("kafka-topics.sh", "--delete", "--topic", change.name)
 
     async def plan(self, context: PlanContext, change: DeleteTopic) -> PlanDraft:
-        # The check after a prompt is thorough, and would take a doubt that the plan had missed for a new one.
-        is_thorough = not change._skips_prompt and change.backup_directory is None
-        topic = await topic_to_delete(context.admin, change, is_thorough=is_thorough)
+        topic = await topic_to_delete(context.admin, change, is_thorough=_has_thorough_check(change))
         reading_overrides = best_effort(context.admin.overrides(topic.name))
         (overrides, settings), defaults, size, last_write_ms, ranges, use = await asyncio.gather(
             gather_pair(reading_overrides, read_settings(context.admin, topic.name)),
@@ -173,6 +171,11 @@ def _request_text(topic: TopicDescription) -> str:
     known_id = topic_id_text(topic.id)
     method = f"by ID {known_id}" if known_id else "by name (the cluster has no topic IDs)"
     return f"DeleteTopics: {topic.name}, {method}"
+
+
+def _has_thorough_check(change: DeleteTopic) -> bool:
+    """Return whether a thorough check may follow a prompt. It would take a doubt that the plan missed for a new one."""
+    return not change._skips_prompt and change.backup_directory is None
 
 
 async def _known_ranges(admin: AdminClient, topic: TopicDescription, timeout_s: float) -> _Ranges:

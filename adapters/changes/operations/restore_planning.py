@@ -12,8 +12,7 @@ from ktui.adapters.backups.backup import backup_warnings
 from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
 from ktui.adapters.backups.retention import cleanup_policies
 from ktui.adapters.backups.verification import VerifiedBackup
-from ktui.adapters.changes._dry_run import lack_of_verdict
-from ktui.adapters.changes._validate_only import validation_obstacle
+from ktui.adapters.changes._dry_run import lack_of_verdict, validation_obstacle
 from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.inherited_configs import read_new_topic_defaults
