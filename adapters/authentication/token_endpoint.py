@@ -9,6 +9,7 @@ import base64
 import http.client
 import json
 import re
+import time
 import urllib.error
 import urllib.parse
 import urllib.request
@@ -21,16 +22,20 @@ from ktui.adapters.authentication.oauth import (
     TokenError,
     TokenRejectedError,
     redacted_token_url,
+    token_expiry,
 )
 from ktui.adapters.authentication.security import OAuthLogin, TlsSettings
 from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.errors import ConfigError, FailureKind
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
+from ktui.adapters.tunnels._http_responses import rate_limit_for
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.adapters.tunnels.web import NoRedirects, create_opener
 
 _TIMEOUT_S: Final = 10.0
+_THROTTLE_LIMIT_S: Final = 5.0
+"""The longest wait for the endpoint's rate limit, which leaves a connection time to authenticate."""
 _MAX_RESPONSE_BYTES: Final = 1 << 20
 _OAUTH_URN: Final = "urn:ietf:params:oauth"
 _REDIRECT_STATUSES: Final = range(300, 400)
@@ -60,10 +65,16 @@ def fetch_oauth_token(
     tls = create_https_context(trust()) if trust is not None and url.scheme == "https" else None
     body = _send_request(_build_request(login), endpoint, create_opener(via, NoRedirects, tls=tls))
     # Java also accepts `id_token`.
-    token, lifetime = body.get("access_token") or body.get("id_token"), body.get("expires_in", 0)
+    token, lifetime = body.get("access_token") or body.get("id_token"), body.get("expires_in")
     if not isinstance(token, str) or not token:
         raise TokenError(f"cannot get a token from {endpoint}: the response has no access_token")
-    return Secret(token), _parse_lifetime(lifetime)
+    return Secret(token), _claimed_lifetime(Secret(token)) if lifetime is None else _parse_lifetime(lifetime)
+
+
+def _claimed_lifetime(token: Secret) -> float:
+    """Return the seconds until the token's `exp` claim, which Java clients use, or 0 if it has none."""
+    expiry = token_expiry(token)
+    return 0.0 if expiry is None else max(expiry.timestamp() - time.time(), 0.0)
 
 
 def _parse_lifetime(value: object) -> float:
@@ -104,9 +115,13 @@ def _send_request(
     request: urllib.request.Request, endpoint: str, url_opener: urllib.request.OpenerDirector
 ) -> dict[str, object]:
     """Send a token request and return the JSON object in the response. Raises TokenError on any failure."""
-    try:
+
+    def send() -> object:
         with url_opener.open(request, timeout=_TIMEOUT_S) as response:
-            body = json.loads(response.read(_MAX_RESPONSE_BYTES))
+            return json.loads(response.read(_MAX_RESPONSE_BYTES))
+
+    try:
+        body = rate_limit_for(endpoint).run(send, _THROTTLE_LIMIT_S)
     except urllib.error.HTTPError as error:
         with error:
             raise _http_error(error, endpoint) from None

@@ -10,7 +10,13 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.authentication.msk_iam import generate_msk_token
-from ktui.adapters.authentication.oauth import FetchedToken, TokenError, redacted_token_url, token_expiry
+from ktui.adapters.authentication.oauth import (
+    FetchedToken,
+    TokenError,
+    TokenRejectedError,
+    redacted_token_url,
+    token_expiry,
+)
 from ktui.adapters.authentication.security import AwsLogin, OAuthLogin, Security, TlsSettings
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.concurrency import shielded
@@ -19,6 +25,8 @@ from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.aliases import method_aliases
 
 _CACHED_FRACTION: Final = 0.8
+_FALLBACK_FRACTION: Final = 0.98
+"""How much of its lifetime a token is used for if it cannot be refreshed. The rest allows for the login itself."""
 FAILURE_CACHE_S: Final = 10.0
 """The time for which all connections share a failed fetch. The failure may arrive when no caller is waiting."""
 
@@ -68,8 +76,9 @@ class TokenSource:
         self._endpoint_tls_settings = trust
         self._token: Secret | None = None
         self._expiry: datetime | None = None
-        self._valid_until = (0.0, 0.0)
-        """The deadline on both clocks. The monotonic clock stops while a laptop sleeps, and the wall clock can
+        self._lifetime_s = 0.0
+        self._fetched_at = (0.0, 0.0)
+        """The time on both clocks. The monotonic clock stops while a laptop sleeps, and the wall clock can
         be changed.
         """
         self._failure: TokenError | None = None
@@ -79,19 +88,31 @@ class TokenSource:
     async def token(self, host: str) -> Secret:
         """Return a valid token for this broker and the rest of its cluster, fetching one if needed.
 
-        Raises TokenError if the fetch fails.
+        Raises TokenError if the fetch fails and the previous token cannot be used instead.
         """
-        if self._token is not None and self._is_fresh:
+        if self._token is not None and self._is_younger_than(_CACHED_FRACTION):
             return self._token
-        if self._pending_fetch is None:
-            if self._failure is not None and time.monotonic() < self._failed_at + FAILURE_CACHE_S:
-                raise self._failure.with_traceback(None) from None
+        has_just_failed = self._failure is not None and time.monotonic() < self._failed_at + FAILURE_CACHE_S
+        if self._pending_fetch is None and not has_just_failed:
             self._pending_fetch = daemon_thread.start(lambda: self._fetch(host), "fetch a token")
             self._pending_fetch.add_done_callback(self._cache_result)
-        outcome = await shielded(self._pending_fetch)
-        if isinstance(outcome, Exception):
-            raise self._as_token_error(outcome)
-        return outcome[0]
+        if (fallback := self._fallback(self._failure)) is not None:
+            return fallback  # The issuer has failed before, and may hang.
+        outcome = self._failure if self._pending_fetch is None else await shielded(self._pending_fetch)
+        assert outcome is not None
+        if not isinstance(outcome, Exception):
+            return outcome[0]
+        if (fallback := self._fallback(outcome)) is not None:
+            return fallback
+        raise self._as_token_error(outcome).with_traceback(None) from None
+
+    def _fallback(self, failure: Exception | None) -> Secret | None:
+        """Return the previous token if it can bridge this failure of the issuer.
+
+        Rejected credentials are not bridged, because the caller must count them as a failed login.
+        """
+        is_outage = failure is not None and not isinstance(failure, TokenRejectedError)
+        return self._token if is_outage and self._is_younger_than(_FALLBACK_FRACTION) else None
 
     def invalidate(self) -> None:
         """Discard the cached token after a broker rejects it, so that the next call fetches a new one."""
@@ -115,14 +136,13 @@ class TokenSource:
         else:
             self._token, lifetime_s = outcome
             self._expiry = token_expiry(self._token)
-            cached_s = _usable_lifetime_s(lifetime_s, self._expiry) * _CACHED_FRACTION
-            self._valid_until = (time.monotonic() + cached_s, time.time() + cached_s)
+            self._lifetime_s = _usable_lifetime_s(lifetime_s, self._expiry)
+            self._fetched_at, self._failure = (time.monotonic(), time.time()), None
 
-    @property
-    def _is_fresh(self) -> bool:
-        """Return whether the cached token can still be used according to both clocks."""
-        monotonic_deadline, wall_deadline = self._valid_until
-        return time.monotonic() <= monotonic_deadline and time.time() <= wall_deadline
+    def _is_younger_than(self, fraction: float) -> bool:
+        """Return whether less than this fraction of the cached token's lifetime has passed on both clocks."""
+        monotonic_start, wall_start = self._fetched_at
+        return max(time.monotonic() - monotonic_start, time.time() - wall_start) < fraction * self._lifetime_s
 
     def _as_token_error(self, error: Exception) -> TokenError:
         """Wrap any other exception in a TokenError that names the source of the tokens."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import http.client
-import io
 import ssl
 import urllib.error
 import urllib.request
@@ -11,6 +10,7 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.tunnels._http_responses import rate_limit_for, repeatable
 from ktui.adapters.tunnels.idle_sockets import IdleSocketPool
 from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
 from ktui.adapters.tunnels.tunnel import Tunnel
@@ -32,12 +32,17 @@ class JsonHttpClient:
         tls: ssl.SSLContext | None,
         *handlers: type[urllib.request.BaseHandler],
         kind: str = "application/json",
+        _throttle_limit_s: float | None = None,
     ) -> None:
-        """Create the client. If `tls` is None, the system's CAs are trusted. `kind` is the JSON media type."""
+        """Create the client. If `tls` is None, the system's CAs are trusted. `kind` is the JSON media type.
+
+        A request waits up to `_throttle_limit_s` for the server's rate limit, by default as long as the timeout.
+        """
         self.url = address.url
         self._login = address.login
         self._login_gate = login_gate_for(address)
         self._timeout_s = timeout_s
+        self._throttle_limit_s = timeout_s if _throttle_limit_s is None else _throttle_limit_s
         self._media_type = kind
         self._opener = create_opener(via, *handlers, tls=tls, free=IdleSocketPool())
 
@@ -47,6 +52,12 @@ class JsonHttpClient:
         Raises HTTPError if the server rejects the request, and another URLError if nothing was sent. Any other
         OSError or an HTTPException means that the request was sent but got no response.
         """
+        return rate_limit_for(self.url).run(
+            partial(self._attempt, path, sent, method), self._throttle_limit_s
+        )
+
+    def _attempt(self, path: str, sent: bytes | None, method: str | None) -> bytes:
+        """Send a request once, with the credentials if there are any."""
         request = urllib.request.Request(f"{self.url}{path}", sent, method=method)
         request.add_header("Accept", ", ".join(dict.fromkeys((self._media_type, "application/json"))))
         if sent is not None:
@@ -69,12 +80,7 @@ class JsonHttpClient:
         except urllib.error.HTTPError as error:
             if error.code != http.client.UNAUTHORIZED:
                 raise
-            with error:
-                error_args = (error.url, error.code, error.reason, error.headers)
-                body = error.read()
-            raise CredentialsRejectedError(
-                lambda: urllib.error.HTTPError(*error_args, io.BytesIO(body))
-            ) from None
+            raise CredentialsRejectedError(repeatable(error)) from None
 
 
 def describe_http_error(error: object) -> str:

@@ -1,13 +1,18 @@
 from __future__ import annotations
 
+import json
 import time
+from types import SimpleNamespace
 
 import pytest
 
+from ktui.adapters.authentication.oauth import TokenError, TokenRejectedError
 from ktui.adapters.authentication.security import OAuthLogin
+from ktui.adapters.authentication.token_endpoint import fetch_oauth_token
 from ktui.adapters.authentication.token_source import TokenSource
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.sandbox.security.secured_files import unsecured_token
+from tests.adapters.client.connections.sasl_stubs import another_endpoint
 
 
 async def test_oauth_token_that_expired_during_system_sleep_is_refreshed(
@@ -41,3 +46,55 @@ async def test_oauth_token_is_refreshed_before_the_earlier_of_expires_in_and_its
     assert (await source.token("h")).reveal() == first
     now = started_at + cached_s + 1
     assert (await source.token("h")).reveal() == "second"
+
+
+@pytest.mark.parametrize(("from_file", "lifetime_s"), [(False, 3600), (True, 0)])
+def test_token_without_expires_in_is_cached_by_its_exp_claim_unless_it_is_from_a_file(
+    from_file, lifetime_s, tmp_path, monkeypatch
+):
+    monkeypatch.setenv("no_proxy", "*")
+    token = unsecured_token("me", 3600)
+    (tmp_path / "token").write_text(token)
+    with another_endpoint() as endpoint:
+        endpoint.reply = (200, json.dumps({"access_token": token}).encode())
+        url = (tmp_path / "token").as_uri() if from_file else endpoint.url
+        assert fetch_oauth_token(OAuthLogin(url, "id", Secret("s")))[1] == pytest.approx(lifetime_s, rel=0.1)
+
+
+@pytest.fixture
+def issuer(monkeypatch):
+    """An issuer of tokens for an hour, which raises `failure` if it is set. `now` is the time on the wall clock."""
+    state = SimpleNamespace(now=time.time(), failure=None, fetches=0)
+
+    def fetch(*_):
+        state.fetches += 1
+        if state.failure:
+            raise state.failure
+        return Secret(f"t{state.fetches}"), 3600.0
+
+    monkeypatch.setattr(TokenSource, "_fetch", fetch)
+    monkeypatch.setattr(time, "time", lambda: state.now)
+    return state
+
+
+async def test_token_is_used_until_it_expires_while_the_issuer_is_unavailable(issuer):
+    source = TokenSource(OAuthLogin("http://127.0.0.1:1", "id", Secret("s")))
+    await source.token("h")
+    issuer.now, issuer.failure = issuer.now + 3000, TokenError("HTTP 503")
+    assert [(await source.token("h")).reveal() for _ in range(3)] == ["t1"] * 3
+    assert issuer.fetches == 2
+    issuer.now += 600
+    with pytest.raises(TokenError, match="503"):
+        await source.token("h")
+    issuer.failure = None
+    source.retry_now()
+    assert (await source.token("h")).reveal() == "t3"
+
+
+async def test_rejected_client_secret_is_reported_although_the_old_token_is_valid(issuer):
+    source = TokenSource(OAuthLogin("http://127.0.0.1:1", "id", Secret("s")))
+    await source.token("h")
+    issuer.now, issuer.failure = issuer.now + 3000, TokenRejectedError("HTTP 401")
+    for _ in range(2):
+        with pytest.raises(TokenRejectedError):
+            await source.token("h")

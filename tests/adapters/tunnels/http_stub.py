@@ -19,11 +19,19 @@ class KeepAliveHandler(BaseHTTPRequestHandler):
     responses: Any
 
     def do_GET(self) -> None:
-        body = self.server.responses.get(self.path)  # type: ignore[attr-defined]
-        self.send_response(404 if body is None else 200)
+        self.rfile.read(int(self.headers["Content-Length"] or 0))
+        self.server.requests.append(f"{self.command} {self.path}")
+        body = self.server.responses.get(self.path)
+        if self.server.retry_afters:
+            self.send_response(429)
+            self.send_header("Retry-After", self.server.retry_afters.pop(0))
+        else:
+            self.send_response(404 if body is None else 200)
         self.send_header("Content-Length", str(len(body or b"no")))
         self.end_headers()
         self.wfile.write(body or b"no")
+
+    do_POST = do_PUT = do_DELETE = do_GET
 
     def log_message(self, format: str, *arguments: object) -> None:
         """Print nothing."""
@@ -36,6 +44,9 @@ class Server(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), KeepAliveHandler)
         self.responses: dict[str, bytes] = {"/a": b"[1]"}
         self.connections: list[Any] = []
+        self.requests: list[str] = []
+        self.retry_afters: list[str] = []
+        """The `Retry-After` values of the next responses, which have the status 429."""
 
     def process_request(self, request: Any, client_address: Any) -> None:
         self.connections.append(request)
