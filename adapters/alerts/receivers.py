@@ -31,6 +31,7 @@ from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.common.login_backoff import LoginBackoff
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.tunnels._http_responses import HttpFailure, classify_failure, retry_after_s
 from ktui.adapters.tunnels.json_client import describe_http_error
 from ktui.adapters.tunnels.web import NoRedirects, create_opener
 
@@ -50,6 +51,8 @@ class AlertDeliveryError(AdapterError):
 
     response: str = ""
     """The start of the receiver's response. It is not part of the message, so it never reaches a log."""
+    _retry_after_s: float | None = None
+    """The wait that a receiver with a rate limit requested, or None for any other failure."""
 
 
 class AlertRejectedError(AlertDeliveryError):
@@ -102,7 +105,7 @@ class WebReceiver(Receiver):
     def _post(self, document: object) -> None:
         """Post a JSON document.
 
-        Raises AlertRejectedError for an HTTP error below 500, and AlertDeliveryError for other failures.
+        Raises AlertRejectedError if the receiver rejects the request, and AlertDeliveryError for other failures.
         """
         if self._tries.wait_s:
             raise AlertRejectedError(_describe_status(HTTPStatus.UNAUTHORIZED))
@@ -119,9 +122,7 @@ class WebReceiver(Receiver):
                 # notice.
                 self._tries.refusals = min(self._tries.refusals, 1)
                 self._tries.record_rejection()
-            failure = (AlertRejectedError if error.code < 500 else AlertDeliveryError)(
-                _describe_status(error.code)
-            )
+            failure = _delivery_error(error)
             failure.response = response
             raise failure from None
         except (OSError, http.client.HTTPException, UnicodeError) as error:
@@ -156,6 +157,16 @@ def _possible_secrets(url: SplitResult, credentials: Secret | None) -> list[Secr
         *(segment for segment in url.path.split("/") if len(segment) >= _MIN_TOKEN_LENGTH),
     ]
     return [Secret(part) for part in sorted({*parts, *map(unquote, parts)}, key=len, reverse=True) if part]
+
+
+def _delivery_error(error: urllib.error.HTTPError) -> AlertDeliveryError:
+    """Return the exception for an error response. An alert is resent after any of them: a duplicate beats a loss."""
+    meaning = classify_failure(error.code)
+    is_outage = meaning is HttpFailure.OUTCOME_UNKNOWN or error.code >= HTTPStatus.INTERNAL_SERVER_ERROR
+    failure = (AlertDeliveryError if is_outage else AlertRejectedError)(_describe_status(error.code))
+    if meaning is HttpFailure.THROTTLED:
+        failure._retry_after_s = retry_after_s(error)
+    return failure
 
 
 def _describe_status(code: int) -> str:

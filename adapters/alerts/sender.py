@@ -17,6 +17,7 @@ from ktui.adapters.alerts.payloads import fingerprint
 from ktui.adapters.alerts.receivers import AlertDeliveryError, AlertRejectedError, Receiver
 from ktui.adapters.alerts.tracker import AlertEntry, AlertTracker, Receipt
 from ktui.adapters.common import daemon_thread
+from ktui.adapters.problems.model import Severity
 from ktui.aliases import method_aliases
 
 REPEAT_S: Final = 60.0
@@ -31,6 +32,11 @@ MAX_REJECTIONS_PER_ROUND: Final = 3
 """The limit of rejections per round. One rejected alert blocks no others, and a bad token is not tried for all."""
 SHUTDOWN_WAIT_S: Final = 3.0
 """How long the watcher waits at shutdown for an alert in flight, which it would otherwise send again."""
+
+
+def _max_backoff_s(error: AlertDeliveryError) -> float:
+    is_rejection = isinstance(error, AlertRejectedError) and error._retry_after_s is None
+    return MAX_REJECTED_BACKOFF_S if is_rejection else MAX_BACKOFF_S
 
 
 @method_aliases(owed="undelivered")
@@ -52,6 +58,8 @@ class AlertSender:
         self._failure: str | None = None
         self._refusals: Counter[str] = Counter()
         """The number of rejections of each undelivered alert, by fingerprint."""
+        self._accepted: list[bool] = []
+        """Whether the receiver accepted each request of the current round."""
 
     @property
     def undelivered(self) -> list[AlertEntry]:
@@ -63,7 +71,7 @@ class AlertSender:
         self._woken.set()
 
     async def run(self) -> None:
-        """Deliver alerts until cancelled, with exponential backoff after failures."""
+        """Deliver alerts until cancelled, with exponential backoff after rounds that deliver nothing."""
         backoff_s = INITIAL_BACKOFF_S
         while True:
             self._woken.clear()
@@ -71,10 +79,11 @@ class AlertSender:
                 await self.deliver()
             except AlertDeliveryError as error:
                 self._log_status_change(str(error))
-                max_backoff_s = (
-                    MAX_REJECTED_BACKOFF_S if isinstance(error, AlertRejectedError) else MAX_BACKOFF_S
-                )
-                wait_s, backoff_s = backoff_s, min(2 * backoff_s, max_backoff_s)
+                wait_s = INITIAL_BACKOFF_S if any(self._accepted) else min(backoff_s, _max_backoff_s(error))
+                backoff_s = 2 * wait_s
+                if error._retry_after_s is not None:  # New alerts must wait for a rate limit, too.
+                    await asyncio.sleep(max(wait_s, error._retry_after_s))
+                    continue
             else:
                 self._log_status_change(None)
                 wait_s, backoff_s = REPEAT_S, INITIAL_BACKOFF_S
@@ -87,6 +96,7 @@ class AlertSender:
 
         An Alertmanager gets all current alerts in one request. Other receivers get each change separately.
         """
+        self._accepted.clear()
         if not self.receiver.wants_all:
             await self._deliver_changes()
         elif self.undelivered or time.monotonic() - self._all_sent_at >= REPEAT_S:
@@ -104,17 +114,20 @@ class AlertSender:
         """Send each undelivered start and resolution separately. Raises AlertDeliveryError afterwards if any failed.
 
         If an alert fired and resolved while the receiver was down, both are sent. Any failure may be specific
-        to one alert, since a webhook may return 500 for it or hang on it.
+        to one alert, since a webhook may return 500 for it or hang on it. Only a rate limit ends the round at once.
         """
         # Counted separately, so that refused resolutions never use up the round before a firing alert.
         refused_starts: dict[str, AlertDeliveryError] = {}
         refused_ends: dict[str, AlertDeliveryError] = {}
         self._drop_superseded()  # the previous round may have been interrupted
-        entries = self._least_refused_first()
+        critical, others = self._by_urgency()
+        entries = [*critical, *others]
+        # Critical alerts that are always rejected must leave an attempt for the others.
+        limits = dict.fromkeys(critical if others else (), MAX_REJECTIONS_PER_ROUND - 1)
         newest = {fingerprint(entry.alert): entry for entry in entries}
         for entry in entries:
             key = fingerprint(entry.alert)
-            if len(refused_starts) >= MAX_REJECTIONS_PER_ROUND or key in refused_starts:
+            if len(refused_starts) >= limits.get(entry, MAX_REJECTIONS_PER_ROUND) or key in refused_starts:
                 continue
             if self.receiver.id not in entry.knows_start:
                 if error := await self._try_send(entry, replace(entry.alert, ends_at=None)):
@@ -129,16 +142,20 @@ class AlertSender:
             ):
                 refused_ends[key] = error
         self._drop_superseded()
-        refused = refused_ends | refused_starts
-        self._refusals.update(refused.keys())
-        if refused:
+        if refused := refused_ends | refused_starts:
             raise next(iter(refused.values()))
 
     async def _try_send(self, entry: AlertEntry, alert: Alert) -> AlertDeliveryError | None:
-        """Send one alert, and return the error, or None on success."""
+        """Send one alert, and return the error, or None on success. Raises the error of a rate limit."""
         try:
             await self._send([(entry, alert)])
         except AlertDeliveryError as error:
+            is_throttled = error._retry_after_s is not None
+            # If waiting did not help, the rate limit may apply to this alert alone.
+            if not is_throttled or len(self._accepted) == 1:
+                self._refusals[fingerprint(alert)] += 1
+            if is_throttled:
+                raise
             return error
         return None
 
@@ -154,6 +171,19 @@ class AlertSender:
                 fired_again.add(key)
         if superseded:
             self._mark_delivered(superseded)
+
+    def _by_urgency(self) -> tuple[list[AlertEntry], list[AlertEntry]]:
+        """Return the undelivered entries of the problems that are critical now, and those of all others.
+
+        A problem's earlier entries, such as its warning, stay with it, so that they do not arrive after it.
+        """
+        entries = self._least_refused_first()
+        firing = (entry.alert for entry in entries if entry.alert.ends_at is None)
+        keys = {alert.key for alert in firing if alert.severity is Severity.RED}
+        return (
+            [entry for entry in entries if entry.alert.key in keys],
+            [entry for entry in entries if entry.alert.key not in keys],
+        )
 
     def _least_refused_first(self) -> list[AlertEntry]:
         """Return the undelivered entries with the least often rejected first.
@@ -178,6 +208,7 @@ class AlertSender:
                 await asyncio.wait([sending], timeout=SHUTDOWN_WAIT_S)
             if sending.done() and sending.result() is None:
                 self._mark_delivered(deliveries)
+        self._accepted.append(sending.result() is None)
         if isinstance(error := sending.result(), Exception):
             raise error if isinstance(error, AlertDeliveryError) else AlertDeliveryError(type(error).__name__)
 

@@ -176,9 +176,9 @@ async def test_recovered_webhook_receives_each_missed_notification_once_and_in_o
     assert hook.alerts == [
         ("firing", "a"),
         ("resolved", "a"),
+        ("firing", "a"),  # It is still firing, so it goes before the past incident.
         ("firing", "b"),
         ("resolved", "b"),
-        ("firing", "a"),
     ]
 
 
@@ -317,3 +317,95 @@ def test_webhook_error_includes_the_response_body_with_secrets_masked(hook: Webh
     with pytest.raises(AlertRejectedError, match=r"Bad Request$") as raised:
         web(f"http://me:p%40ss@{hook.place}/hooks/T0123456789?token=s3cret").send([ALERT])
     assert raised.value.response == "no channel for /hooks/***?token=*** as me:*** ".ljust(200, "x")
+
+
+class RateLimitedReceiver(Receiver):
+    """Accepts one alert per `interval_s`, and rejects those whose key starts with `bad`."""
+
+    def __init__(self, interval_s=0.0):
+        super().__init__("limited", "limited")
+        self.taken = []
+        self._interval_s, self._free_at = interval_s, 0.0
+
+    def send(self, alerts):
+        (alert,) = alerts
+        if time.monotonic() < self._free_at:
+            error = AlertRejectedError("429")
+            error._retry_after_s = self._interval_s
+            raise error
+        self._free_at = time.monotonic() + self._interval_s
+        if alert.key.startswith("bad"):
+            raise AlertRejectedError("400")
+        self.taken.append((alert.key, str(alert.severity), alert.ends_at is None))
+
+
+def fire(scenario, **severities):
+    for _ in range(3):
+        seen = [Sighting(key, key, "no-controller", each, 30, {}) for key, each in severities.items()]
+        scenario.book.update(seen, lambda *_: True, scenario._now)
+        scenario._now += 60
+
+
+@pytest.mark.parametrize(("header", "wait_s"), [({"Retry-After": "7"}, 7), ({}, 0)])
+def test_webhook_reports_the_wait_of_a_rate_limit(hook, header, wait_s):
+    hook.status, hook.headers = 429, header
+    with pytest.raises(AlertDeliveryError) as raised:
+        web(hook.url).send([ALERT])
+    assert raised.value._retry_after_s == wait_s
+
+
+async def test_rate_limited_webhook_gets_alerts_at_its_rate_and_a_new_critical_alert_next(monkeypatch):
+    waits, sleep = [], asyncio.sleep
+    scenario, receiver = Scenario(), RateLimitedReceiver(interval_s=60)
+    warnings = dict.fromkeys("abcdefgh", Severity.AMBER)
+    fire(scenario, **warnings)
+    alert_sender = AlertSender(receiver, scenario.book, lambda: None, lambda _: None)
+
+    async def wait(seconds):
+        waits.append(seconds)
+        receiver._free_at = 0.0
+        if len(waits) == 2:
+            fire(scenario, **warnings, z=Severity.RED)
+        await sleep(0)
+
+    monkeypatch.setattr(sender.asyncio, "sleep", wait)
+    monkeypatch.setattr(sender, "INITIAL_BACKOFF_S", 10.0)
+    monkeypatch.setattr(sender, "MAX_BACKOFF_S", 1000.0)
+    recovered = asyncio.Event()
+    alert_sender._log = lambda line: recovered.set() if "again" in line else None
+    running = asyncio.create_task(alert_sender.run())
+    await asyncio.wait_for(recovered.wait(), PROCESS_PATIENCE_S)
+    running.cancel()
+    assert "".join(key for key, *_ in receiver.taken) == "abzcdefgh"
+    assert waits == [60] * 8, "the backoff has not grown"
+
+
+async def test_warning_that_became_critical_is_not_sent_after_the_critical_alert():
+    scenario, receiver = Scenario(), RateLimitedReceiver()
+    fire(scenario, other=Severity.AMBER, a=Severity.AMBER)
+    fire(scenario, other=Severity.AMBER, a=Severity.RED)
+    await scenario.deliver(receiver)
+    assert [each[:2] for each in receiver.taken if each[2]] == [
+        ("a", "amber"),
+        ("a", "red"),
+        ("other", "amber"),
+    ]
+
+
+async def test_critical_alerts_that_are_always_rejected_do_not_hold_back_a_warning():
+    scenario, receiver = Scenario(), RateLimitedReceiver()
+    fire(scenario, **{f"bad{number}": Severity.RED for number in range(5)}, good=Severity.AMBER)
+    with pytest.raises(AlertRejectedError):
+        await scenario.deliver(receiver)
+    assert receiver.taken == [("good", "amber", True)]
+
+
+async def test_rejected_alert_does_not_use_up_a_rate_limit_for_ever():
+    scenario, receiver = Scenario(), RateLimitedReceiver(interval_s=60)
+    scenario.set_problems("bad", "good")
+    alert_sender = AlertSender(receiver, scenario.book, lambda: None, lambda _: None)
+    for _ in range(2):
+        receiver._free_at = 0.0
+        with pytest.raises(AlertRejectedError):
+            await alert_sender.deliver()
+    assert receiver.taken == [("good", "red", True)]

@@ -139,6 +139,7 @@ class Webhook:
         self.posted: list[Posted] = []
         self.status = 200
         self.body = b""
+        self.headers = {"Location": "/elsewhere"}
         hook = self
 
         class Handler(BaseHTTPRequestHandler):
@@ -150,7 +151,8 @@ class Webhook:
                 if status == 200:
                     hook.posted.append(Posted(time.time(), self.path, dict(self.headers), document))
                 self.send_response(status)
-                self.send_header("Location", "/elsewhere")
+                for name, value in hook.headers.items():
+                    self.send_header(name, value)
                 self.end_headers()
                 self.wfile.write(hook.body)
 
