@@ -303,6 +303,6 @@ class GuardError(AdapterError):
 
 
 class UnknownOutcomeError(AdapterError):
-    """Raised when the connection broke after a change was sent, and ktui could not determine whether it took effect."""
+    """Raised when a change was sent, but neither the response nor a later read shows whether it took effect."""
 
     is_retriable = False

@@ -14,10 +14,12 @@ from ktui.adapters.common.errors import (
     ConnectionLostError,
     ProtocolError,
     RequestError,
+    UnknownOutcomeError,
 )
 from ktui.adapters.connectors.model import FAILED, SINK, Connector, ConnectorTask
 from ktui.adapters.connectors.secrets import mask_config, mask_secrets
 from ktui.adapters.connectors.topic_pattern import topic_pattern
+from ktui.adapters.tunnels._http_responses import HttpFailure, classify_failure
 
 REBALANCING: Final = "REBALANCING"
 NO_SUCH_CLASS: Final = "Failed to find any class"
@@ -99,7 +101,7 @@ def _first_setting(config: Mapping[str, Any], *names: str) -> str | None:
     return next((str(config[name]) for name in names if config.get(name)), None)
 
 
-def worker_http_error(url: str, code: int, body: bytes) -> AdapterError:
+def worker_http_error(url: str, code: int, body: bytes, *, _is_change: bool = False) -> AdapterError:
     """Return the exception that corresponds to a worker's HTTP error response."""
     detail = _error_detail(body)
     match code:
@@ -128,6 +130,9 @@ def worker_http_error(url: str, code: int, body: bytes) -> AdapterError:
                 "is elected"
             )
             return ConnectionLostError(text + detail)
+        case _ if _is_change and classify_failure(code, body) is HttpFailure.OUTCOME_UNKNOWN:
+            # Without the detail, which may quote the secrets of the request.
+            return UnknownOutcomeError(f"{url} returned HTTP {code} instead of the result.")
         case _ if 300 <= code < 400:
             return ProtocolError(f"{url} redirects to another URL (HTTP {code}); use that URL instead.")
     return RequestError(code, f"HTTP_{code}", f"{url} returned HTTP {code}{detail}")

@@ -112,8 +112,8 @@ class ConnectWorker:
     """An async client for one Connect worker. Each request runs in its own thread, so a hung worker blocks
     nothing else.
 
-    `ConnectionLostError` means that a request was sent and its outcome is unknown. Any other `NoResponseError`
-    means that it was not sent.
+    `ConnectionLostError` and `UnknownOutcomeError` mean that a request was sent and its outcome is unknown. Any
+    other `NoResponseError` means that it was not sent.
     """
 
     def __init__(
@@ -399,15 +399,19 @@ class ConnectRestClient:
     ) -> None:
         """Create a client. Raises ConfigError if the certificates are unusable."""
         self.url = address.url
-        self._server = JsonHttpClient(address, timeout_s, via, create_https_context(tls), NoRedirects)
+        # The worker's callers give up after the timeout, and a change must not be resent after that.
+        self._server = JsonHttpClient(
+            address, timeout_s, via, create_https_context(tls), NoRedirects, _throttle_limit_s=timeout_s / 2
+        )
 
     def request(self, method: str, path: str, sent: Secret | None = None) -> Any:
         """Send a request with the optional JSON body `sent`, and return the parsed response, or None if it is empty."""
         try:
             body = self._server.request(path, None if sent is None else sent.reveal().encode(), method)
         except urllib.error.HTTPError as error:
+            is_change = method != "GET" and path.startswith("/connectors")
             with error:
-                raise worker_http_error(self.url, error.code, error.read()) from None
+                raise worker_http_error(self.url, error.code, error.read(), _is_change=is_change) from None
         except urllib.error.URLError as error:
             raise NoResponseError(
                 f"Cannot connect to the Connect worker at {self.url}: {describe_http_error(error.reason)}."

@@ -12,7 +12,7 @@ from uuid import UUID
 
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import AdapterError, ConnectionLostError, RequestError
+from ktui.adapters.common.errors import AdapterError, ConnectionLostError, RequestError, UnknownOutcomeError
 from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
 from ktui.adapters.records.decoding import json_text
 from ktui.adapters.records.decoding.registry_client import (
@@ -21,6 +21,7 @@ from ktui.adapters.records.decoding.registry_client import (
     RegistryClient,
     RegistryEndpointError,
     RegistryError,
+    RegistryForbiddenError,
     RegistryNotFoundError,
     RegistryRejectedError,
     RegistryResponseLostError,
@@ -296,6 +297,21 @@ class SubjectRegistry:
             sorted(key for key, value in response.items() if key not in _LEVEL_KEYS and value is not None)
         )
 
+    def _alias_target(self, name: str) -> str | None:
+        """Return the subject that Confluent's registry substitutes for this one in every request, or None."""
+        try:
+            alias = self._client.request_object("the config", f"/config/{quote(name, safe='')}").get("alias")
+        except (RegistryNotFoundError, RegistryEndpointError):
+            return None
+        except (
+            RegistryForbiddenError
+        ):  # Reading a schema takes another permission, and also reveals its subject.
+            path = f"{_subject_path(name)}/versions/latest"
+            alias = self._client.request_object(f"subject {name}", path, _INCLUDE_DELETED).get("subject")
+            # A context in the registry's URL qualifies every subject.
+            return None if not alias or _CONTEXT.sub("", str(alias)) == _CONTEXT.sub("", name) else str(alias)
+        return None if not alias or alias == name else str(alias)
+
     def can_reset_compatibility(self) -> bool:
         """Return whether the registry can clear a subject's compatibility level while keeping its other config."""
         try:
@@ -354,7 +370,10 @@ class SubjectRegistry:
     def register(self, name: str, text: str, kind: str, uses: Sequence[SchemaReference] = ()) -> int | None:
         """Register a schema under a subject and return its ID, or None if the registry does not report it."""
         response = self._client.request(
-            "a reference", f"{_subject_path(name)}/versions", sent=_schema_request_body(text, kind, uses)
+            "a reference",
+            f"{_subject_path(name)}/versions",
+            sent=_schema_request_body(text, kind, uses),
+            method="POST",
         )
         found = response.get("id") if isinstance(response, dict) else None
         return found if isinstance(found, int) else None
@@ -454,11 +473,17 @@ class SubjectRegistry:
 async def call_registry(ask: Callable[[], T]) -> T:
     """Run a blocking registry call in its own thread, so that a hung call delays only its caller.
 
-    Raises `RegistryRequestError`, `NotInRegistryError` or `ConnectionLostError` if the call fails.
+    Raises `RegistryRequestError`, `NotInRegistryError`, `ConnectionLostError` or `UnknownOutcomeError` if the call
+    fails.
     """
     outcome = await daemon_thread.start(ask, "ask the schema registry")
     if isinstance(outcome, RegistryNotFoundError):
         raise NotInRegistryError(str(outcome))
+    if isinstance(outcome, RegistryResponseLostError) and outcome._status is not None:
+        detail = f" ({outcome.said})" if outcome.said else ""
+        raise UnknownOutcomeError(
+            f"The registry returned HTTP {outcome._status} instead of the result{detail}."
+        )
     if isinstance(outcome, RegistryResponseLostError):
         raise ConnectionLostError(str(outcome))
     if isinstance(outcome, RegistryError):

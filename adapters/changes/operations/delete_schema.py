@@ -138,6 +138,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         versions = await change.affected_versions()
         if not versions:
             raise RequestError(404, "NOT_IN_REGISTRY", f"{prefix}: it is not in the registry.")
+        alias_warnings = await _check_not_an_alias(context, change)
         if not active and not change.for_good:
             raise NothingToDoError(
                 f"{prefix}: it is already soft-deleted and can only be deleted permanently."
@@ -168,7 +169,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             if change.for_good
             else "Register the same schema again. It will get the same ID.",
             facts=(f"{change.subject}   {plural(len(versions), 'version')} {format_ranges(versions)}",),
-            warnings=tuple(warnings),
+            warnings=(*warnings, *alias_warnings),
             _preconditions=(_unreferenced(change, versions, unknown_to_none(referrer)),),
         )
         return await self._checked(context, draft)
@@ -216,6 +217,24 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             if unplanned
             else (),
         )
+
+
+async def _check_not_an_alias(context: PlanContext, change: DeleteSchema) -> tuple[str, ...]:
+    """Refuse to delete through an alias, and return a warning if the registry does not say whether it is one.
+
+    The guards and the confirmation would cover only the alias, while the registry deletes its target.
+    """
+    read = call_registry(partial(change.registry._alias_target, change.subject))
+    target = await best_effort(read, within_s=context.target.timeout_s)
+    if target is UNKNOWN:
+        return (f"The registry did not report whether {change.subject} is an alias of another subject.",)
+    if target is not None:
+        text = (
+            f"{change.text} was not deleted: {change.subject} is an alias, so the registry would delete from "
+            f"{target} instead. To do that, specify {target} as the subject."
+        )
+        raise PreconditionError("SUBJECT_IS_ALIAS", text)
+    return ()
 
 
 def _unreferenced(change: DeleteSchema, versions: Sequence[int], seen: object) -> Precondition[object]:

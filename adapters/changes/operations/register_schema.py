@@ -12,6 +12,7 @@ from typing import Final
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
 from ktui.adapters.common._request_errors import PreconditionError
@@ -113,12 +114,17 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
                 409, "INCOMPATIBLE", f"{prefix}: it violates {found.rule} compatibility: {found.reason}."
             )
         summary = "new subject" if latest is None else f"follows version {latest.number} ({found.rule})"
+        read_alias = call_registry(partial(change.registry._alias_target, change.subject))
+        target = unknown_to_none(await best_effort(read_alias))
         return PlanDraft(
             change,
             request=f"POST /subjects/{change.subject}/versions",
             receiver=change.registry.url,
             undo="not possible. Producers may start using the schema immediately.",
             facts=(f"{change.subject}   {summary}",),
+            warnings=(f"{change.subject} is an alias, so the schema is registered under {target}.",)
+            if target
+            else (),
         )
 
     def parameters(self, plan: ChangePlan, change: RegisterSchema) -> Mapping[str, object]:

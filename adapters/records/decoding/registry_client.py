@@ -24,6 +24,7 @@ from uuid import UUID
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
+from ktui.adapters.tunnels._http_responses import HttpFailure, classify_failure
 from ktui.adapters.tunnels.json_client import JsonHttpClient, describe_http_error
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.aliases import method_aliases
@@ -91,7 +92,10 @@ class RegistryError(Exception):
 
 
 class RegistryResponseLostError(RegistryError):
-    """The request was sent but no readable response arrived, so its outcome is unknown."""
+    """The request was sent but no readable result arrived, so its outcome is unknown."""
+
+    _status: int | None = None
+    """The HTTP status with which the registry or a gateway gave up on a change, if there was a response."""
 
 
 class RegistryRejectedError(RegistryError):
@@ -216,8 +220,8 @@ class RegistryClient:
     ) -> object:
         """Send a request and return the parsed JSON response.
 
-        `what` names the resource in error messages. `sent` is the JSON body, which is POSTed unless `method` is
-        given.
+        `what` names the resource in error messages. A change gives its `method`. A read does not, and is POSTed if
+        it has the JSON body `sent`.
         """
         query_string = f"?{urllib.parse.urlencode(query)}" if query else ""
         data = None if sent is None else json.dumps(sent).encode()
@@ -225,7 +229,7 @@ class RegistryClient:
             return json.loads(self._send_with_failover(f"{path}{query_string}", data, method))
         except urllib.error.HTTPError as error:
             with error:
-                raise _convert_http_error(what, error) from None
+                raise _convert_http_error(what, error, is_change=method not in (None, "GET")) from None
         except urllib.error.URLError as error:
             raise RegistryError(
                 f"no response from the registry: {describe_http_error(error.reason)}", is_silent=True
@@ -267,17 +271,22 @@ def _producer_rules(rules: dict[str, Any]) -> Iterator[str]:
                 yield f"{rule.get('name')} ({rule.get('type')})"
 
 
-def _convert_http_error(what: str, error: urllib.error.HTTPError) -> RegistryError:
+def _convert_http_error(what: str, error: urllib.error.HTTPError, *, is_change: bool) -> RegistryError:
     """Convert an HTTP error to the matching registry exception.
 
     A registry reports a missing resource with an error code such as 40403, and an unknown endpoint with 404 or
     no code.
     """
+    body = error.read()
     try:
-        response = json.loads(error.read())
+        response = json.loads(body)
         code, message = response.get("error_code"), str(response.get("message") or "")
     except (ValueError, RecursionError, AttributeError):
         code, message = None, ""
+    if is_change and classify_failure(error.code, body) is HttpFailure.OUTCOME_UNKNOWN:
+        lost = RegistryResponseLostError(f"the registry returned HTTP {error.code}", message)
+        lost._status = error.code
+        return lost
     if error.code != _NOT_FOUND:
         error_class = RegistryForbiddenError if error.code == _FORBIDDEN else RegistryRejectedError
         return error_class(f"the registry returned HTTP {error.code}", message)

@@ -93,6 +93,8 @@ class StatefulRegistry:
     """The IDs by GUID, as in Confluent 8."""
     hanging: str = "-"
     """Requests whose path contains this never get a response."""
+    statuses: dict[str, tuple[int, object]] = field(default_factory=dict)
+    """The responses that replace those of requests with this start, such as `DELETE /subjects`, once applied."""
     _is_over: threading.Event = field(default_factory=threading.Event)
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
@@ -133,6 +135,14 @@ class StatefulRegistry:
             self.changes.append(f"{method} {path}{f'?{parts.query}' if parts.query else ''}")
         if f"/{self.hanging}/" in path:
             self._is_over.wait()
+        response = self._apply(method, re.sub("(?<=/subjects/)[^/]+", self._resolve_alias, path), query, sent)
+        replaced = (each for start, each in self.statuses.items() if f"{method} {path}".startswith(start))
+        return next(replaced, response)
+
+    def _resolve_alias(self, name: re.Match[str]) -> str:
+        return str(self.beside.get(name[0], {}).get("alias", name[0]))
+
+    def _apply(self, method: str, path: str, query: dict[str, str], sent: Any) -> tuple[int, object]:
         status, message = 404, "HTTP 404 Not Found"
         with self._lock:
             for wanted, pattern, answer in self._routes():

@@ -156,3 +156,12 @@ async def test_connector_change_has_an_unknown_outcome_if_forwarding_to_the_lead
     stub.refuses["PUT"] = (500, {"message": "IO Error trying to forward REST request: refused"})
     with pytest.raises(UnknownOutcomeError, match="unknown whether to-s3 was paused"):
         await apply_change(PauseConnector)
+
+
+@pytest.mark.parametrize("status", [408, 502, 503, 504])
+async def test_connector_change_is_read_back_and_not_resent_after_a_gateway_error(stub, apply_change, status):
+    stub.refuses["DELETE"] = (status, "<html>")
+    with pytest.raises(UnknownOutcomeError, match=str(status)):
+        await apply_change(DeleteConnector)
+    assert stub.changes == ["DELETE /connectors/to-s3"]
+    assert stub.received[-1].startswith("GET")

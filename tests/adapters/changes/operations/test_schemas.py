@@ -367,3 +367,55 @@ def test_versions_start_at_one(version) -> None:
     change = DeleteSchema(Mock(), "orders-value", version)
     with pytest.raises(ConfigError) if version == 0 else nullcontext():
         operation_for(change).check(change)
+
+
+GAVE_UP = [(500, {"error_code": 50002, "message": "The operation timed out"}), (504, "Gateway Timeout")]
+
+
+@pytest.mark.parametrize("response", GAVE_UP, ids=["registry", "gateway"])
+@pytest.mark.parametrize(
+    ("request_start", "build"),
+    [
+        ("DELETE /subjects", lambda registry: DeleteSchema(registry, "orders-value")),
+        ("PUT /config", lambda registry: SetCompatibility(registry, "orders-value", "FULL")),
+        ("POST /subjects/orders-value/versions", lambda registry: registration(registry, "orders-value")),
+    ],
+)
+async def test_change_is_read_back_and_not_resent_after_a_timeout_response(
+    server, registry, operator, response, request_start, build
+):
+    plan = await operator.plan(build(registry))
+    server.statuses[request_start] = response
+    outcome = await operator.apply(plan, typed=plan.confirmation.expected)
+    assert (outcome.state, len(server.changes)) == (OutcomeState.DONE, 1)
+
+
+async def test_outcome_is_unknown_if_a_deletion_gets_a_gateway_error_and_the_subject_remains(
+    server, registry, operator, monkeypatch
+):
+    monkeypatch.setattr(server, "_delete", lambda *_: [])
+    server.statuses["DELETE"] = (502, "")
+    with pytest.raises(UnknownOutcomeError, match="502"):
+        await delete(operator, DeleteSchema(registry, "orders-value"))
+
+
+def registration(registry, subject):
+    return RegisterSchema(registry, subject, file="order.avsc", text='"string"', kind="AVRO")
+
+
+@pytest.mark.parametrize("statuses", [{}, {"GET /config": (403, {})}], ids=["config", "config denied"])
+async def test_deletion_through_an_alias_is_refused_and_names_the_target(
+    server, registry, operator, statuses
+):
+    server.beside["old-value"], server.statuses = {"alias": "orders-value"}, statuses
+    with pytest.raises(RequestError, match="orders-value") as raised:
+        await operator.plan(DeleteSchema(registry, "old-value"))
+    assert (raised.value.name, server.changes) == ("SUBJECT_IS_ALIAS", [])
+    assert (await operator.plan(DeleteSchema(registry, "orders-value"))).warnings == ()
+
+
+async def test_plan_names_the_target_if_a_schema_is_registered_through_an_alias(server, registry, operator):
+    server.beside["old-value"] = {"alias": "orders-value"}
+    (warning,) = (await operator.plan(registration(registry, "old-value"))).warnings
+    assert "orders-value" in warning
+    assert (await operator.plan(registration(registry, "orders-value"))).warnings == ()
