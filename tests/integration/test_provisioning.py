@@ -11,7 +11,7 @@ from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+pytestmark = pytest.mark.integration
 
 
 @pytest.fixture
@@ -20,6 +20,7 @@ def real(cluster, tmp_path, monkeypatch) -> Real:
     return Real.of(cluster, tmp_path)
 
 
+@pytest.mark.matrix
 @pytest.mark.both_kinds
 def test_second_run_changes_nothing_and_a_dry_run_rejects_misspellings(real: Real) -> None:
     *names, planned = (f"provisioned-{uuid4().hex[:8]}" for _ in range(11))
@@ -59,7 +60,8 @@ def test_profile_warns_about_its_cluster_and_guards_it_once_enforced(real: Real)
     )
     for is_enforced in (True, False):
         file.write_text(profile + "enforce_safeguards = true" * is_enforced)
-        for words in (("tail", name), ("tail", name, "--latest-per-key"), ("topic", "keys", name)):
+        queries = (("tail", name, "--latest-per-key"), ("tail", name, "--count-by", "key"))
+        for words in (("tail", name), *queries, ("topic", "keys", name)):
             read = real.ktui(*words)
             assert read.returncode == 0, read.stderr
             assert ("secret" in read.stdout, "--profile live" in read.stderr) == (not is_enforced,) * 2

@@ -60,9 +60,9 @@ TERMS = """
 """
 
 
-@pytest.fixture(autouse=True)
-def scans_bytes_early(monkeypatch):
-    monkeypatch.setattr(matcher, "_DECODED_FIRST", 4)
+@pytest.fixture(autouse=True, params=[0, pytest.param(4, marks=pytest.mark.thorough)])
+def scans_bytes_early(request, monkeypatch):
+    monkeypatch.setattr(matcher, "_DECODED_FIRST", request.param)
 
 
 @pytest.fixture(scope="module")
@@ -170,6 +170,13 @@ async def test_visitor_finds_records_by_what_is_not_masked(encoding, registry_ur
     assert (offsets(run), run.filter.exact_key, run.has_undecoded) == ([1, 5, 9], b"c1", False)
     run = await search("4111", records, target=target)
     assert (offsets(run), run.view().hints[0]) == ([], MASKED_HINT)
+
+
+async def test_visitors_search_does_not_depend_on_the_stored_bytes_of_a_masked_field():
+    target = ConnectionConfig(mask_rules=MASKS["field"], _visitor_masks=VisitorMasks)
+    for card in b"41110000", b"****0000":
+        run = await search('"***"', topic([card] * 9, "json", "field"), target=target)
+        assert offsets(run) == [*range(9)]
 
 
 async def test_visitor_finds_and_counts_unmasked_fields_of_a_large_value():
