@@ -14,6 +14,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.common.shell_words import join_ktui_args
 
+CONNECT_OPTION: Final = "--kafka-connect"
 _MAX_REMEMBERED: Final = 2_000
 _CLUSTER_OPTIONS: ContextVar[Sequence[str]] = ContextVar("cluster_options", default=())
 _rendered: dict[str, SuggestedCommand | None] = {}
@@ -31,7 +32,11 @@ class SuggestedCommand(NamedTuple):
 
     def render(self, options: Sequence[str] | None = None) -> str:
         """Return the shell command, with these connection options or else those of the current cluster."""
-        options = _CLUSTER_OPTIONS.get() if options is None else options
+        options = [*(_CLUSTER_OPTIONS.get() if options is None else options)]
+        needs_workers = "connector" in self.words[:1] and CONNECT_OPTION not in self.words
+        if CONNECT_OPTION in options and not needs_workers:  # Most commands would reject it.
+            index = options.index(CONNECT_OPTION)
+            del options[index : index + 2]
         return _remember(join_ktui_args([*self.words, *options]), self)
 
     def __str__(self) -> str:

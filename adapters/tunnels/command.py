@@ -13,6 +13,7 @@ from typing import Final
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, FailureKind
+from ktui.adapters.tunnels._command_secrets import mask_arguments
 from ktui.adapters.tunnels.redaction import redact_url_credentials
 from ktui.adapters.tunnels.relay_process import start_relay
 from ktui.adapters.tunnels.tunnel import _UNKNOWN_HOST, Tunnel, _tunnel_error
@@ -35,9 +36,16 @@ class CommandTunnel(Tunnel):
                 "--via: expected ssh:HOST, socks5://HOST:PORT, http://HOST:PORT, or a command that contains "
                 "{host} and {port}"
             )
-        super().__init__(Path(self._argv[0]).name, redact_url_credentials(command))
+        # Without a shell, a leading `TOKEN=…` is taken for the program.
+        super().__init__(
+            Path(mask_arguments(self._argv[0], self._argv)).name, redact_url_credentials(command)
+        )
         self._exit_reasons: dict[Address, str] = {}
         """The failure of the last process for each address. There is no entry after a clean exit."""
+
+    @property
+    def _suggested_value(self) -> str:
+        return "TUNNEL_COMMAND"
 
     def _open(self, address: Address, timeout_s: float) -> socket.socket:
         """Start the command for an address, and return the socket connected to it."""
@@ -62,7 +70,8 @@ class CommandTunnel(Tunnel):
         kind = FailureKind.TUNNEL_SSH_HOST_KEY if _UNKNOWN_HOST in stderr_line else FailureKind.TUNNEL_COMMAND
         self._disconnect_kinds[address] = FailureKind.REFUSED if is_refused else kind
         outcome = f"was killed by signal {-code}" if code < 0 else f"exited with status {code}"
-        self._exit_reasons[address] = f"{self.label} {outcome}" + (f": {stderr_line}" if stderr_line else "")
+        detail = f": {mask_arguments(stderr_line, self._argv)}" if stderr_line else ""
+        self._exit_reasons[address] = f"{self.label} {outcome}{detail}"
 
     def disconnect_reason(self, address: Address) -> str | None:
         """Return how the last process for this address failed, or None if it did not."""

@@ -51,6 +51,10 @@ class Proxy(Tunnel):
         self._login_gate = LoginGate()
 
     @property
+    def _suggested_value(self) -> str:
+        return self.written if self._login is None else "PROXY_URL"
+
+    @property
     def login_wait_s(self) -> float:
         return self._login_gate.tries.wait_s
 

@@ -43,7 +43,8 @@ def _tunnel_error(reason: str, kind: FailureKind) -> TunnelError:
 class Tunnel(ABC):
     """A thread-safe way to open sockets to addresses that cannot be reached directly.
 
-    `label` names the tunnel in messages, and `written` is its `--via` value. Neither contains a secret.
+    `label` names the tunnel in messages, and contains no secret. `written` is its `--via` value without the
+    credentials of URLs. A command may have other secrets, so never show it.
     """
 
     def __init__(self, label: str, written: str | None = None) -> None:
@@ -54,6 +55,14 @@ class Tunnel(ABC):
 
     def __repr__(self) -> str:
         return f"<via {self.label}>"
+
+    @property
+    def _suggested_value(self) -> str:
+        """Return the value of `--via` for suggested commands, or a placeholder if it may hold a secret.
+
+        A placeholder is not a valid value, so a command that is run unedited connects to nothing.
+        """
+        return self.written
 
     def open(self, address: Address, timeout_s: float) -> socket.socket:
         """Connect to an address through the tunnel, and return a blocking socket. This blocks.

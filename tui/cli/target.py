@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
@@ -15,6 +16,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.tui.profiles.connection import parse_optional_tunnel, profile_connection_config
 
 if TYPE_CHECKING:
+    from ktui.adapters.tunnels.tunnel import Tunnel
     from ktui.tui.profiles.profile import Profile
 
 ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper", "server_config")
@@ -102,7 +104,7 @@ def is_on_command_line(name: str) -> bool:
 
 def _parameter_source(name: str) -> ParameterSource | None:
     """Return the source of an option's value, checking both before and after the command name."""
-    context: click.Context | None = click.get_current_context()
+    context: click.Context | None = click.get_current_context(silent=True)
     found: ParameterSource | None = None
     while context is not None and found is not ParameterSource.COMMANDLINE:
         found = context.get_parameter_source(name) or found
@@ -122,7 +124,7 @@ def _target_without_profile(given: dict[str, Any]) -> ConnectionConfig:
         controller_command_config=given["controller_command_config"],
         zk_config=given["zk_config"],
         via=via,
-        typed_words=("--via", via.written) if via is not None else (),
+        typed_words=via_args(via, given),
         live_log=bool(given["live_log"]),
         is_read_only=given["read_only"],
         allows_writes=given["allow_writes"],
@@ -131,6 +133,15 @@ def _target_without_profile(given: dict[str, Any]) -> ConnectionConfig:
         _is_timeout_typed=is_on_command_line("timeout_s"),
         configs_from_brokers=bool(given.get("configs_from_brokers")),
     )
+
+
+def via_args(via: Tunnel | None, given: Mapping[str, Any]) -> tuple[str, ...]:
+    """Return the `--via` option that a suggested command needs in order to use the tunnel from the options.
+
+    The command inherits `KTUI_VIA`, unless it names a profile.
+    """
+    is_inherited = _parameter_source("via") is ParameterSource.ENVIRONMENT and not given.get("profile")
+    return () if via is None or is_inherited else ("--via", via._suggested_value)
 
 
 def _target_with_profile(profile: Profile, given: dict[str, Any]) -> ConnectionConfig:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common._suggestions import CONNECT_OPTION
 
 
 def cluster_options(target: ConnectionConfig) -> list[str]:
@@ -22,9 +23,11 @@ def cluster_options(target: ConnectionConfig) -> list[str]:
 
 
 def options_with_zookeeper(target: ConnectionConfig) -> list[str]:
-    """Return `cluster_options` and the ZooKeeper options, without which a command may not see the same problems."""
+    """Return `cluster_options` and the ZooKeeper and Connect options, which the commands for a problem may need."""
     args = cluster_options(target)
     if target.zookeeper and not target.name and "--server-config" not in args:
         args += ["--zookeeper", target.zookeeper] if target.bootstrap_servers else []
         args += ["--zk-config", target.zk_config] if target.zk_config else []
+    if target.connect_is_typed:
+        args += [CONNECT_OPTION, ",".join(worker.url for worker in target.connect)]
     return args

@@ -27,6 +27,7 @@ from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.rates.exact import BrokerCounters, ExactRates
 from ktui.adapters.rates.metrics_text import full_jolokia_request, parse_jolokia, parse_prometheus
 from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
+from ktui.adapters.tunnels.redaction import redact_url_credentials
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.adapters.tunnels.web import NoRedirects, create_opener
 
@@ -46,7 +47,14 @@ def check_url(url: str) -> None:
     """Raise ConfigError unless a metrics URL is an HTTP or HTTPS URL with a host."""
     parts = urlsplit(url)
     if parts.scheme not in ("http", "https") or not parts.hostname:
-        raise ConfigError(f"metrics address {url}: expected http://HOST:PORT/… or https://HOST:PORT/…")
+        raise ConfigError(
+            f"metrics address {_shown(url)}: expected http://HOST:PORT/… or https://HOST:PORT/…"
+        )
+
+
+def _shown(url: str) -> str:
+    """Return a URL for messages, without its credentials or its query, which may have a token."""
+    return redact_url_credentials(url).partition("?")[0]
 
 
 class MetricsEndpoint:
@@ -94,20 +102,20 @@ class MetricsEndpoint:
         """
         if self._in_flight is None:
             self._started_at = time.monotonic()
-            self._in_flight = start(self._request_counters, f"metrics of {self._url}")
+            self._in_flight = start(self._request_counters, f"metrics of {_shown(self._url)}")
         await asyncio.wait([self._in_flight], timeout=timeout_s)
         if not self._in_flight.done():
-            raise NoResponseError(f"{self._url}: no response within {timeout_s:g} s")
+            raise NoResponseError(f"{_shown(self._url)}: no response within {timeout_s:g} s")
         outcome, self._in_flight = self._in_flight.result(), None
         return self._unwrap(outcome)
 
     async def fetch_parsed(self, jolokia_body: bytes, parse: Callable[[str], T]) -> T:
         """Return other metrics than the counters, parsed in a thread. Raises NoResponseError like `fetch`."""
         request = partial(_request_text, self._url, self._via, self._address.login, jolokia_body)
-        reading = start(lambda: parse(self._authenticated(request)), f"metrics of {self._url}")
+        reading = start(lambda: parse(self._authenticated(request)), f"metrics of {_shown(self._url)}")
         await asyncio.wait([reading], timeout=TIMEOUT_S)
         if not reading.done():
-            raise NoResponseError(f"{self._url}: no response within {TIMEOUT_S:g} s")
+            raise NoResponseError(f"{_shown(self._url)}: no response within {TIMEOUT_S:g} s")
         return self._unwrap(reading.result())
 
     def _authenticated(self, request: Callable[[], T]) -> T:
@@ -119,7 +127,7 @@ class MetricsEndpoint:
         if isinstance(outcome, AdapterError):
             raise outcome
         if isinstance(outcome, Exception):
-            raise NoResponseError(f"{self._url}: {_failure_reason(outcome)}") from outcome
+            raise NoResponseError(f"{_shown(self._url)}: {_failure_reason(outcome)}") from outcome
         return outcome
 
     def _request_counters(self) -> BrokerCounters:
@@ -148,10 +156,10 @@ def _request_counters(url: str, via: Tunnel | None, credentials: Secret | None) 
     try:
         counters = parse_jolokia(text) if _is_jolokia(url) else parse_prometheus(text.splitlines())
     except ValueError as error:
-        raise ProtocolError(f"{url}: {error}") from error
+        raise ProtocolError(f"{_shown(url)}: {error}") from error
     if counters == BrokerCounters() and not counters.requests.produce:
         raise ProtocolError(
-            f"{url}: found no metrics for bytes in, bytes out, request times or request handler idle time"
+            f"{_shown(url)}: found no metrics for bytes in, bytes out, request times or request handler idle time"
         )
     return counters
 
@@ -176,12 +184,12 @@ def _request_text(url: str, via: Tunnel | None, credentials: Secret | None, jolo
             data: bytes = response.read(MAX_RESPONSE_BYTES + 1)
     except urllib.error.HTTPError as error:
         with error:
-            make_error = partial(NoResponseError, f"{url}: HTTP {error.code} {error.reason}")
+            make_error = partial(NoResponseError, f"{_shown(url)}: HTTP {error.code} {error.reason}")
         if credentials is not None and error.code == http.client.UNAUTHORIZED:
             raise CredentialsRejectedError(make_error) from None
         raise make_error() from None
     if len(data) > MAX_RESPONSE_BYTES:
-        raise ProtocolError(f"{url}: the response is larger than {format_limit(MAX_RESPONSE_BYTES)}")
+        raise ProtocolError(f"{_shown(url)}: the response is larger than {format_limit(MAX_RESPONSE_BYTES)}")
     return data.decode(errors="replace")
 
 

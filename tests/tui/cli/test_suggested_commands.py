@@ -6,6 +6,7 @@ import ast
 import re
 import shlex
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
 import click
@@ -13,12 +14,13 @@ import pytest
 
 from ktui.adapters.changes.reassignments.batched._advice import how_to_continue
 from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
-from ktui.adapters.client.connections._cluster_options import cluster_options
+from ktui.adapters.client.connections._cluster_options import cluster_options, options_with_zookeeper
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common._suggestions import naming_cluster, split_commands, suggest
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
 from ktui.tui.cli._fitting.prose import wrap
+from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.options import connection_options
 from ktui.tui.cli.watch.output import alert_annotations
 from ktui.tui.problems.document import problem_document
@@ -113,3 +115,19 @@ def test_console_shows_the_bound_key_and_keeps_other_commands(key, action):
     assert throttle == f"Then {action} in :reassignments."
     assert re.findall(r"run (\S+)\.", balance) == [":balance", ":cancel-balance"]
     assert status == texts[-1]
+
+
+@pytest.mark.parametrize("twin_at", [None, "http://b:8083"])
+def test_only_the_command_for_a_connector_repeats_the_typed_connect_workers(twin_at):
+    target = with_connect(ConnectionConfig((ADDRESS,)), "http://ann:hunter2@a:8083,http://b:8083")
+    workers = set()
+    for action in SuggestedAction:
+        problem = Problem(
+            ProblemKind.TASK_FAILED, replace(SUBJECT, connect=twin_at), Severity.RED, next=action
+        )
+        commands = alert_annotations(None, problem, _options=options_with_zookeeper(target)).get(
+            "next_command"
+        )
+        for command in commands.split(" && ") if commands else ():
+            workers.add(parse(shlex.split(command)[1:]).params.get("connect"))
+    assert workers == {None, twin_at or "http://a:8083,http://b:8083"}

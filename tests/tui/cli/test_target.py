@@ -119,11 +119,11 @@ def test_proxy_given_on_the_command_line_overrides_the_proxy_in_the_profile() ->
     }  # fmt: skip
     assert resolved.security_for_brokers().via is resolved.via
     typed = target("-p", "far", "--via", "nc -x http://ann:h@hunter2@p {host} {port}")
-    assert typed.typed_words == ("--via", "nc -x http://***@p {host} {port}")
+    assert typed.typed_words == ("--via", "TUNNEL_COMMAND")
     assert typed.places == {}
     assert "hunter2" not in f"{resolved} {typed}"
     line = format_ktui_command(["topic", "list"], typed)
-    assert line == "ktui topic list --profile far --via 'nc -x http://***@p {host} {port}'"
+    assert line == "ktui topic list --profile far --via TUNNEL_COMMAND"
     of_environment = target("-b", "a:1", KTUI_VIA="http://gate")
     assert of_environment.via is not None
     assert of_environment.via.label == "http://gate:80"
@@ -153,3 +153,22 @@ def test_suggested_ktui_command_includes_the_options_that_override_the_profile()
     assert format_ktui_command(["topic", "list"], typed) == (
         "ktui topic list --profile far --bootstrap-server staging:9092 --command-config staging.properties"
     )
+
+
+@pytest.mark.parametrize(
+    ("via", "typed"),
+    [
+        ("ssh:ops@bastion", "ssh:ops@bastion"),
+        ("socks5://gate:1080", "socks5://gate:1080"),
+        ("http://ann:hunter2@gate", "PROXY_URL"),
+        ("sshpass -p hunter2 ssh -W {host}:{port} gate", "TUNNEL_COMMAND"),
+    ],
+)
+def test_suggested_commands_repeat_only_a_tunnel_that_they_would_not_inherit(via, typed):
+    assert target("-b", "a:1", "--via", via).typed_words == ("--via", typed)
+    assert target("-b", "a:1", KTUI_VIA=via).typed_words == ()
+    # `--profile` makes the suggested command ignore the environment.
+    assert target(KTUI_PROFILE="far", KTUI_VIA=via).typed_words == ("--via", typed)
+    if typed != via:
+        with pytest.raises(ConfigError, match="--via"):
+            target("-b", "a:1", "--via", typed)

@@ -1,0 +1,32 @@
+"""A tunnel command that echoes its arguments reveals no secret."""
+
+from __future__ import annotations
+
+import shlex
+
+import pytest
+
+from ktui.adapters.tunnels._command_secrets import mask_arguments
+from ktui.adapters.tunnels.parse import parse_via
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "ncat --proxy gate:3128 --proxy-auth ann:hunter2 toolbox",
+        "sshpass -p hunter2 ssh -p 2222 toolbox",
+        "sshpass -phunter2 ssh toolbox",
+        "kubectl --token=hunter2 exec -i toolbox",
+        "env API_KEY=hunter2 relay toolbox",
+        "socat - PROXY:toolbox,proxyport=3128,proxyauth=ann:hunter2",
+        "sh -c 'relay --password hunter2 toolbox'",
+        "nc -x http://ann:hunter2@gate toolbox",
+    ],
+)
+def test_only_the_secret_arguments_are_masked(command):
+    masked = mask_arguments(f"invalid: {command}", shlex.split(command))
+    assert ("hunter2" in masked, "toolbox" in masked, masked.count("***")) == (False, True, 1)
+
+
+def test_variable_in_place_of_the_program_is_masked_in_the_label():
+    assert parse_via("TOKEN=hunter2 relay {host} {port}").label == "TOKEN=***"
