@@ -30,6 +30,8 @@ MAX_REJECTED_BACKOFF_S: Final = 300.0
 """The longest backoff after a rejection, since the receiver may count failed authentication attempts."""
 MAX_REJECTIONS_PER_ROUND: Final = 3
 """The limit of rejections per round. One rejected alert blocks no others, and a bad token is not tried for all."""
+_ROUNDS_PER_TURN: Final = 3
+"""While a rate limit lets nothing through, warnings go first once in this many rounds: it may apply to one alert."""
 SHUTDOWN_WAIT_S: Final = 3.0
 """How long the watcher waits at shutdown for an alert in flight, which it would otherwise send again."""
 
@@ -57,7 +59,9 @@ class AlertSender:
         self._all_sent_at = -inf
         self._failure: str | None = None
         self._refusals: Counter[str] = Counter()
-        """The number of rejections of each undelivered alert, by fingerprint."""
+        """The number of rejections of each problem's undelivered alerts, by key."""
+        self._throttled_rounds = 0
+        """The number of rounds that a rate limit has ended before they delivered anything, in a row."""
         self._accepted: list[bool] = []
         """Whether the receiver accepted each request of the current round."""
 
@@ -121,6 +125,8 @@ class AlertSender:
         refused_ends: dict[str, AlertDeliveryError] = {}
         self._drop_superseded()  # the previous round may have been interrupted
         critical, others = self._by_urgency()
+        if self._throttled_rounds % _ROUNDS_PER_TURN == _ROUNDS_PER_TURN - 1:
+            critical, others = [], [*others, *critical]
         entries = [*critical, *others]
         # Critical alerts that are always rejected must leave an attempt for the others.
         limits = dict.fromkeys(critical if others else (), MAX_REJECTIONS_PER_ROUND - 1)
@@ -153,8 +159,9 @@ class AlertSender:
             is_throttled = error._retry_after_s is not None
             # If waiting did not help, the rate limit may apply to this alert alone.
             if not is_throttled or len(self._accepted) == 1:
-                self._refusals[fingerprint(alert)] += 1
+                self._refusals[alert.key] += 1
             if is_throttled:
+                self._throttled_rounds += not any(self._accepted)
                 raise
             return error
         return None
@@ -190,9 +197,9 @@ class AlertSender:
 
         Otherwise a few alerts that are always rejected would use up every round.
         """
-        fingerprints = {entry: fingerprint(entry.alert) for entry in self.undelivered}
-        self._refusals = Counter({key: self._refusals[key] for key in fingerprints.values()})
-        return sorted(fingerprints, key=lambda entry: self._refusals[fingerprints[entry]])
+        entries = self.undelivered
+        self._refusals = Counter({entry.alert.key: self._refusals[entry.alert.key] for entry in entries})
+        return sorted(entries, key=lambda entry: self._refusals[entry.alert.key])
 
     async def _send(self, deliveries: Sequence[tuple[AlertEntry, Alert]]) -> None:
         """Send alerts on a background thread, and mark them as delivered on success. Raises AlertDeliveryError."""
@@ -207,6 +214,7 @@ class AlertSender:
             if not sending.done():
                 await asyncio.wait([sending], timeout=SHUTDOWN_WAIT_S)
             if sending.done() and sending.result() is None:
+                self._throttled_rounds = 0
                 self._mark_delivered(deliveries)
         self._accepted.append(sending.result() is None)
         if isinstance(error := sending.result(), Exception):

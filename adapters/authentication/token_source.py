@@ -98,13 +98,15 @@ class TokenSource:
             self._pending_fetch.add_done_callback(self._cache_result)
         if (fallback := self._fallback(self._failure)) is not None:
             return fallback  # The issuer has failed before, and may hang.
-        outcome = self._failure if self._pending_fetch is None else await shielded(self._pending_fetch)
-        assert outcome is not None
+        if self._pending_fetch is None:
+            assert self._failure is not None
+            raise self._failure.with_traceback(None) from None
+        outcome = await shielded(self._pending_fetch)
         if not isinstance(outcome, Exception):
             return outcome[0]
         if (fallback := self._fallback(outcome)) is not None:
             return fallback
-        raise self._as_token_error(outcome).with_traceback(None) from None
+        raise self._as_token_error(outcome)
 
     def _fallback(self, failure: Exception | None) -> Secret | None:
         """Return the previous token if it can bridge this failure of the issuer.

@@ -132,7 +132,7 @@ def worker_http_error(url: str, code: int, body: bytes, *, _is_change: bool = Fa
             return ConnectionLostError(text + detail)
         case _ if _is_change and classify_failure(code, body) is HttpFailure.OUTCOME_UNKNOWN:
             # Without the detail, which may quote the secrets of the request.
-            return UnknownOutcomeError(f"{url} returned HTTP {code} instead of the result.")
+            return UnknownOutcomeError(f"{url} returned HTTP {code} and did not confirm the change.")
         case _ if 300 <= code < 400:
             return ProtocolError(f"{url} redirects to another URL (HTTP {code}); use that URL instead.")
     return RequestError(code, f"HTTP_{code}", f"{url} returned HTTP {code}{detail}")

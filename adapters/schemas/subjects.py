@@ -21,7 +21,6 @@ from ktui.adapters.records.decoding.registry_client import (
     RegistryClient,
     RegistryEndpointError,
     RegistryError,
-    RegistryForbiddenError,
     RegistryNotFoundError,
     RegistryRejectedError,
     RegistryResponseLostError,
@@ -303,14 +302,19 @@ class SubjectRegistry:
             alias = self._client.request_object("the config", f"/config/{quote(name, safe='')}").get("alias")
         except (RegistryNotFoundError, RegistryEndpointError):
             return None
-        except (
-            RegistryForbiddenError
-        ):  # Reading a schema takes another permission, and also reveals its subject.
-            path = f"{_subject_path(name)}/versions/latest"
-            alias = self._client.request_object(f"subject {name}", path, _INCLUDE_DELETED).get("subject")
-            # A context in the registry's URL qualifies every subject.
-            return None if not alias or _CONTEXT.sub("", str(alias)) == _CONTEXT.sub("", name) else str(alias)
+        except RegistryRejectedError:  # Reading a schema takes another permission.
+            return self._subject_of_latest_version(name)
         return None if not alias or alias == name else str(alias)
+
+    def _subject_of_latest_version(self, name: str) -> str | None:
+        """Return the subject of the latest version, or None unless it differs from the requested one."""
+        path = f"{_subject_path(name)}/versions/latest"
+        try:
+            found = self._client.request_object(f"subject {name}", path, _INCLUDE_DELETED).get("subject")
+        except RegistryNotFoundError:
+            return None
+        # A context in the registry's URL qualifies every subject.
+        return None if not found or _CONTEXT.sub("", str(found)) == _CONTEXT.sub("", name) else str(found)
 
     def can_reset_compatibility(self) -> bool:
         """Return whether the registry can clear a subject's compatibility level while keeping its other config."""
@@ -482,7 +486,7 @@ async def call_registry(ask: Callable[[], T]) -> T:
     if isinstance(outcome, RegistryResponseLostError) and outcome._status is not None:
         detail = f" ({outcome.said})" if outcome.said else ""
         raise UnknownOutcomeError(
-            f"The registry returned HTTP {outcome._status} instead of the result{detail}."
+            f"The registry returned HTTP {outcome._status} and did not confirm the change{detail}."
         )
     if isinstance(outcome, RegistryResponseLostError):
         raise ConnectionLostError(str(outcome))

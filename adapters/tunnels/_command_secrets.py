@@ -10,9 +10,14 @@ from typing import Final
 
 from ktui.adapters.tunnels.redaction import redact_url_credentials
 
-_SECRET_NAME: Final = re.compile(r"auth|pass|pwd|token|secret|credential|key$", re.IGNORECASE)
+_SECRET_NAME: Final = re.compile(r"(?i)(auth|pass(word|wd|phrase)?|pwd|token|secret|credentials?|key)$")
+_USER_OPTIONS: Final = ("-u", "-U", "--user", "--proxy-user")
+"""The options of curl and similar programs that take `USER:PASSWORD`."""
+_SCHEMES: Final = ("bearer", "basic")
+"""The words that precede the credentials in an `Authorization` header."""
 _MIN_LENGTH: Final = 3
 """Masking a shorter value would garble the message."""
+_MIN_CUT_LENGTH: Final = 8
 
 
 def mask_arguments(text: str, argv: Sequence[str]) -> str:
@@ -20,6 +25,9 @@ def mask_arguments(text: str, argv: Sequence[str]) -> str:
     secrets = {secret for secret in _secrets(argv) if len(secret) >= _MIN_LENGTH}
     for secret in sorted(secrets, key=len, reverse=True):
         text = text.replace(secret, "***")
+        # A long line is cut, possibly in the middle of a long token.
+        if (start := text.find(secret[:_MIN_CUT_LENGTH])) >= 0 and secret.startswith(text[start:]):
+            text = f"{text[:start]}***"
     return redact_url_credentials(text)
 
 
@@ -30,6 +38,10 @@ def _secrets(argv: Sequence[str]) -> Iterator[str]:
         name, _, value = argument.partition("=")
         if previous.startswith("-") and "=" not in previous and _SECRET_NAME.search(previous):
             yield from (argument, argument.partition(":")[2])
+        elif previous in _USER_OPTIONS:
+            yield argument.partition(":")[2]
+        elif previous.lower() in _SCHEMES:
+            yield argument
         elif has_sshpass and (previous == "-p" or argument.startswith("-p")) and not argument.isdigit():
             yield argument.removeprefix("-p")
         elif " " in argument:  # A script for `sh -c`, or a ProxyCommand.

@@ -220,12 +220,17 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
 
 
 async def _check_not_an_alias(context: PlanContext, change: DeleteSchema) -> tuple[str, ...]:
-    """Refuse to delete through an alias, and return a warning if the registry does not say whether it is one.
+    """Refuse to delete through an alias, and return a warning if a soft deletion may go through one.
 
     The guards and the confirmation would cover only the alias, while the registry deletes its target.
     """
     read = call_registry(partial(change.registry._alias_target, change.subject))
     target = await best_effort(read, within_s=context.target.timeout_s)
+    if target is UNKNOWN and change.for_good:
+        text = (
+            f"{change.text} was not deleted: the registry did not report whether it is an alias. Try again."
+        )
+        raise PreconditionError("ALIAS_UNKNOWN", text)
     if target is UNKNOWN:
         return (f"The registry did not report whether {change.subject} is an alias of another subject.",)
     if target is not None:

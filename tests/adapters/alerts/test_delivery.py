@@ -382,9 +382,14 @@ async def test_rate_limited_webhook_gets_alerts_at_its_rate_and_a_new_critical_a
 
 async def test_warning_that_became_critical_is_not_sent_after_the_critical_alert():
     scenario, receiver = Scenario(), RateLimitedReceiver()
+    alert_sender = AlertSender(receiver, scenario.book, lambda: None, lambda _: None)
     fire(scenario, other=Severity.AMBER, a=Severity.AMBER)
     fire(scenario, other=Severity.AMBER, a=Severity.RED)
-    await scenario.deliver(receiver)
+    receiver._free_at = time.monotonic() + 3_600
+    with pytest.raises(AlertRejectedError):
+        await alert_sender.deliver()
+    receiver._free_at = 0.0
+    await alert_sender.deliver()
     assert [each[:2] for each in receiver.taken if each[2]] == [
         ("a", "amber"),
         ("a", "red"),
@@ -400,12 +405,13 @@ async def test_critical_alerts_that_are_always_rejected_do_not_hold_back_a_warni
     assert receiver.taken == [("good", "amber", True)]
 
 
-async def test_rejected_alert_does_not_use_up_a_rate_limit_for_ever():
+@pytest.mark.parametrize(("severity", "rounds"), [(Severity.RED, 2), (Severity.AMBER, 3)])
+async def test_rejected_alert_does_not_use_up_a_rate_limit_for_ever(severity, rounds):
     scenario, receiver = Scenario(), RateLimitedReceiver(interval_s=60)
-    scenario.set_problems("bad", "good")
+    fire(scenario, bad=Severity.RED, good=severity)
     alert_sender = AlertSender(receiver, scenario.book, lambda: None, lambda _: None)
-    for _ in range(2):
+    for _ in range(rounds):
         receiver._free_at = 0.0
         with pytest.raises(AlertRejectedError):
             await alert_sender.deliver()
-    assert receiver.taken == [("good", "red", True)]
+    assert receiver.taken == [("good", severity, True)]

@@ -8,6 +8,7 @@ import pytest
 
 from ktui.adapters.tunnels._command_secrets import mask_arguments
 from ktui.adapters.tunnels.parse import parse_via
+from ktui.adapters.tunnels.relay_process import last_line
 
 
 @pytest.mark.parametrize(
@@ -20,12 +21,20 @@ from ktui.adapters.tunnels.parse import parse_via
         "env API_KEY=hunter2 relay toolbox",
         "socat - PROXY:toolbox,proxyport=3128,proxyauth=ann:hunter2",
         "sh -c 'relay --password hunter2 toolbox'",
+        "relay -H 'Authorization: Bearer hunter2' toolbox",
+        "curl -U ann:hunter2 toolbox",
+        "ssh -o PreferredAuthentications=toolbox -o Token=hunter2",
         "nc -x http://ann:hunter2@gate toolbox",
     ],
 )
 def test_only_the_secret_arguments_are_masked(command):
     masked = mask_arguments(f"invalid: {command}", shlex.split(command))
     assert ("hunter2" in masked, "toolbox" in masked, masked.count("***")) == (False, True, 1)
+
+
+def test_long_token_is_masked_where_the_line_is_cut():
+    argv = ["relay", "--token", "hunter2-" * 100]
+    assert mask_arguments(last_line(shlex.join(argv).encode()), argv) == "relay --token ***"
 
 
 def test_variable_in_place_of_the_program_is_masked_in_the_label():

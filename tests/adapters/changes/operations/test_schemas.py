@@ -403,7 +403,7 @@ def registration(registry, subject):
     return RegisterSchema(registry, subject, file="order.avsc", text='"string"', kind="AVRO")
 
 
-@pytest.mark.parametrize("statuses", [{}, {"GET /config": (403, {})}], ids=["config", "config denied"])
+@pytest.mark.parametrize("statuses", [{}, *({"GET /config": (code, {})} for code in (403, 503))], ids=str)
 async def test_deletion_through_an_alias_is_refused_and_names_the_target(
     server, registry, operator, statuses
 ):
@@ -412,6 +412,14 @@ async def test_deletion_through_an_alias_is_refused_and_names_the_target(
         await operator.plan(DeleteSchema(registry, "old-value"))
     assert (raised.value.name, server.changes) == ("SUBJECT_IS_ALIAS", [])
     assert (await operator.plan(DeleteSchema(registry, "orders-value"))).warnings == ()
+
+
+async def test_only_a_soft_deletion_is_planned_if_the_subject_may_be_an_alias(server, registry, operator):
+    server.statuses = dict.fromkeys(("GET /config", "GET /subjects/orders-value/versions/latest"), (503, {}))
+    (warning,) = (await operator.plan(DeleteSchema(registry, "orders-value"))).warnings
+    with pytest.raises(RequestError) as raised:
+        await operator.plan(DeleteSchema(registry, "orders-value", for_good=True))
+    assert ("alias" in warning, raised.value.name) == (True, "ALIAS_UNKNOWN")
 
 
 async def test_plan_names_the_target_if_a_schema_is_registered_through_an_alias(server, registry, operator):
