@@ -12,7 +12,7 @@ from ktui.adapters.authentication.server_properties import find_server_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common._relaunch import module_command
 from ktui.tui.cli.exits import report_internal_error
-from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, target_from_options, via_args
+from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, is_on_command_line, target_from_options
 from ktui.tui.connect.choices import (
     Choice,
     ChoiceLine,
@@ -114,7 +114,9 @@ def _resolve_choice(choice: Choice, given: Options, current: ConnectionConfig | 
         case UseTarget(target=target):
             return replace(
                 target,
-                typed_words=via_args(target.via, given),
+                typed_words=("--via", target.via._suggested_value)
+                if target.via and is_on_command_line("via")
+                else (),
                 is_read_only=given["read_only"],
                 expect_cluster_id=given["expect_cluster_id"],
                 live_log=bool(given["live_log"]),

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
@@ -124,7 +123,7 @@ def _target_without_profile(given: dict[str, Any]) -> ConnectionConfig:
         controller_command_config=given["controller_command_config"],
         zk_config=given["zk_config"],
         via=via,
-        typed_words=via_args(via, given),
+        typed_words=_via_args(via, given),
         live_log=bool(given["live_log"]),
         is_read_only=given["read_only"],
         allows_writes=given["allow_writes"],
@@ -135,11 +134,8 @@ def _target_without_profile(given: dict[str, Any]) -> ConnectionConfig:
     )
 
 
-def via_args(via: Tunnel | None, given: Mapping[str, Any]) -> tuple[str, ...]:
-    """Return the `--via` option that a suggested command needs in order to use the tunnel from the options.
-
-    The command inherits `KTUI_VIA`, unless it names a profile.
-    """
+def _via_args(via: Tunnel | None, given: dict[str, Any]) -> tuple[str, ...]:
+    """Return the `--via` option that a suggested command needs. It inherits `KTUI_VIA`, unless it names a profile."""
     is_inherited = _parameter_source("via") is ParameterSource.ENVIRONMENT and not given.get("profile")
     return () if via is None or is_inherited else ("--via", via._suggested_value)
 
