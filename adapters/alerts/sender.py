@@ -30,8 +30,8 @@ MAX_REJECTED_BACKOFF_S: Final = 300.0
 """The longest backoff after a rejection, since the receiver may count failed authentication attempts."""
 MAX_REJECTIONS_PER_ROUND: Final = 3
 """The limit of rejections per round. One rejected alert blocks no others, and a bad token is not tried for all."""
-_ROUNDS_PER_TURN: Final = 3
-"""While a rate limit lets nothing through, warnings go first once in this many rounds: it may apply to one alert."""
+_MAX_THROTTLED_ROUNDS: Final = 2
+"""If a rate limit lets nothing through in this many rounds, warnings go first once: it may apply to one alert."""
 SHUTDOWN_WAIT_S: Final = 3.0
 """How long the watcher waits at shutdown for an alert in flight, which it would otherwise send again."""
 
@@ -125,8 +125,8 @@ class AlertSender:
         refused_ends: dict[str, AlertDeliveryError] = {}
         self._drop_superseded()  # the previous round may have been interrupted
         critical, others = self._by_urgency()
-        if self._throttled_rounds % _ROUNDS_PER_TURN == _ROUNDS_PER_TURN - 1:
-            critical, others = [], [*others, *critical]
+        if self._throttled_rounds >= _MAX_THROTTLED_ROUNDS:
+            critical, others, self._throttled_rounds = [], [*others, *critical], 0
         entries = [*critical, *others]
         # Critical alerts that are always rejected must leave an attempt for the others.
         limits = dict.fromkeys(critical if others else (), MAX_REJECTIONS_PER_ROUND - 1)

@@ -10,9 +10,10 @@ from typing import Final
 
 from ktui.adapters.tunnels.redaction import redact_url_credentials
 
-_SECRET_NAME: Final = re.compile(r"(?i)(auth|pass(word|wd|phrase)?|pwd|token|secret|credentials?|key)$")
-_USER_OPTIONS: Final = ("-u", "-U", "--user", "--proxy-user")
-"""The options of curl and similar programs that take `USER:PASSWORD`."""
+_SECRET_NAME: Final = re.compile(r"(?i)auth(?!entications?$)|pass|pwd|token|secret|credential|key$")
+"""Matches the name of an option or variable, but not ssh's choice of methods, such as `PreferredAuthentications`."""
+_USER_PASSWORD: Final = re.compile(r"(?:-[uU]|--(?:proxy-)?user)[ =]?[^-:\s][^:\s]*:(.+)")
+"""Matches the options of curl and similar programs that take `USER:PASSWORD`."""
 _SCHEMES: Final = ("bearer", "basic")
 """The words that precede the credentials in an `Authorization` header."""
 _MIN_LENGTH: Final = 3
@@ -26,7 +27,8 @@ def mask_arguments(text: str, argv: Sequence[str]) -> str:
     for secret in sorted(secrets, key=len, reverse=True):
         text = text.replace(secret, "***")
         # A long line is cut, possibly in the middle of a long token.
-        if (start := text.find(secret[:_MIN_CUT_LENGTH])) >= 0 and secret.startswith(text[start:]):
+        starts = (at for at in range(len(text) - _MIN_CUT_LENGTH + 1) if secret.startswith(text[at:]))
+        if (start := next(starts, None)) is not None:
             text = f"{text[:start]}***"
     return redact_url_credentials(text)
 
@@ -38,8 +40,8 @@ def _secrets(argv: Sequence[str]) -> Iterator[str]:
         name, _, value = argument.partition("=")
         if previous.startswith("-") and "=" not in previous and _SECRET_NAME.search(previous):
             yield from (argument, argument.partition(":")[2])
-        elif previous in _USER_OPTIONS:
-            yield argument.partition(":")[2]
+        elif login := _USER_PASSWORD.match(argument) or _USER_PASSWORD.match(f"{previous} {argument}"):
+            yield login[1]
         elif previous.lower() in _SCHEMES:
             yield argument
         elif has_sshpass and (previous == "-p" or argument.startswith("-p")) and not argument.isdigit():

@@ -415,3 +415,14 @@ async def test_rejected_alert_does_not_use_up_a_rate_limit_for_ever(severity, ro
         with pytest.raises(AlertRejectedError):
             await alert_sender.deliver()
     assert receiver.taken == [("good", severity, True)]
+
+
+async def test_rejected_warnings_do_not_hold_back_a_critical_alert_after_a_rate_limit():
+    scenario, receiver = Scenario(), RateLimitedReceiver()
+    fire(scenario, **{f"bad{number}": Severity.AMBER for number in range(5)}, good=Severity.RED)
+    alert_sender = AlertSender(receiver, scenario.book, lambda: None, lambda _: None)
+    for is_limited in (True, True, False, False):
+        receiver._free_at = time.monotonic() + 3_600 * is_limited
+        with pytest.raises(AlertRejectedError):
+            await alert_sender.deliver()
+    assert receiver.taken == [("good", "red", True)]

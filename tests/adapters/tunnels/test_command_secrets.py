@@ -24,6 +24,10 @@ from ktui.adapters.tunnels.relay_process import last_line
         "relay -H 'Authorization: Bearer hunter2' toolbox",
         "curl -U ann:hunter2 toolbox",
         "ssh -o PreferredAuthentications=toolbox -o Token=hunter2",
+        "curl --user=ann:hunter2 toolbox",
+        "curl -uann:hunter2 toolbox",
+        "relay --auth-header hunter2 toolbox",
+        "env VAULT_SECRET_ID=hunter2 relay toolbox",
         "nc -x http://ann:hunter2@gate toolbox",
     ],
 )
@@ -33,8 +37,8 @@ def test_only_the_secret_arguments_are_masked(command):
 
 
 def test_long_token_is_masked_where_the_line_is_cut():
-    argv = ["relay", "--token", "hunter2-" * 100]
-    assert mask_arguments(last_line(shlex.join(argv).encode()), argv) == "relay --token ***"
+    argv = ["relay", "hunter2-x", "--token", "hunter2-" * 100]
+    assert mask_arguments(last_line(shlex.join(argv).encode()), argv) == "relay hunter2-x --token ***"
 
 
 def test_variable_in_place_of_the_program_is_masked_in_the_label():
