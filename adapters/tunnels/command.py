@@ -25,6 +25,8 @@ PORT: Final = "{port}"
 class CommandTunnel(Tunnel):
     """A tunnel that runs one process per connection. Arguments are passed directly, without a shell."""
 
+    _opens_before_connecting = True
+
     def __init__(self, command: str) -> None:
         """Parse the command. Raises ConfigError if it cannot be split or lacks `{host}` or `{port}`."""
         try:

@@ -256,6 +256,8 @@ def ssh_tunnel(text: str) -> SshTunnel:
 class SshTunnel(Tunnel):
     """A tunnel over an SSH master connection. It reconnects automatically if that needs no input from the user."""
 
+    _opens_before_connecting = True
+
     def __init__(
         self, written: str, host: str, where: tuple[str, ...], clock: Clock = time.monotonic
     ) -> None:

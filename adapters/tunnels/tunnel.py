@@ -47,6 +47,9 @@ class Tunnel(ABC):
     credentials of URLs. A command may have other secrets, so never show it.
     """
 
+    _opens_before_connecting = False
+    """Whether `open` returns before the far end has connected, so that an unreachable address shows as EOF."""
+
     def __init__(self, label: str, written: str | None = None) -> None:
         self.label = label
         self.written = written or label

@@ -146,6 +146,11 @@ class DiscoveredAccess:
         """Whether a dial has shown the ensemble to be either working or gone."""
         return self.is_gone or (self._attempted_at > -inf and self.failure is None)
 
+    def covers(self, ensemble: Ensemble, *, requires_tls: bool) -> bool:
+        """Return whether an address adds nothing to this one. Brokers may list the same servers differently."""
+        is_same_kind = (ensemble.chroot, requires_tls) == (self.ensemble.chroot, self._requires_tls)
+        return is_same_kind and set(ensemble.addresses) <= set(self.ensemble.addresses)
+
     async def session(self) -> ZkSession | None:
         self._needs_session = True
         await self.check()
@@ -155,6 +160,7 @@ class DiscoveredAccess:
         """Dial if that is due. Wait only on a route that may work, and not again after a failure.
 
         No session reveals the death of an ensemble that rejects ktui, so that one is dialled before a broker's read.
+        So is one without a quorum, because an outdated result would refuse the read.
         """
         if self._session is not None:
             if self._session.state is SessionState.CONNECTED:
@@ -167,7 +173,7 @@ class DiscoveredAccess:
         is_due = self._expects_access or time.monotonic() - self._attempted_at >= retry_s
         if self._attempt is None or (self._attempt.done() and is_due and self._session is None):
             self._attempt = asyncio.create_task(self._dial(), name="discover ZooKeeper")
-        if self._expects_access or always_waits:
+        if self._expects_access or always_waits or (precedes_read and self.has_no_quorum):
             await shielded(self._attempt)
 
     async def discard(self, session: ZkSession) -> None:
@@ -188,6 +194,12 @@ class DiscoveredAccess:
                 return await shielded(self._attempt)
             await shielded(self._attempt)
         return None
+
+    async def close_when_idle(self) -> None:
+        """Close without cancelling a dial that other tasks are waiting for."""
+        while self._attempt is not None and not self._attempt.done():
+            await asyncio.wait([self._attempt])
+        await self.close()
 
     async def close(self) -> None:
         if self._attempt is not None:

@@ -107,7 +107,7 @@ async def _run_until(
     running = {daemon_thread.start(query.run, "zookeeper srvr"): query for query in queries}
     finished: list[SrvrQuery] = []
     waited_s = 0.0  # Counted in steps, so that a stalled process does not mistake itself for a firewall.
-    while running and (waited_s < connect_s or any(query.is_connected for query in running.values())):
+    while running and (waited_s < connect_s or any(query.has_socket for query in running.values())):
         done, _ = await asyncio.wait(running, timeout=_CHECK_INTERVAL_S, return_when=asyncio.FIRST_COMPLETED)
         waited_s += 0 if done else _CHECK_INTERVAL_S
         finished += map(running.pop, done)

@@ -57,6 +57,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 _SEARCH_RETRY_S: Final = 15.0
+_REDISCOVERY_S: Final = 15.0
 _HIDDEN_RETRY_S: Final = 600.0
 
 
@@ -89,7 +90,7 @@ class TopicConfigReader:
         self.defaults: Configs | None = None
         """The configs of a topic without overrides, as last read. They are empty if the brokers do not report them."""
         self._notifications = ChangeNotifications()
-        self._next_search_at = -inf
+        self._next_search_at = self._located_at = -inf
         self._hidden_at = -inf
         """When a ZooKeeper ACL last hid a topic's configs."""
         self.last_values: LastValues | None = None
@@ -224,6 +225,15 @@ class TopicConfigReader:
     async def _locate(self, link: Link) -> None:
         if self.defaults is None and not self._is_disabled:
             await self._read_defaults(link)
+        elif self._may_have_moved and time.monotonic() - self._located_at >= _REDISCOVERY_S:
+            self._located_at = time.monotonic()
+            with suppress(AdapterError, TimeoutError):  # An outage may have left the broker no free handler.
+                await self._with_timeout(self._read_defaults(link))
+
+    @property
+    def _may_have_moved(self) -> bool:
+        """Whether a new `zookeeper.connect` could explain an outage."""
+        return self._target.zookeeper is None and self.is_ensemble_gone
 
     async def _check_before_read(self, link: Link) -> None:
         """Check a discovered ensemble if a broker is about to be asked. With `-z`, the guard does so."""
@@ -255,7 +265,7 @@ class TopicConfigReader:
     async def _with_session(self, link: Link, read: Callable[[ZkSession], Awaitable[T]]) -> T | None:
         """Return the result of `read`, or None without ZooKeeper. If one server fails, another gets a chance."""
         for _ in range(2):
-            if (session := await self.connect(link)) is None or self._access is None:
+            if (session := await self.connect(link)) is None or (access := self._access) is None:
                 break
             try:
                 return await read(session)
@@ -263,7 +273,7 @@ class TopicConfigReader:
                 self._hidden_at = time.monotonic()
                 break
             except (AdapterError, TimeoutError):
-                await self._access.discard(session)
+                await access.discard(session)
         return None
 
     async def _read_defaults(self, link: Link) -> None:
@@ -288,19 +298,22 @@ class TopicConfigReader:
             configs = config_values(await describe_broker_config_entries(link, broker, keys, synonyms=True))
         if (defaults := topic_defaults(configs) if MIN_ISR in configs else {}) != self.defaults:
             self.defaults = defaults
-        if self._access is None and defaults:
+        if defaults and (self._access is None or self._may_have_moved):
+            previous = self.discovered
             self._discover(configs, [address.host for address in brokers.values()])
+            if previous is not None and previous is not self.discovered:
+                await previous.close_when_idle()
 
     def _discover(self, configs: Configs, hosts: Sequence[str]) -> None:
-        target = self._target
+        target, self._located_at = self._target, time.monotonic()
         if target.zookeeper is None:
             # Only an address that the user has given gets credentials.
             ensemble, config = discovered_ensemble(configs, hosts), ZkConfig(via=target.via)
         else:
             ensemble, config = parse_ensemble(target.zookeeper, "--zookeeper"), load_target_zk_config(target)
         if isinstance(ensemble, str):
-            self.undiscovered_reason = ensemble
-        else:
+            self.discovered, self.undiscovered_reason = None, ensemble
+        elif not (self.discovered and self.discovered.covers(ensemble, requires_tls=requires_tls(configs))):
             allowance_s = partial(self._pool.network.allowance_s, None)
             is_given = target.zookeeper is not None
             self.discovered = DiscoveredAccess(

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import time
 from enum import StrEnum
+from math import inf
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.blocking._policy import OUTAGE_WAIT_HOURS
@@ -86,6 +88,9 @@ class RouteRecord:
         self._key = digest(f"{ensemble} {via} {is_given}")
         self._record = StoredDocument(cluster_id, f"route-{self._key}")
         self._failed_session = StoredDocument(cluster_id, f"session-{digest(ensemble)}")
+        self._own_failure: DialFailure | None = None
+        """The last failed session of this process, which an unwritable state directory would lose."""
+        self._own_failure_at = -inf
         self.session_lock = self._failed_session.lock()
         """The lock that keeps processes that start together from each failing to authenticate."""
         self._saved = _saved_state(self._record)
@@ -115,10 +120,13 @@ class RouteRecord:
     def save_failed_session(self, failure: DialFailure) -> None:
         """Spare the servers of an ensemble without access another session for a while."""
         if self.state.lacks_access and not self._is_given:
+            self._own_failure, self._own_failure_at = failure, time.monotonic()
             self._failed_session.save(route=self._key, **failure._asdict())
 
     def recent_failed_session(self) -> DialFailure | None:
         """Return the failure of a session that is too recent to repeat. Authentication fails on every route."""
+        if time.monotonic() - self._own_failure_at < NO_ACCESS_RETRY_S:
+            return self._own_failure
         age_s, saved = self._failed_session.age_s(), self._failed_session.load()
         if (
             self._is_given

@@ -31,6 +31,8 @@ class SrvrQuery:
         self._only_connects = only_connects
         self._detects_tls = detects_tls and config.tls is None and config.via is None
         self._has_rejected_header = False
+        self.has_socket = False
+        """Whether the server or a tunnel has accepted the connection, so that the result is worth waiting for."""
         self.is_connected = False
         self.is_refused = False
         self.has_timed_out = False
@@ -44,11 +46,11 @@ class SrvrQuery:
         tls = self._config.tls.context() if self._config.tls else None
         try:
             if self._only_connects:
-                check_port(self.address, self._config.via)
+                check_port(self.address, self._config.via, on_open=self._on_open)
                 self.is_connected = True
                 return
             with dial((host, self.address.port), host, tls, self._config.via, at_step=steps.append) as sock:
-                self.is_connected = True
+                self.has_socket = self.is_connected = True
                 steps.append(ConnectStep.PROTOCOL)
                 sock.sendall(b"srvr")
                 deadline = time.monotonic() + CONNECT_TIMEOUT_S
@@ -67,6 +69,9 @@ class SrvrQuery:
             )
             if not self.response:  # ZooKeeper may reset the connection after responding.
                 self.failure = describe_dial_error(error, steps[-1], is_tls=tls is not None)
+
+    def _on_open(self) -> None:
+        self.has_socket = True
 
     def _await_first_bytes(self, sock: socket.socket) -> None:
         """Tell a TLS port from a hung server: it waits for the fifth byte of a header, and then disconnects."""

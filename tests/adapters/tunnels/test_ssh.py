@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import socket
 import sys
 import time
 from collections.abc import Iterator
@@ -22,10 +23,12 @@ from ktui.adapters.common.errors import (
     ConnectError,
     ConnectionLostError,
     ConnectStep,
+    FailureKind,
 )
 from ktui.adapters.tunnels.parse import parse_via
 from ktui.adapters.tunnels.tunnel import TunnelError
 from ktui.adapters.tunnels.web import create_opener
+from ktui.adapters.zookeeper.connection import _port_check
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.tunnels.route_helpers import REQUEST, children
 from tests.support.network import sshd
@@ -152,6 +155,18 @@ async def test_connection_error_names_the_address_that_the_ssh_host_cannot_reach
     message = rf"127\.0\.0\.1 cannot reach {NAMES[0]}:1: Connection refused"
     with pytest.raises(TunnelError, match=message):  # a schema registry, for example
         await asyncio.to_thread(create_opener(parse_via(server.via)).open, f"http://{NAMES[0]}:1/", None, 20)
+
+
+def test_port_check_through_ssh_notices_a_refusal(server: Sshd, monkeypatch: pytest.MonkeyPatch) -> None:
+    tunnel = parse_via(server.via)
+    monkeypatch.setattr(_port_check, "_RELAY_WAIT_S", 0.1)
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        _port_check.check_port(Address(*listener.getsockname()), tunnel)
+    monkeypatch.setattr(_port_check, "_RELAY_WAIT_S", PROCESS_PATIENCE_S)
+    host, _, port = closed_port().partition(":")
+    with pytest.raises(TunnelError) as caught:
+        _port_check.check_port(Address(host, int(port)), tunnel)
+    assert caught.value.kind is FailureKind.REFUSED
 
 
 async def test_ssh_prompts_on_the_terminal_for_the_passphrase_of_an_encrypted_key(server: Sshd) -> None:

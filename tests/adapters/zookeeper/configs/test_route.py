@@ -12,11 +12,12 @@ from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.blocking._persistence import has_persistent_state
 from ktui.adapters.client.connections.blocking._policy import (
     Purpose,
+    Reach,
     Role,
     sending_as,
 )
 from ktui.adapters.tunnels.tunnel import Tunnel
-from ktui.adapters.zookeeper._configs import access
+from ktui.adapters.zookeeper._configs import access, reader, route
 from ktui.adapters.zookeeper._configs.stored import StoredDocument
 from ktui.adapters.zookeeper.connection import _srvr
 from ktui.adapters.zookeeper.source import ZooKeeperSource
@@ -29,6 +30,7 @@ from tests.adapters.zookeeper.configs.lab import (
     inject,
     min_isr,
 )
+from tests.adapters.zookeeper.server import FakeServer
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.team import age_files
 
@@ -236,4 +238,70 @@ async def test_running_process_checks_a_tls_ensemble_before_each_read(lab, statu
             assert await min_isr(lookup) == FROM_BROKER
             inject("refused", lab, monkeypatch)
             assert await min_isr(lookup) == WITHHELD
+    assert lab.blocking_requests == 1
+
+
+async def lose_ensemble(lab, lookup, monkeypatch):
+    """End the session of a running process, and make the lab's own server refuse connections."""
+    dial, old_port = _srvr.dial, lab.zookeeper.ensemble.addresses[0].port
+
+    def refuse_old_port(sockaddr, *args, **options):
+        if sockaddr[1] == old_port:
+            raise ConnectionRefusedError
+        return dial(sockaddr, *args, **options)
+
+    assert await min_isr(lookup) == FROM_ZNODES
+    monkeypatch.setattr(_srvr, "dial", refuse_old_port)
+    discovered = lookup.pool._config_reader().discovered
+    await discovered.discard(discovered._session)
+    assert await min_isr(lookup) == WITHHELD
+
+
+@pytest.mark.parametrize(
+    ("change", "expected"), [("address", FROM_ZNODES), ("tls", FROM_BROKER), ("invalid", FROM_BROKER)]
+)
+async def test_running_watch_follows_an_ensemble_that_has_moved(lab, change, expected, monkeypatch):
+    async with FakeServer(lab.zookeeper.tree) as new, lab.process(Role.WATCH) as watch:
+        await lose_ensemble(lab, watch, monkeypatch)
+        if change == "tls":
+            inject("tls only", lab, monkeypatch)
+        else:
+            lab.configs["zookeeper.connect"] = str(new.ensemble) if change == "address" else ""
+        monkeypatch.setattr(reader, "_REDISCOVERY_S", 0)
+        assert await min_isr(watch) == expected
+        assert not watch.pool._config_reader().suspects_outage
+    assert lab.blocking_requests == (expected == FROM_BROKER)
+
+
+async def test_same_servers_in_another_order_do_not_end_an_outage(lab, monkeypatch):
+    servers = [str(lab.zookeeper.ensemble), f"localhost:{lab.zookeeper.ensemble.addresses[0].port}"]
+    lab.configs["zookeeper.connect"] = ",".join(servers)
+    async with lab.process(Role.WATCH) as watch:
+        await lose_ensemble(lab, watch, monkeypatch)
+        lab.configs["zookeeper.connect"] = ",".join(reversed(servers))
+        monkeypatch.setattr(reader, "_REDISCOVERY_S", 0)
+        assert await min_isr(watch) == WITHHELD
+    assert lab.blocking_requests == 0
+
+
+async def test_sasl_is_tried_once_in_ten_minutes_without_a_state_directory(lab, tmp_path, monkeypatch):
+    (tmp_path / "file").touch()
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "file"))
+    inject("sasl", lab, monkeypatch)
+    monkeypatch.setattr(access, "_FRESH_S", 0)
+    async with lab.process(Role.WATCH) as watch:
+        assert [await min_isr(watch) for _ in range(2)] == [FROM_BROKER] * 2
+        assert lab.zookeeper.rejections == 1
+        monkeypatch.setattr(route, "NO_ACCESS_RETRY_S", 0)
+        await min_isr(watch)
+        assert lab.zookeeper.rejections > 1
+
+
+async def test_first_read_after_the_quorum_has_returned_is_sent(lab, monkeypatch):
+    async with lab.process(Role.COMMAND) as lookup:
+        with monkeypatch.context() as outage:
+            inject("no quorum", lab, outage)
+            assert await min_isr(lookup) == WITHHELD
+        monkeypatch.setitem(access._RETRY_S, Reach.DOWN, 0)
+        await KafkaClient(lookup.pool, timeout_s=PROCESS_PATIENCE_S).topic_configs("orders")
     assert lab.blocking_requests == 1

@@ -9,8 +9,15 @@ from contextlib import suppress
 import pytest
 
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.tunnels.command import CommandTunnel
+from ktui.adapters.zookeeper._configs.discovery import probe_tls_ports
+from ktui.adapters.zookeeper._configs.route import Cause
+from ktui.adapters.zookeeper.connection import _port_check
 from ktui.adapters.zookeeper.connection._port_check import check_port
+from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
+from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 from tests.support.network.non_kafka_servers import closed_port
+from tests.support.patience import PROCESS_PATIENCE_S
 
 CHECKS = 20
 
@@ -32,3 +39,32 @@ def test_closed_port_refuses_the_check():
     host, _, port = closed_port().partition(":")
     with pytest.raises(ConnectionRefusedError):
         check_port(Address(host, int(port)), None)
+
+
+@pytest.mark.real_time
+@pytest.mark.parametrize(
+    ("script", "wait_s", "expected"),
+    [
+        ("exit 1", PROCESS_PATIENCE_S, Cause.REFUSED),
+        ("echo $0 port $1: Connection refused >&2; exit 255", PROCESS_PATIENCE_S, Cause.REFUSED),
+        ("echo Host key verification failed >&2; exit 255", PROCESS_PATIENCE_S, Cause.BLOCKED),
+        ("exit 0", PROCESS_PATIENCE_S, Cause.AUTHENTICATION),
+        ("cat", 0.05, Cause.AUTHENTICATION),
+    ],
+)
+async def test_relay_shows_whether_a_tls_server_is_running(script, wait_s, expected, monkeypatch):
+    monkeypatch.setattr(_port_check, "_RELAY_WAIT_S", wait_s)
+    config = ZkConfig(via=CommandTunnel(f"sh -c '{script}' {{host}} {{port}}"))
+    ensemble = parse_ensemble(closed_port(), "zookeeper.connect")
+    assert (await probe_tls_ports(ensemble, config, PROCESS_PATIENCE_S, was_reached=True)).cause is expected
+
+
+@pytest.mark.real_time
+async def test_wait_for_a_relay_is_not_mistaken_for_a_firewall(monkeypatch):
+    monkeypatch.setattr(_port_check, "_RELAY_WAIT_S", 0.7)
+    tunnel, (near, far) = CommandTunnel("relay {host} {port}"), socket.socketpair()
+    monkeypatch.setattr(tunnel, "_open", lambda *_: near)
+    ensemble = parse_ensemble(closed_port(), "zookeeper.connect")
+    with far:
+        failure = await probe_tls_ports(ensemble, ZkConfig(via=tunnel), 0.4, was_reached=True)
+    assert failure.cause is Cause.AUTHENTICATION
