@@ -40,7 +40,9 @@ def _secrets(argv: Sequence[str]) -> Iterator[str]:
         name, _, value = argument.partition("=")
         if previous.startswith("-") and "=" not in previous and _SECRET_NAME.search(previous):
             yield from (argument, argument.partition(":")[2])
-        elif login := _USER_PASSWORD.match(argument) or _USER_PASSWORD.match(f"{previous} {argument}"):
+        elif login := _USER_PASSWORD.match(argument) or (
+            ":" not in previous and _USER_PASSWORD.match(f"{previous} {argument}")
+        ):
             yield login[1]
         elif previous.lower() in _SCHEMES:
             yield argument
