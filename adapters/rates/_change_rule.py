@@ -8,6 +8,8 @@ from math import sqrt
 from statistics import median
 from typing import Final, Literal, NamedTuple
 
+from ktui.adapters.rates._periods import Period
+
 _CELLS_S: Final = (10, 60)
 """Short cells show a change soon. Long ones show it in slow or batched traffic."""
 _MIN_EARLIER_CELLS: Final = 5
@@ -22,14 +24,6 @@ _FACTOR: Final = 2.0
 _DEVIATIONS: Final = 4.0
 _LASTING_FACTOR: Final = 1.25
 """A change is over once the rate is back within this factor of the earlier one."""
-
-
-class Period(NamedTuple):
-    """A fully measured mean rate between two times, in seconds since the epoch."""
-
-    start: float
-    end: float
-    rate: float
 
 
 class TrafficChange(NamedTuple):

@@ -10,7 +10,7 @@ from __future__ import annotations
 from array import array
 from collections import deque
 from collections.abc import Sequence
-from math import isnan, nan
+from math import ceil, isnan, nan
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.steps import Steps
@@ -22,6 +22,8 @@ SLOTS_PER_STEP: Final = 2_000
 """The number of slots processed before yielding to the event loop."""
 VALUE_BYTES: Final = 4
 _TOLERATED_BOUNDS: Final = 0.125
+_OUTAGE_SHARE: Final = 0.25
+"""The share of a coarse frame that is unknown at its start if it follows an outage."""
 
 
 def pack_lower_bound(rate: float) -> float:
@@ -153,13 +155,15 @@ class FrameHistory:
     def _push_mean(self, tier_index: int, newest: RateFrame, finer: Sequence[RateFrame]) -> Steps[None]:
         """Append the mean of the `finer` frames to a coarser tier, yielding to the event loop."""
         size = len(newest.values)
-        mean = array("f")
+        mean, coarse = array("f"), self._frames[tier_index]
+        previous = coarse[-1].values if coarse else array("f")
         for start in range(0, size, SLOTS_PER_STEP):
             end = min(start + SLOTS_PER_STEP, size)
             columns = [_pad_with_nan(frame.values[start:end], end - start) for frame in finer]
-            mean.extend(packed_mean(values, len(finer) / 2) for values in zip(*columns, strict=True))
+            before = _pad_with_nan(previous[start:end], end - start)
+            mean.extend(map(_coarse_mean, zip(*columns, strict=True), before))
             yield
-        self._frames[tier_index].append(RateFrame(newest.at, newest.clock, mean))
+        coarse.append(RateFrame(newest.at, newest.clock, mean))
 
     def fill(self, slot: int, after: float, until: float, value: float) -> None:
         """Backfill a slot with `value` between two monotonic times. Zero also fills a partly covered, empty frame."""
@@ -191,6 +195,13 @@ class FrameHistory:
     def bytes(self) -> int:
         """Return the memory used by the values, in bytes."""
         return sum(len(frame.values) * VALUE_BYTES for frames in self._frames for frame in frames)
+
+
+def _coarse_mean(stored: Sequence[float], before: float) -> float:
+    """Return the value of a coarse frame. It is unknown if it would hide an outage, and keep only the catch-up."""
+    if isnan(stored[0]) and before > 0 and all(map(isnan, stored[: ceil(_OUTAGE_SHARE * len(stored))])):
+        return nan
+    return packed_mean(stored, len(stored) / 2)
 
 
 def _pad_with_nan(values: array[float], size: int) -> array[float]:

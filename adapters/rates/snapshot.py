@@ -11,7 +11,8 @@ from heapq import nlargest
 from math import inf
 from typing import Final, NamedTuple
 
-from ktui.adapters.rates._change_rule import Period, TrafficChange
+from ktui.adapters.rates._change_rule import TrafficChange
+from ktui.adapters.rates._periods import Period
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.exact import BrokerRates
 from ktui.adapters.rates.frames import TIERS, RateFrame, unpack_rate

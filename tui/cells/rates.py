@@ -64,9 +64,7 @@ class RateRenderer:
         tone = Tone.NORMAL if value else Tone.MUTED
         if not self.spark_width:
             return TextRun(rate(value), tone, value=value)
-        drawn = draw(
-            self.rates, key, rate_cells(self.rates, key, self.spark_width), self.spark_width, self.top
-        )
+        drawn = draw(self.rates, key, self.spark_width, self.top)
         runs = TextRun(f"{rate(value):>{NUMBER_WIDTH}} ", tone, value=value), *colour_sparkline(drawn)
         if self.mark_width and isinstance(key, str) and (change := (self.rates.changes or {}).get(key)):
             return *runs, change_mark(change, self.rates.at, self.mark_width)

@@ -8,7 +8,8 @@ from itertools import groupby, pairwise, takewhile
 from statistics import median
 from typing import Final
 
-from ktui.adapters.rates._change_rule import BEYOND_CHANCE_RECORDS, Period
+from ktui.adapters.rates._change_rule import BEYOND_CHANCE_RECORDS
+from ktui.adapters.rates._periods import Period
 from ktui.adapters.rates.keys import RateKey
 from ktui.adapters.rates.past.model import APPLICATIONS, Doubt, PastTraffic, TrafficSeries
 

@@ -8,7 +8,7 @@ from dataclasses import field
 from enum import IntFlag, auto
 from typing import Final, NamedTuple
 
-from ktui.adapters.rates._change_rule import Period
+from ktui.adapters.rates._periods import Period
 from ktui.adapters.rates.keys import RateKey
 from ktui.frozen import frozen
 from ktui.past_rate import PastEstimate, PastRate

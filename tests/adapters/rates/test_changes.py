@@ -6,7 +6,8 @@ from random import Random
 
 import pytest
 
-from ktui.adapters.rates._change_rule import Period, find_change
+from ktui.adapters.rates._change_rule import find_change
+from ktui.adapters.rates._periods import Period
 from ktui.adapters.rates.tracker import TopicRateTracker
 from tests.adapters.rates.arrivals import arrivals, mixed_topics, watch
 from tests.adapters.rates.samples import EPOCH, Cluster, topic

@@ -5,19 +5,19 @@ from random import Random
 import pytest
 
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.tui.cells._rate_sparklines import draw, rate_cells, span_s
+from ktui.tui.cells._rate_sparklines import draw, span_s
 from tests.adapters.rates.arrivals import arrivals, watch
 from tests.adapters.rates.samples import Cluster, topic
 
 
 def heights(rates: RatesSnapshot, name: str = "t") -> list[int]:
-    return ["▁▂▃▄▅▆▇█·".index(bar) for bar in draw(rates, name, rate_cells(rates, name, 15), 15).strip()]
+    return ["▁▂▃▄▅▆▇█·".index(bar) for bar in draw(rates, name, 15).strip()]
 
 
 def test_span_grows_from_a_second_per_cell_to_15_minutes() -> None:
     seen = list(watch({"t": [50] * 1_000}))
     assert [span_s(seen[at], 15) for at in (2, 20, 100, 500, 999)] == [15, 30, 120, 600, 900]
-    assert (heights(seen[2]), heights(seen[-1])) == ([3] * 3, [3] * 15)
+    assert (heights(seen[2]), heights(seen[-1])) == ([4] * 3, [4] * 15)
 
 
 @pytest.mark.parametrize("rate", [1, 10, 1_000])
@@ -45,4 +45,18 @@ def test_partly_measured_time_is_a_gap_and_its_backlog_flattens_nothing() -> Non
     for second in range(13):
         offset = None if 4 < second < 8 else 100 * second + 5_000 * (second > 9)
         cluster.tick({"t": [offset, second]}, failed={"t": [0]} if offset is None else {})
-    assert heights(cluster.view) == [3] * 4 + [8] * 4 + [3, 7, 3, 3]
+    assert heights(cluster.view) == [4] * 4 + [8] * 4 + [4, 7, 4, 4]
+
+
+@pytest.mark.parametrize("watched_s", [40, 340], ids=["recent", "only in ten-second frames"])
+@pytest.mark.parametrize("phase_s", range(10))
+def test_failover_of_eight_seconds_leaves_a_gap_wherever_it_falls(phase_s: int, watched_s: int) -> None:
+    cluster, failed_at = Cluster(topic()), 200 + phase_s
+    for second in range(failed_at + watched_s):
+        if failed_at <= second < failed_at + 7:
+            cluster.tick({}, failed={"t": [0]})
+        else:  # The producer's backlog arrives after the first samples.
+            cluster.tick({"t": [100 * (second - 8 * (failed_at <= second < failed_at + 9))]})
+    bars = heights(cluster.view)
+    assert 8 in bars
+    assert bars[-1] != 8

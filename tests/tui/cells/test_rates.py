@@ -43,7 +43,7 @@ def test_message_rate_is_formatted_in_at_most_five_characters(value: float | Non
 
 
 def test_rate_cell_shows_a_number_and_a_sparkline_that_distinguishes_gaps_from_zero() -> None:
-    assert plain(RENDERER.cell("payments")) == "  8.1k     ▃▄·▄"
+    assert plain(RENDERER.cell("payments")) == "  8.1k     ▃▅·▅"
     assert plain(RENDERER.cell("audit.log")) == "     ?         "
     assert plain(RateRenderer(busy()).cell("orders")) == "3.9k"
 
@@ -58,7 +58,7 @@ def test_sparklines_on_a_shared_scale_are_drawn_relative_to_the_busiest_topic() 
     top = shared_scale_max(busy(), ("payments", "orders", "nobody"), 8)
     assert top == 8_100
     assert plain(RateRenderer(busy(), 8, top).cell("orders")) == "  3.9k     ▅▅▅▅"
-    assert plain(RENDERER.cell("orders")) == "  3.9k     ▄▄▄▄"
+    assert plain(RENDERER.cell("orders")) == "  3.9k     ▅▅▅▅"
     assert shared_scale_max(busy(), ("invoices",), 8) is None
 
 
@@ -74,13 +74,13 @@ def test_byte_rate_is_labelled_as_an_estimate_only_if_derived_from_log_growth() 
 
 def test_topic_and_partition_rows_show_rates() -> None:
     row = topics.topic_row(topic("orders"), topics.TopicRowContext(rates=RENDERER))
-    assert [plain(cell) for cell in row.cells][5:7] == ["  3.9k     ▄▄▄▄", "390k"]
+    assert [plain(cell) for cell in row.cells][5:7] == ["  3.9k     ▅▅▅▅", "390k"]
     gone = topics.deleted_topic_row("x")
     assert len(gone.cells) == len(row.cells) == len(topics.COLUMNS)
     one = partition_row(topic("orders"), partition(0, [1]), PartitionRowContext(rates=RateRenderer(busy())))
     assert plain(one.cells[[spec.key for spec in partitions.COLUMNS].index("rate")]) == "650"
     line = summary_lines(small(), topic("orders"), RENDERER)[-1]
-    assert plain(line) == "3.9k msg/s     ▄▄▄▄ 8 s   390 kB/s est.   100 bytes per record"
+    assert plain(line) == "3.9k msg/s     ▅▅▅▅ 8 s   390 kB/s est.   100 bytes per record"
 
 
 def test_sorting_topics_by_rate_puts_unknown_rates_last() -> None:
@@ -97,7 +97,7 @@ def test_broker_rows_sort_by_rate_and_show_broker_metrics() -> None:
     assert [row.key for row in rows] == [1, 2, 3]
     columns = brokers.columns(8, has_counters=True)
     shown = dict(zip([spec.key for spec in columns], map(plain, rows[0].cells), strict=True))
-    assert (shown["rate"], shown["bytes-out"], shown["idle"]) == ("  6.2k     ▄▄▄▄", "4.1k", "97%")
+    assert (shown["rate"], shown["bytes-out"], shown["idle"]) == ("  6.2k     ▅▅▅▅", "4.1k", "97%")
     assert brokers.sorted_ids(small(), ("rate", True), renderer) == [3, 2, 1]
     assert LOG_DIRECTORIES == "log dirs"
 

@@ -31,7 +31,7 @@ async def test_topic_rows_show_rates_and_sparklines() -> None:
         await ui.press("3")
         assert ui.line_with("payments").split()[4] == "?"
         await ui.move(busy())
-        assert ui.line_with("payments").split()[4:7] == ["8.1k", "▃▄·▄", "41Gi"]
+        assert ui.line_with("payments").split()[4:7] == ["8.1k", "▃▅·▅", "41Gi"]
         assert ui.line_with("audit.log").split()[4] == "?"
         assert ui.line_with("invoices").split()[4] == "0"
 
@@ -53,7 +53,7 @@ async def test_wider_terminal_shows_byte_rates_and_longer_sparklines() -> None:
         await ui.press("3")
         await ui.move(view)
         line = ui.line_with("payments")
-        assert "▄" * 15 in line
+        assert "▅" * 15 in line
         assert "1.2M" in line
         assert "est." not in line
         assert "BYTES/S est." in ui.text
@@ -142,18 +142,18 @@ async def test_overview_lists_the_busiest_instead_of_the_largest_topics_when_the
         await ui.move(busy())
         assert "Largest topics" not in ui.text
         assert "Messages per second  12.0k" in ui.text
-        assert ui.line_with("payments").split() == ["payments", "8.1k", "▃▄·▄"]  # as on Topics
+        assert ui.line_with("payments").split() == ["payments", "8.1k", "▃▅·▅"]  # as on Topics
 
 
 async def test_equals_key_toggles_a_shared_sparkline_scale() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(busy())
-        assert ui.line_with("orders").split()[5] == "▄▄▄▄"
+        assert ui.line_with("orders").split()[5] == "▅▅▅▅"
         await ui.press("=")
         assert ui.line_with("orders").split()[5] == "▅▅▅▅"
         await ui.press("=")
-        assert ui.line_with("orders").split()[5] == "▄▄▄▄"
+        assert ui.line_with("orders").split()[5] == "▅▅▅▅"
 
 
 async def test_broker_and_partition_rows_show_rates() -> None:

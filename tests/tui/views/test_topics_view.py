@@ -73,7 +73,7 @@ async def test_topic_sparklines_share_one_scale_after_the_user_presses_the_equal
         assert "▃▃▃▃▃▃▃▃" in ui.line_with("orders")
         assert "▁" not in ui.line_with("invoices")
         await ui.press("equals_sign")
-        assert "▄▄▄▄▄▄▄▄" in ui.line_with("orders")
+        assert "▅▅▅▅▅▅▅▅" in ui.line_with("orders")
 
 
 async def test_topics_that_the_filter_hides_do_not_set_the_sparkline_scale() -> None:

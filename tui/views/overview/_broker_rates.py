@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ktui.adapters.rates.past.model import APPLICATIONS
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.tui.cells._rate_sparklines import rate_cells
+from ktui.tui.cells._rate_sparklines import draw, rate_cells
 from ktui.widgets.charts.sparklines import Values
 
 
@@ -18,3 +18,10 @@ def broker_samples(rates: RatesSnapshot, broker: int, count: int) -> Values:
     if rates._of_applications is None:
         return rate_cells(rates, broker, count)
     return rate_cells(rates._of_applications, broker, count, (APPLICATIONS, broker))
+
+
+def broker_sparkline(rates: RatesSnapshot, broker: int, width: int, top: float | None) -> str:
+    """Draw the `broker_samples` on their own scale, or up to a shared `top`."""
+    if rates._of_applications is None:
+        return draw(rates, broker, width, top)
+    return draw(rates._of_applications, broker, width, top, (APPLICATIONS, broker))

@@ -18,7 +18,7 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth, broker_health, voter_health
 from ktui.frozen import frozen
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.cells._rate_sparklines import draw, span_label
+from ktui.tui.cells._rate_sparklines import span_label
 from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.formats import UNKNOWN, number, rate
 from ktui.tui.text.labels import CONTROLLER_SYMBOL, CORDONED_LABEL, MODE_LABELS, release_label
@@ -29,7 +29,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.sources import POLLING_FALLBACK_LABEL, describe_metadata_source
 from ktui.tui.text.unsupported import CONTROLLER_UNSUPPORTED
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES, is_controller, total_disk_space
-from ktui.tui.views.overview._broker_rates import broker_rate, broker_samples
+from ktui.tui.views.overview._broker_rates import broker_rate, broker_samples, broker_sparkline
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.charts.sparklines import peak
 from ktui.widgets.panels.panel import Panel, PanelRow
@@ -154,8 +154,7 @@ def _broker_line(
         return (*name, *state) if cell_width((*name, *state)) <= width else (*name[:-1], *state)
     leaders = number(share.leaders) if snapshot.knows_topics else UNKNOWN
     per_s, cells = rate(broker_rate(facts.rates, broker.id)), widths.spark - 1
-    samples = broker_samples(facts.rates, broker.id, cells) if cells > 0 else ()
-    spark = draw(facts.rates, broker.id, samples, cells, top)
+    spark = broker_sparkline(facts.rates, broker.id, cells, top)
     disk = _disk_usage(snapshot, broker)
     return (
         *name,

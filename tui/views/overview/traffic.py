@@ -14,7 +14,7 @@ from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.lower_bound import LowerBound
 from ktui.past_rate import PastEstimate, PastRate
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.cells._rate_sparklines import draw, rate_cells, span_label
+from ktui.tui.cells._rate_sparklines import draw, span_label
 from ktui.tui.cells.byte_rates import format_byte_rate
 from ktui.tui.cells.rates import SparkWidths, shared_scale_max, sparkline_samples
 from ktui.tui.lists.offline_traffic import find_interrupted_topics
@@ -189,7 +189,7 @@ def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         mark = TextRun(f" was {rate(lost[name])}" if lost.get(name) else "", Tone.MUTED)
         if name in offline:
             return TextRun(f"{label}{'0 ':>{_NUMBER_WIDTH}}{'offline':<{spark_width}}", Tone.BAD), mark
-        drawn = draw(rates, name, rate_cells(rates, name, spark_width), spark_width, top)
+        drawn = draw(rates, name, spark_width, top)
         return (
             TextRun(label),
             TextRun(f"{rate(rates.per_s(name))} ".rjust(_NUMBER_WIDTH), Tone.TITLE),

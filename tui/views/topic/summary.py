@@ -11,7 +11,7 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import counted
 from ktui.adapters.rates.snapshot import EMPTY_RATES
-from ktui.tui.cells._rate_sparklines import draw, rate_cells, span_label
+from ktui.tui.cells._rate_sparklines import draw, span_label
 from ktui.tui.cells.byte_rates import format_byte_rate
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size_with_unit, spaced_rate, topic_id
@@ -71,7 +71,7 @@ def _throughput_line(topic: Topic, renderer: RateRenderer) -> Line:
     record_bytes = rates.record_bytes(topic.name)
     if record_bytes is not None:
         parts.append(f"{size_with_unit(round(record_bytes))} per record")
-    sparkline = draw(rates, topic.name, rate_cells(rates, topic.name, width), width)
+    sparkline = draw(rates, topic.name, width)
     tone = Tone.NORMAL if per_s else Tone.MUTED
     return line(
         TextRun(f"{spaced_rate(per_s)} msg/s ", tone),

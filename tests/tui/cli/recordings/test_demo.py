@@ -97,7 +97,7 @@ async def test_copied_table_row_includes_its_rate_but_no_sparkline() -> None:
         player = ui.app.state.player
         player.seek(player.playing.begins_at + 30)
         await ui.press("3")
-        await ui.until(lambda: "▄" in ui.line_with("▌"))
+        await ui.until(lambda: "▅" in ui.line_with("▌"))
         await ui.press("y")
         assert ui.app.clipboard.isascii()
         assert ui.app.clipboard.count("\t") > 4

@@ -25,7 +25,7 @@ async def test_topics_keep_their_sparklines_beside_long_names(width: int, cells:
         await ui.command("topics")
         for snapshot, health in ((healthy, "ok"), (without_broker_2(healthy), "at min ISR")):
             ui.feed.publish(snapshot, rates=rates({names[0]: (20.0,) * 30}))
-            row = re.compile(f"{health} +20 ▄{{{cells}}}")
+            row = re.compile(f"{health} +20 ▅{{{cells}}}")
             await ui.until(lambda row=row: row.search(ui.text))
 
 

@@ -1,0 +1,32 @@
+"""The figure, the sparkline and the mark of every shape of traffic, against their targets."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+
+import pytest
+
+from tests.support.scorecard.scores import score
+from tests.support.scorecard.shapes import SHAPES
+from tests.support.scorecard.targets import TARGETS, Target, for_one_seed, misses
+
+MET = ("drawn", "new drawn")
+
+
+def missed(seeds: Iterable[int], limits: Callable[[Target], Target]) -> dict[tuple[str, str], object]:
+    return {
+        (name, column): miss
+        for name, own in score(SHAPES, seeds).items()
+        for column, miss in misses(own, limits(TARGETS[name])).items()
+        if column in MET
+    }
+
+
+def test_each_shape_of_traffic_is_shown_well_in_one_run() -> None:
+    assert missed([1], for_one_seed) == {}
+
+
+@pytest.mark.thorough
+@pytest.mark.timeout(1_800)
+def test_each_shape_of_traffic_meets_its_targets_over_twenty_runs() -> None:
+    assert missed(range(20), lambda target: target) == {}
