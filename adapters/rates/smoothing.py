@@ -1,57 +1,70 @@
-"""Smooth the rate shown beside a sparkline, so that it is steady while the traffic is, but follows a real change."""
+"""Smooth the rate shown beside a sparkline, so that it is steady while the traffic is, but follows a real change.
+
+The rate has shifted if the last three cells are away from the earlier level by more than the topic's own noise
+explains, and for much longer than it usually strays that far. A cell is one to eight samples.
+"""
 
 from __future__ import annotations
 
 from array import array
 from bisect import bisect_left
 from collections.abc import Sequence
-from itertools import pairwise
-from math import sqrt
+from itertools import accumulate, pairwise
+from math import inf
+from operator import not_, sub
 from typing import Final
 
+from ktui.adapters.rates._chance import RUN, are_apart, dispersion, runs_of, strays, surprise
 from ktui.adapters.rates.frames import pack_lower_bound
 from ktui.aliases import method_aliases
 
 WINDOW_S: Final = 60.0
 _SLACK_S: Final = 0.5
-_RUN: Final = 4
+_MEMORY_S: Final = 150.0
+_CELL_SAMPLES: Final = (1, 2, 4, 8)
+_SHIFT_SURPRISE: Final = 11.0
+_STRAY_SURPRISE: Final = 6.0
+_PATIENCE: Final = 2
+"""A shift lasts more than this many times as long as any earlier stray."""
+_MIN_SHIFT: Final = 0.1
 _MAX_BURST_S: Final = 15.0
-_BURST_MEMORY_S: Final = 150.0
-_MAX_SPREAD: Final = 3.0
-"""The maximum ratio between two samples of steady traffic."""
 
 
 @method_aliases(forget="reset")
 class SmoothedRate:
-    """The last minute's mean, or since four samples in a row left the median, which batches do not move."""
+    """The mean of the last minute, or since the rate last shifted."""
 
     __slots__ = (
         "_bursty_until",
-        "_ceiling",
-        "_floor",
-        "_is_in_batch",
+        "_fell_from",
         "_is_partial",
-        "_rates",
         "_records",
-        "_shift",
-        "_stalled_rate",
+        "_rose_at",
+        "_samples",
         "_times",
+        "_unsettled",
+        "_usual_until",
+        "_window",
         "value",
     )
 
     def __init__(self) -> None:
-        # Running totals at the start of the window and after each sample. Their differences are exactly zero when idle.
+        self._is_partial = False
+        self._start_over()
+
+    def _start_over(self) -> None:
+        # Running totals since the last shift, for at most `_MEMORY_S`. Their differences are exactly zero when idle.
         self._times = array("d", [0.0])
         self._records = array("d", [0.0])
-        self._rates = array("f")
-        self._shift = 0
-        """Whether the window began with a rise (1) or a fall (-1)."""
-        self._bursty_until = 0.0
-        self._stalled_rate = 0.0
-        """The steady rate before the last fall, to which a producer returns once it has caught up."""
-        self._floor = self._ceiling = 0.0
-        """The usual range before the last rise."""
-        self._is_in_batch = self._is_partial = False
+        self._window = 0
+        """The place in the totals at which the last minute starts."""
+        self._unsettled = 0
+        """The number of samples still to drop after a fall, because they may hold its last records."""
+        self._samples = 0
+        self._usual_until: dict[tuple[int, bool], tuple[int, float]] | None = None
+        """By cell size and whether it is a rise, the sample up to which a stray to a level cannot be a shift."""
+        self._rose_at = self._bursty_until = -inf
+        self._fell_from = 0.0
         self.value: float | None = None
 
     @property
@@ -63,82 +76,6 @@ class SmoothedRate:
         """Add the mean rate over the last `seconds`, and return the updated average."""
         return self._add(rate, seconds, is_partial=False)
 
-    def _add(self, rate: float, seconds: float, *, is_partial: bool) -> float:
-        if is_partial != self._is_partial:  # Complete rates and lower bounds are never averaged together.
-            self.reset()
-            self._is_partial = is_partial
-        times, records, rates, mean = self._times, self._records, self._rates, self.value
-        if mean == rate == 0 and times[-1] - times[0] >= WINDOW_S - seconds:  # Most topics are idle.
-            self._bursty_until -= seconds  # `_times` does not advance while the topic is idle.
-            return 0.0
-        if (now := times[-1] + seconds) <= times[-1]:
-            return rate if mean is None else mean
-        times.append(now)
-        records.append(records[-1] + rate * seconds)
-        rates.append(rate)
-        if mean is not None and len(rates) > _RUN and abs(sqrt(rate) - sqrt(mean)) > 1:
-            self._restart_if_shifted()
-        while now - times[0] > WINDOW_S + _SLACK_S and len(times) > 2:
-            del times[0], records[0], rates[0]
-            self._shift = 0
-        # A burst was shown late, so its end must be too, or a part of it would never be counted.
-        last = max(_RUN - 1, len(times) - _RUN) if self._shift > 0 else -1
-        self.value = (records[last] - records[0]) / (times[last] - times[0])
-        return self.value
-
-    def _restart_if_shifted(self) -> None:
-        times, rates = self._times, self._rates
-        low, high = _usual_range(rates[:-_RUN])
-        shift = (min(rates[-_RUN:]) > high) - (max(rates[-_RUN:]) < low)
-        is_bursty = times[-1] < self._bursty_until
-        if is_bursty and self._has_lasting_rise():
-            self._restart(1, low, high)
-            self._shift = 0
-            return
-        # A brief rise was a batch. While those recur, only the plain mean counts each of them exactly once.
-        was_brief = shift < 0 < self._shift and times[-_RUN] - times[0] < _MAX_BURST_S
-        if (was_brief and not self._has_caught_up()) or (self._is_in_batch and rates[-1] < (self.value or 0)):
-            self._bursty_until, self._is_in_batch = times[-1] + _BURST_MEMORY_S, False
-        elif is_bursty and shift > 0:
-            self._is_in_batch = True
-        # No batch ends below the rate before it, or below a rate that has lasted longer than any batch.
-        if shift and (not is_bursty or max(rates[-_RUN:]) < max(self._floor, self._lasting_rate(_RUN))):
-            self._restart(shift, low, high)
-
-    def _restart(self, shift: int, low: float, high: float) -> None:
-        self._is_in_batch = False
-        if shift > 0:
-            self._ceiling = high
-            if self._times[-1] - self._times[0] >= WINDOW_S:  # The last fall is too old to be a stall.
-                self._stalled_rate = 0.0
-        else:
-            self._stalled_rate = self._lasting_rate(_RUN) or self._stalled_rate
-        # The first sample holds the transition.
-        del self._times[:-_RUN], self._records[:-_RUN], self._rates[: 1 - _RUN]
-        self._shift, self._floor = shift, low if shift > 0 else min(self._floor, *self._rates)
-
-    def _start_of_span(self, end: int) -> int:
-        """Return the start of the last samples before `end` that outlast a batch. It is negative if none do."""
-        return min(bisect_left(self._times, self._times[end] - _MAX_BURST_S), end - _RUN) - 1
-
-    def _lasting_rate(self, skipped: int) -> float:
-        """Return the lowest rate of the span before the last `skipped` samples, or 0 if it is short or uneven."""
-        end = len(self._rates) - skipped
-        start = self._start_of_span(end)
-        span = self._rates[start:end] if start >= 0 else (0.0,)
-        return min(span) if max(span) <= _MAX_SPREAD * min(span) else 0.0
-
-    def _has_caught_up(self) -> bool:
-        """Return whether a rise has ended near the rate before a stall. A batch ends at the rate that it rose from."""
-        return self._stalled_rate > 0 and min(self._rates[-_RUN:]) > max(
-            self._ceiling, self._stalled_rate / 2
-        )
-
-    def _has_lasting_rise(self) -> bool:
-        """Return whether the traffic has been unusually high for longer than a batch takes."""
-        start = self._start_of_span(len(self._rates))
-        return start > 0 and self._lasting_rate(0) > _usual_range(self._rates[:start])[1]
-
     def add_lower_bound(self, rate: float, seconds: float) -> None:
         """Add the rate of the measured part, or become unknown if that is NaN."""
         if rate == rate:
@@ -149,25 +86,157 @@ class SmoothedRate:
     def reset(self) -> None:
         """Discard all samples, so that the value is unknown."""
         if self.value is not None:
-            del self._times[:-1], self._records[:-1], self._rates[:]
-            self._shift, self._is_in_batch, self.value = 0, False, None
-            self._bursty_until = self._stalled_rate = self._floor = 0.0
+            self._start_over()
+
+    def _add(self, rate: float, seconds: float, *, is_partial: bool) -> float:
+        if is_partial != self._is_partial:  # Complete rates and lower bounds are never averaged together.
+            self.reset()
+            self._is_partial = is_partial
+        times, records = self._times, self._records
+        if rate == 0 and records[-1] == records[0] and times[-1] - times[0] >= WINDOW_S:
+            self._bursty_until -= seconds  # Most topics are idle, and their clock stands still.
+            self._fell_from = 0.0  # The fall is too old to be a stall.
+            return 0.0
+        if (now := times[-1] + seconds) <= times[-1]:
+            return rate if self.value is None else self.value
+        times.append(now)
+        records.append(records[-1] + rate * seconds)
+        self._samples += 1
+        if self._unsettled:
+            self._unsettled -= 1
+            self._forget(1)
+        else:
+            self._restart_if_shifted()
+        while now - times[self._window] > WINDOW_S + _SLACK_S and self._window < len(times) - 2:
+            self._window += 1
+        while now - times[0] > _MEMORY_S and self._window:
+            del times[0], records[0]
+            self._window -= 1
+        self.value = (records[-1] - records[self._window]) / (now - times[self._window])
+        return self.value
+
+    def _cell_rates(self, start: int, size: int) -> list[float]:
+        """Return the mean of each `size` samples from `start` on."""
+        edges = zip(self._times[start::size], self._records[start::size], strict=True)
+        return [(later - earlier) / (end - began) for (began, earlier), (end, later) in pairwise(edges)]
+
+    def _forget(self, samples: int) -> None:
+        del self._times[:samples], self._records[:samples]
+        self._window = max(0, self._window - samples)
+
+    def _restart_if_shifted(self) -> None:
+        times, records = self._times, self._records
+        for size in _CELL_SAMPLES:
+            start = len(times) - 1 - RUN * size
+            if start < RUN * size or self._samples % size:  # Each size is tested when a cell is full.
+                return
+            # The first of the three cells may hold the transition.
+            before = (records[start] - records[0]) / (times[start] - times[0])
+            after = (records[-1] - records[start + size]) / (times[-1] - times[start + size])
+            if abs(after - before) <= _MIN_SHIFT * before or after == self.value == 0:
+                continue
+            if (level := self._new_level(start, size, before, after)) is not None:
+                self._learn_bursts(before, level)
+                self._restart(start + size, before, level)
+                return
+
+    def _new_level(self, start: int, size: int, before: float, after: float) -> float | None:
+        """Return the new level, if the three cells from `start` on are a shift."""
+        # Can chance explain it?
+        seconds, is_rise = self._times[-1] - self._times[start], after > before
+        if surprise(after * seconds, before * seconds) < _SHIFT_SURPRISE:
+            return None
+        until, level = (self._usual_until or {}).get((size, is_rise), (0, 0.0))
+        if self._samples <= until and not are_apart(level, after):
+            return None
+
+        # Are all three cells part of it?
+        latest = self._cell_rates(start, size)
+        if is_rise:
+            after = max(before, min(latest[1:]))  # A burst or a catch-up is no measure of the new level.
+        evidence = surprise(after * seconds, before * seconds)
+        if evidence < _SHIFT_SURPRISE or strays(latest, before, after) != [range(RUN)]:
+            return None
+
+        # Is it unusual for this topic? A silence is judged only by its length.
+        rates, cell_s = self._cell_rates(start % size, size), seconds / RUN
+        if (missing := _cells_until_unusual(rates, cell_s, before, after)) > 0:
+            # Batched traffic gets here in every pause, so the search is not repeated while it cannot succeed.
+            self._usual_until = self._usual_until or {}
+            self._usual_until[size, is_rise] = self._samples + (missing - 1) * size, after
+            return None
+        if is_rise and self._may_be_burst(before, after):
+            return None
+        if after and evidence < _SHIFT_SURPRISE * dispersion(rates[:-RUN], cell_s, apart=1):
+            return None
+        return after
+
+    def _may_be_burst(self, before: float, after: float) -> bool:
+        """Return whether a rise comes soon after a burst, and has not yet lasted longer than bursts do."""
+        now = self._times[-1]
+        if now >= self._bursty_until:
+            return False
+        start = bisect_left(self._times, now - _MAX_BURST_S)
+        return min(self._cell_rates(max(0, start - 1), 1)) <= (before + after) / 2
+
+    def _learn_bursts(self, before: float, after: float) -> None:
+        """Note a brief rise, so that the next ones are averaged. A catch-up differs: it ends at the old level."""
+        now = self._times[-1]
+        if after > before:
+            self._rose_at, self._bursty_until = now, -inf
+        elif now - self._rose_at >= _MAX_BURST_S:
+            self._fell_from = before
+        elif after == 0 or are_apart(after, self._fell_from):
+            self._bursty_until = now + _MEMORY_S
+        else:
+            self._fell_from = 0.0  # One stall has one catch-up.
+
+    def _restart(self, start: int, before: float, after: float) -> None:
+        if after == 0:
+            # Keep the whole silence, so that the next gap between batches is known to be usual.
+            start = bisect_left(self._records, self._records[-1])
+        elif after < before:
+            self._unsettled = RUN - 1
+        self._forget(start)
+        self._window, self._usual_until = 0, None
 
     @classmethod
     def _of(cls, rates: Sequence[float]) -> float:
         """Return the smoothed rate after up to a minute of one-second samples."""
-        low, high = _usual_range(rates)
-        is_steady = low <= min(rates) and max(rates) <= high
-        if is_steady or all(
-            low <= one <= high or low <= other <= high for one, other in pairwise(rates[::2])
-        ):
-            return sum(rates) / len(rates)  # No four samples in a row are unusual.
+        if (
+            not any(rates) or _is_steady(rates) or _pauses_regularly(rates)
+        ):  # This saves replaying most partitions.
+            return sum(rates) / len(rates)
         smoothed = cls()
         return [smoothed.add(rate, 1.0) for rate in rates][-1]
 
 
-def _usual_range(rates: Sequence[float]) -> tuple[float, float]:
-    """Return the range around the median that chance explains. A random count's root has a deviation of 0.5."""
-    root = sqrt(sorted(rates)[(len(rates) - 1) // 2])
-    margin = max(1.5, 0.15 * root)
-    return max(0.0, root - margin) ** 2, (root + margin) ** 2
+def _cells_until_unusual(rates: Sequence[float], cell_s: float, before: float, after: float) -> int:
+    """Return how many more cells the current stray needs to outlast the earlier ones that were not chance."""
+    *others, current = strays(rates, before, after)
+    for run in sorted(others, key=len, reverse=True):
+        records, expected = cell_s * sum(rates[run.start : run.stop]), cell_s * before * len(run)
+        if surprise(records, expected) > _STRAY_SURPRISE:
+            return _PATIENCE * len(run) + 1 - len(current)
+    return 0
+
+
+def _is_steady(rates: Sequence[float]) -> bool:
+    """Return whether no three cells of one-second samples are further from the mean than chance explains."""
+    totals = [0.0, *accumulate(rates)]
+    for size in _CELL_SAMPLES:
+        if sums := list(map(sub, totals[RUN * size :], totals)):
+            expected = RUN * size * totals[-1] / len(rates)
+            for records in (min(sums), max(sums)):
+                is_far = abs(records - expected) > _MIN_SHIFT / 2 * expected
+                if is_far and surprise(records, expected) > _STRAY_SURPRISE:
+                    return False
+    return True
+
+
+def _pauses_regularly(rates: Sequence[float]) -> bool:
+    """Return whether short bursts alternate with pauses, none of which is much longer than the others."""
+    pauses = sorted(map(len, runs_of(map(not_, rates))))
+    if len(pauses) < 2 or pauses[-1] > _PATIENCE * pauses[-2]:
+        return False
+    return max(map(len, runs_of(map(bool, rates)))) <= _MAX_BURST_S

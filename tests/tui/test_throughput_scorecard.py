@@ -10,7 +10,7 @@ from tests.support.scorecard.scores import score
 from tests.support.scorecard.shapes import SHAPES
 from tests.support.scorecard.targets import TARGETS, Target, for_one_seed, misses
 
-MET = ("drawn", "new drawn")
+MET = ("figure", "drawn", "new drawn")
 
 
 def missed(seeds: Iterable[int], limits: Callable[[Target], Target]) -> dict[tuple[str, str], object]:

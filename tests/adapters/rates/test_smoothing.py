@@ -50,12 +50,12 @@ def test_single_spike_counts_for_a_minute_and_hides_no_later_stop() -> None:
     assert shown(*spiked, 0, 0, 0, 0).value == 0
 
 
-@pytest.mark.parametrize(("first", "before", "after"), [(24, 20, 0), (70, 60, 30), (11, 20, 40)])
+@pytest.mark.parametrize(("first", "before", "after"), [(24, 20, 0), (70, 60, 40), (11, 20, 40)])
 def test_unusual_first_sample_does_not_hide_a_later_shift(first: float, before: float, after: float) -> None:
     assert shown(first, *[before] * 20, *[after] * 5).value == after
 
 
-@pytest.mark.parametrize("after", [0, 30, 120])
+@pytest.mark.parametrize("after", [0, 40, 80])
 def test_stalls_of_two_failovers_do_not_hide_a_shift_of_steady_traffic(after: float) -> None:
     failover = [0] * 5 + [360] + [60] * 20
     assert shown(*[60] * 20, *failover * 2, *[after] * 12).value == after
@@ -69,7 +69,7 @@ def test_long_pauses_between_regular_batches_are_not_shifts(between: float) -> N
 
 def test_batches_still_count_after_the_traffic_between_them_stops() -> None:
     rates = ([1_200] + [20] * 29) * 8 + ([1_200] + [0] * 29) * 3
-    assert all(40 <= shown(*rates[:end]).value <= 60 for end in range(305, len(rates)))
+    assert all(40 <= shown(*rates[:end]).value <= 60 for end in range(240, len(rates)))
 
 
 @pytest.mark.parametrize("period_s", [30, 45, 60, 90, 120])
@@ -79,6 +79,20 @@ def test_batches_average_to_their_true_rate(period_s: int, length_s: int) -> Non
     shares = [0.3, *[1] * (length_s - 1), 0.7, *[0] * period_s]  # A batch starts within a sample.
     figures = [made.add(1_000 * period_s / length_s * shares[at % period_s], 1.0) for at in range(720)]
     assert sum(figures[360:]) / 360 == pytest.approx(1_000, rel=0.05)
+
+
+def test_slow_intermittent_traffic_has_a_steady_rate() -> None:
+    rates = ([3] * 5 + [0] * 15) * 17
+    assert {shown(*rates[:end]).value for end in range(300, len(rates))} == {0.75}
+
+
+@pytest.mark.parametrize(("before", "seconds", "after"), [(60, 5, 42), (100, 10, 120)])
+def test_small_shift_is_followed_after_a_short_baseline(before: float, seconds: int, after: float) -> None:
+    assert shown(*[before] * seconds, *[after] * 13).value == after
+
+
+def test_brief_slow_traffic_does_not_linger() -> None:
+    assert shown(*[0] * 70, *[2] * 10, *[0] * 12).value == 0
 
 
 def test_traffic_with_regular_dips_has_a_steady_rate() -> None:
