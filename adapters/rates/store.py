@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
 from ktui.adapters.common.steps import Steps
-from ktui.adapters.rates._changes import CHECK_INTERVAL_S, Changes, find_changes
+from ktui.adapters.rates._changes import CHECK_INTERVAL_S, ChangeFinder
 from ktui.adapters.rates.exact import ExactRates
 from ktui.adapters.rates.frames import TIERS, HistoryTier, pack_lower_bound, tier_limits
 from ktui.adapters.rates.meter import OwnTraffic
@@ -79,7 +79,7 @@ class RateStore:
         """The topics without a slot that are known to be idle, with the monotonic time since which they have
         been idle.
         """
-        self._changes: Changes = {}
+        self._finder = ChangeFinder()
         self._checked_at = 0.0
         self._memory_bytes = memory_bytes
         self._tiers = tuple(tiers)
@@ -137,7 +137,7 @@ class RateStore:
         yield from self.topics.end(at, clock, self._limits)
         if clock - self._checked_at >= CHECK_INTERVAL_S and len(self._tiers) > 1:
             self._checked_at, rates = clock, RatesSnapshot(at=at, clock=clock, topics=self.topics.snapshot())
-            self._changes = yield from find_changes(rates, self._changes)
+            yield from self._finder.check(rates, rates.topics.slots)
 
     def _record_topic(self, track: TopicRateTracker, tick: Tick, since: float, sampled_at: float) -> None:
         """Record a topic's rate for this tick, or a gap if it has no new, valid sample."""
@@ -238,7 +238,7 @@ class RateStore:
             self.topics.release(name)
             self._quiet.drop(name)
             self.sizes.forget(name)
-        self._changes = {name: change for name, change in self._changes.items() if name not in names}
+        self._finder.forget(names)
 
     def names(self) -> set[str]:
         """Return the names of all topics that have a series or are known to be idle."""
@@ -278,4 +278,4 @@ class RateStore:
             pins_left_out=self.partitions.left_out,
             unmeasured=self.totals.unmeasured,
             application_totals=self._application_totals.slots.snapshot(),
-        )._with_changes(self._changes)
+        )._with_changes(self._finder.changes)

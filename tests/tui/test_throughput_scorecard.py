@@ -10,15 +10,12 @@ from tests.support.scorecard.scores import score
 from tests.support.scorecard.shapes import SHAPES
 from tests.support.scorecard.targets import TARGETS, Target, for_one_seed, misses
 
-MET = ("figure", "drawn", "new drawn")
-
 
 def missed(seeds: Iterable[int], limits: Callable[[Target], Target]) -> dict[tuple[str, str], object]:
     return {
         (name, column): miss
         for name, own in score(SHAPES, seeds).items()
         for column, miss in misses(own, limits(TARGETS[name])).items()
-        if column in MET
     }
 
 

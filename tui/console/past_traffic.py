@@ -86,6 +86,8 @@ class PastTrafficSource:
             self._live = self._joined = state.rates
             if self._backfill is not None and state.snapshot.cluster_id == self._cluster_id:
                 self._joined = replace(state.rates, past=self._unrefuted(self._backfill, state.rates))
+            if deleted := [name for name in self._changes.changes if state.snapshot.topics.get(name) is None]:
+                self._changes.forget(deleted)
             self._joined = self._changes.add_to(self._joined)
         return self._joined
 

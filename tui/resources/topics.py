@@ -184,7 +184,7 @@ RESOURCE_TYPE: Final = ResourceType(
     (
         _sort_command("busiest", "sort topics by messages per second",
                       keywords="top, top topics, hot topics, most active"),
-        _sort_command("stopped", "list topics whose traffic just stopped", keywords="no traffic, silent topics"),
+        _sort_command("stopped", "list topics whose traffic has stopped", keywords="no traffic, silent topics"),
         _sort_command("began", "list topics whose traffic just started", word="started", keywords="new traffic"),
         Command("describe", "d", "configs", "show the configs of the topic, broker or group", HelpGroup.MOVING,
                 aliases=("describe",), is_local=True, where=_SELECT,

@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+from itertools import groupby
 from random import Random
 
 import pytest
 
+from ktui.adapters.rates import _changes
 from ktui.adapters.rates._change_rule import find_change
+from ktui.adapters.rates._changes import ChangeFinder
 from ktui.adapters.rates._periods import Period
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.adapters.rates.tracker import TopicRateTracker
+from ktui.tui.lists.slices import run_steps_sync
 from tests.adapters.rates.arrivals import arrivals, mixed_topics, watch
 from tests.adapters.rates.samples import EPOCH, Cluster, topic
 
@@ -37,14 +42,68 @@ def test_stop_of_a_batch_job_is_marked_after_three_missing_batches() -> None:
     assert rates.changes["t"].kind == "stop"
 
 
-def test_mark_ends_when_the_traffic_returns_or_after_15_minutes() -> None:
-    seen = list(watch({"pauses": [50] * 100 + [0] * 45 + [50] * 865, "stops": [50] * 100 + [0] * 910}))
-    assert [set(seen[at].changes) for at in (140, 160, 990, -1)] == [
-        {"pauses", "stops"},
-        {"stops"},
-        {"stops"},
-        set(),
+def kinds(rates: RatesSnapshot) -> dict[str, str]:
+    return {name: change.kind for name, change in rates.changes.items()}
+
+
+def test_stop_becomes_a_pause_when_the_traffic_returns_and_only_a_stop_outlasts_15_minutes() -> None:
+    topics = {"pauses": [0] * 45 + [50] * 925, "stops": [0] * 970, "drops": [5] * 970}
+    seen = list(watch({name: [50] * 100 + later for name, later in topics.items()}))
+    assert [kinds(seen[at]) for at in (140, 160, 990, -1)] == [
+        {"pauses": "stop", "stops": "stop", "drops": "drop"},
+        {"pauses": "pause", "stops": "stop", "drops": "drop"},
+        {"pauses": "pause", "stops": "stop", "drops": "drop"},
+        {"stops": "stop"},
     ]
+    assert seen[990].changes["pauses"].lasted_s == pytest.approx(45, abs=2)
+
+
+@pytest.mark.parametrize(("hours", "kept"), [(1, True), (23.9, True), (24.1, False)])
+def test_stop_is_kept_for_a_day_although_the_history_has_lost_it(hours: float, kept: bool) -> None:
+    *_, stopped = watch({"t": [50] * 100 + [0] * 60})
+    *_, later = watch({"t": [1] + [0] * 120}, stopped.changes["t"].at + 3_600 * hours - 120)
+    finder = ChangeFinder()
+    for rates in (stopped, later):
+        run_steps_sync(finder.check(rates, ["t"], is_new=True))
+    assert finder.changes == (stopped.changes if kept else {})
+
+
+def test_check_applies_the_rule_to_at_most_100_topics_and_starves_none(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    *_, rates = watch({f"t{number}": [500 - number] * 100 + [0] * 40 for number in range(150)})
+    calls = []
+    monkeypatch.setattr(_changes, "find_change", lambda *args: calls.append(args) or find_change(*args))
+    finder = ChangeFinder()
+    run_steps_sync(finder.check(rates, rates.topics.slots))
+    assert len(calls) == 100
+    assert finder.changes.keys() == {f"t{number}" for number in range(100)}
+    run_steps_sync(finder.check(rates, rates.topics.slots))
+    assert len(calls) == 150
+
+
+@pytest.mark.parametrize(
+    ("counts", "expected"),
+    [
+        pytest.param(
+            [0] * 100 + [40] * 100 + [40 - at // 16 for at in range(560)],
+            ["new", "drop"],
+            id="young, falling",
+        ),
+        pytest.param(
+            [0] * 100 + [30] * 300 + [0] * 40 + [30] * 100, ["new", "stop", "pause"], id="young, pausing"
+        ),
+        *(
+            pytest.param([40] * (200 + phase) + ([1] + [0] * 14) * 8, ["drop"], id=f"heartbeat-{phase}")
+            for phase in (0, 4, 7)
+        ),
+    ],
+)
+def test_mark_does_not_return_to_an_earlier_kind(counts: list[int], expected: list[str]) -> None:
+    shown = [kinds(rates).get("t") for rates in watch({"t": counts})]
+    seen = [kind for kind, _ in groupby(filter(None, shown))]
+    assert seen[-len(expected) :] == expected
+    assert len(seen) == len(set(seen))
 
 
 def test_trickle_and_single_batch_are_not_new_traffic() -> None:
@@ -54,7 +113,7 @@ def test_trickle_and_single_batch_are_not_new_traffic() -> None:
 
 def test_only_the_latest_change_is_marked() -> None:
     *_, rates = watch({"t": [0] * 100 + [50] * 200 + [0] * 60})
-    assert rates.changes["t"] == ("stop", pytest.approx(EPOCH + 300, abs=2), 50, 0, False)
+    assert rates.changes["t"][:5] == ("stop", pytest.approx(EPOCH + 300, abs=2), 50, 0, False)
 
 
 @pytest.mark.parametrize("is_measured", [True, False])
@@ -106,20 +165,22 @@ def test_topic_that_starts_soon_after_its_creation_is_new(created_s: int) -> Non
     cluster.ticks("other", *range(created_s))
     cluster.tracks["t"] = TopicRateTracker(topic("t"))
     rates = cluster.ticks("t", *(500 * max(0, second - 15) for second in range(145)))
-    assert rates.changes["t"] == ("new", pytest.approx(EPOCH + created_s + 15, abs=3), 0, 500, False)
+    assert rates.changes["t"][:5] == ("new", pytest.approx(EPOCH + created_s + 15, abs=3), 0, 500, False)
 
 
 @pytest.mark.parametrize("between", [[400] * 200, [0] * 200, [400] * 500, [30] * 100 + [0] * 100])
 def test_recovery_is_not_a_change(between: list[int]) -> None:
     seen = list(watch({"t": [100] * 300 + between + [100] * 300}))
     assert seen[-301].changes
-    assert not any(rates.changes for rates in seen[-285:])
+    assert {kind for rates in seen[-285:] for kind in kinds(rates).values()} == (
+        {"pause"} if 0 in between else set()
+    )
 
 
 @pytest.mark.parametrize(("step_s", "ago_s"), [(15, 840), (30, 720), (60, 720)])
 def test_stop_near_the_start_of_the_past_is_marked(step_s: int, ago_s: int) -> None:
     periods = [Period(at, at + step_s, 20 * (at < 900 - ago_s)) for at in range(0, 900, step_s)]
-    assert find_change(periods, 0) == ("stop", 900 - ago_s, 20, 0, False)
+    assert find_change(periods, 0)[:5] == ("stop", 900 - ago_s, 20, 0, False)
 
 
 @pytest.mark.parametrize(("before", "after"), [(20, 0), (0, 20), (60, 20), (20, 60)])

@@ -102,7 +102,7 @@ def test_topic_with_large_batches_does_not_use_up_the_budget_of_the_others() -> 
 def test_changed_topic_gets_the_last_lookups_if_there_are_too_few_for_all() -> None:
     steady = dict.fromkeys((f"steady-{number}" for number in range(400)), log([1, 0, 0, 0] * 240))
     (rates,) = opened(FakeLogs(t=log([12] * 660 + [0] * 300), **steady), {"t": [0]})
-    assert rates.changes == {"t": ("stop", NOW - 300, 12, 0, False)}
+    assert rates.changes == {"t": ("stop", NOW - 300, 12, 0, False, 0)}
 
 
 @pytest.mark.parametrize(
@@ -137,3 +137,9 @@ def test_start_in_an_omitted_past_is_not_dated_at_the_opening() -> None:
 def test_partition_has_a_gap_while_its_topic_was_not_visible() -> None:
     *_, rates = opened(FakeLogs(t=log([10] * 960)), {"t": [10] * 120})
     assert rate_cells(rates, ("t", 0), 10)[:-1] == (*[10] * 5, *[None] * 4)
+
+
+def test_stop_that_only_the_backfill_showed_outlasts_it_until_traffic_returns() -> None:
+    seen = opened(FakeLogs(t=log([20] * 660 + [0] * 300)), {"t": [0] * 1_900 + [20] * 15})
+    assert [stop.at for stop in seen[1_899].stopped] == [pytest.approx(NOW - 300, abs=10)]
+    assert not seen[-1].stopped

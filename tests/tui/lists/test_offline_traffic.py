@@ -41,7 +41,7 @@ async def test_busy_topic_that_goes_offline_stays_in_the_busiest_topics_list_mar
         await ui.press("colon")
         await ui.type("stopped")
         await ui.press("enter")
-        await ui.until(lambda: "1 stopped in the last 15 minutes" in ui.text)
+        await ui.until(lambda: "1 stopped in the last 24 hours" in ui.text)
         assert "1 offline" in ui.line_with("audit")
 
 

@@ -118,7 +118,7 @@ async def test_topic_list_can_be_limited_to_topics_whose_traffic_recently_stoppe
         await ui.press("colon")
         await ui.type("stopped")
         await ui.press("enter")
-        assert ui.lines[2].startswith("Topics  1 stopped in the last 15 minutes, newest first")
+        assert ui.lines[2].startswith("Topics  1 stopped in the last 24 hours, newest first")
         assert "sort:" not in ui.lines[2]
         assert names(ui) == ["invoices"]
         await ui.press("s")

@@ -87,7 +87,9 @@ async def test_chart_opens_with_the_marked_change_in_range(ago_s: int, span: str
         await ui.until(lambda: "[5 min]" in ui.text)
 
 
-@pytest.mark.parametrize(("ago_s", "age"), [(28, "<1m"), (60, "1m"), (110, "1m"), (899, "14m")])
+@pytest.mark.parametrize(
+    ("ago_s", "age"), [(28, "<1m"), (60, "1m"), (110, "1m"), (899, "14m"), (7_300, "2h")]
+)
 def test_mark_never_overstates_its_age(ago_s: int, age: str) -> None:
     assert change_mark(STOP, STOP.at + ago_s, TINY_MARK_WIDTH).text.strip() == f"▼{age}"
 
@@ -98,3 +100,35 @@ async def test_hint_about_the_past_is_set_apart_from_the_order() -> None:
         await ui.press("3")
         await ui.until(lambda: "the past" in ui.text)
         assert "  busiest first" in ui.line_with("the past")
+
+
+@pytest.mark.parametrize(
+    ("change", "mark"),
+    [
+        (TrafficChange("pause", NOW - 480, 20, 20, lasted_s=40), "paused 40s"),
+        (STOP._replace(at=NOW - 7_300), "▼ stop 2h"),
+    ],
+    ids=["pause", "old stop"],
+)
+async def test_pause_and_old_stop_are_noted_but_do_not_reorder_the_list(
+    change: TrafficChange, mark: str
+) -> None:
+    async with console(kraft([topic(name, 1) for name in LEVELS]), size=(160, 70)) as ui:
+        await ui.move(marked({"scans": change}), 0)
+        await ui.press("3")
+        await ui.until(lambda: mark in ui.text)
+        assert ui.lines.index(ui.line_with("scans")) > ui.lines.index(ui.line_with("busy-24"))
+        assert "busiest first" in ui.text
+        await ui.press("7")
+        assert ("scans paused for 40s" in ui.text) == (change.kind == "pause")
+
+
+async def test_marks_leave_room_for_the_last_write() -> None:
+    names = ["refunds", *(f"{name}.logistics.fleet.vehicle-positions.v2" for name in LEVELS)]
+    async with console(kraft([topic(name, 1) for name in names]), size=(160, 45)) as ui:
+        await ui.move(marked({}), 0)
+        await ui.press("3")
+        await ui.until(lambda: "LAST WRITE" in ui.text)
+        await ui.move(marked({"refunds": STOP}, 21), 0)
+        await ui.until(lambda: "▼" in ui.text)
+        assert "LAST WRITE" in ui.text

@@ -9,7 +9,7 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.rates._change_rule import TrafficChange
 from ktui.tui.cells._group_attention import problem_tones
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.text._traffic_changes import VERBS, notable_changes
+from ktui.tui.text._traffic_changes import describe_change, notable_changes
 from ktui.tui.text.formats import rate
 from ktui.tui.text.names import short_name
 from ktui.widgets.text.cells import Line, TextRun, Tone
@@ -40,12 +40,11 @@ def _traffic_lines(state: ConsoleState, changes: Mapping[str, TrafficChange], co
     """Yield a line for each of the first `count` changes, and a line that counts the rest."""
     names = tuple(changes)[:count]
     for name in sorted(names, key=lambda name: -changes[name].at):
-        kind, at, before, _, may_be_earlier = changes[name]
-        text = f"{state.times.short(at, state.now())} {short_name(name, names, _NAME_WIDTH)} {VERBS[kind]}"
-        text += " by then" if may_be_earlier else ""
-        yield _pointer(
-            f"{text}, was {rate(before)} msg/s" if before else text, _COMMANDS.get(kind, ":topics")
-        )
+        change, label = changes[name], short_name(name, names, _NAME_WIDTH)
+        text = f"{state.times.short(change.at, state.now())} {label} {describe_change(change)}"
+        if change.before and change.kind != "pause":
+            text += f", was {rate(change.before)} msg/s"
+        yield _pointer(text, _COMMANDS.get(change.kind, ":topics"))
     if more := len(changes) - len(names):
         verb, noun = ("also changed", "other topic") if names else ("changed", "topic")
         yield _pointer(f"Traffic {verb} in {counted(more, noun)}", ":topics")

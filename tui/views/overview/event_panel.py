@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console._saved.history import Gap, TimelineWithHistory
-from ktui.tui.text._traffic_changes import VERBS, notable_changes
+from ktui.tui.text._traffic_changes import describe_change, notable_changes
 from ktui.tui.text.events import (
     OBSERVED,
     describe_consequences,
@@ -96,10 +96,10 @@ def _recent_events(facts: OverviewFacts, limit: int, width: int) -> Iterator[_Pa
     names = tuple(ranked[: max(0, limit)])
     for topic in names:
         change = changes[topic]
-        before = f"was {rate(change.before)} msg/s" if change.before else ""
+        before = f"was {rate(change.before)} msg/s" if change.before and change.kind != "pause" else ""
         name = short_name(topic, names, max(_MIN_NAME_WIDTH, width - _ACTIVITY_WIDTH))
         link = RowLink(Location(ScreenName.TOPIC, topic), change.kind)
-        label = TextRun(f"{name} {VERBS[change.kind]}{' by then' if change.may_be_earlier else ''}")
+        label = TextRun(f"{name} {describe_change(change)}")
         priority = int(change.kind == "stop")
         yield _PanelEvent(change.at, label, before, link, change.at, change.may_be_earlier, priority)
 

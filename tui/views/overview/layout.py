@@ -12,7 +12,8 @@ from textual.geometry import Region, Size
 
 from ktui.adapters.timeline.milestones import with_milestones
 from ktui.frozen import frozen
-from ktui.tui.text._traffic_changes import notable_changes
+from ktui.tui.text._traffic_changes import leading_changes, notable_changes
+from ktui.tui.views.overview._changed_topics import changed_topics
 from ktui.tui.views.overview.broker_panel import broker_panel, preferred_broker_rows
 from ktui.tui.views.overview.event_panel import event_panel
 from ktui.tui.views.overview.facts import OverviewFacts
@@ -96,7 +97,7 @@ def _wide_bands(facts: OverviewFacts, width: int) -> Iterator[PanelBand]:
         below=largest_topics_panel if facts.busiest else None,
         enough=broker_rows,
     )
-    topics = {*notable_changes(facts.rates, facts.snapshot.topics), *(busy.name for busy in facts.busiest)}
+    topics = {*leading_changes(facts.rates, facts.snapshot.topics), *(busy.name for busy in facts.busiest)}
     list_rows = max(len(topics or facts.largest), len(facts.groups.listed), 3)
     yield PanelBand(
         [(0.56, busiest_topics_panel), (0.44, group_panel)], 3, min(PREFERRED_LIST_ROWS, list_rows), 2
@@ -114,7 +115,7 @@ def _narrow_bands(facts: OverviewFacts, size: Size) -> Sequence[PanelBand]:
     ]
     events = PanelBand([(1.0, event_panel)], 1, 3, 5)
     room = size.height - health.wanted - 2 - sum(band.least + 1 for band in (*above, events))
-    changed = min(3, len(notable_changes(facts.rates, facts.snapshot.topics)))
+    changed = min(3, len(changed_topics(facts)))
     if changed and not with_milestones(facts.timeline):  # The Events panel would only repeat them.
         room += events.least + 1
     topics = PanelBand([(1.0, busiest_topics_panel)], max(2, min(room, 2 + changed)), 4 + changed, 4)

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from ktui.adapters.common.formats import and_more, format_throughput
-from ktui.adapters.rates._changes import SHOWN_S
+from ktui.adapters.rates._changes import SHOWN_S, STOP_SHOWN_S
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.past.model import APPLICATIONS
@@ -23,7 +23,8 @@ from ktui.tui.text._traffic_changes import (
     SHORT_MARK_WIDTH,
     change_mark,
     change_symbol,
-    notable_changes,
+    leading_changes,
+    marked_changes,
 )
 from ktui.tui.text.application_rate import application_history, split_produce_rate
 from ktui.tui.text.chart_marks import timeline_markers
@@ -32,6 +33,7 @@ from ktui.tui.text.names import short_name
 from ktui.tui.text.past_traffic import backfilled_history
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views._small_charts import chart_gap_s, chart_span_s
+from ktui.tui.views.overview._changed_topics import changed_topics
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.charts.area_chart import AreaData, Points, area_chart
 from ktui.widgets.charts.chart_axes import short_number
@@ -137,7 +139,7 @@ def _chart_data(facts: OverviewFacts) -> AreaData:
     known = [at for at, value in facts.curve if value is not None]
     length = facts.curve[-1][0] - known[0] if known else 0.0
     span = next((span for span in SPANS_S if span >= length), chart_span_s(facts.rates))
-    changes = notable_changes(facts.rates, facts.snapshot.topics).values()
+    changes = leading_changes(facts.rates, facts.snapshot.topics).values()
     ticks: list[ChartEvent] = []
     total = sum([value for _, value in facts.curve if value]) if changes else 0.0
     least = _VISIBLE_SHARE * total / len(known) if total else 0.0
@@ -165,9 +167,11 @@ def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """
     rates, topics = facts.rates.with_lower_bounds, facts.snapshot.topics
     offline = {change.topic: change.before for change in find_interrupted_topics(topics, facts.rates)}
-    changes = notable_changes(rates, topics)
-    changed = list(changes)[: rows - max(1, 2 * rows // 5)]  # The other rows are for the busiest topics.
-    listed = tuple(dict.fromkeys((*offline, *changed, *(busy.name for busy in facts.busiest), *changes)))
+    changes, leading = marked_changes(rates, topics), leading_changes(rates, topics)
+    changed = changed_topics(facts)[
+        : rows - max(1, 2 * rows // 5)
+    ]  # The other rows are for the busiest topics.
+    listed = tuple(dict.fromkeys((*offline, *changed, *(busy.name for busy in facts.busiest), *leading)))
     if not listed:
         return largest_topics_panel(facts, width, rows)
     # An outage also stops topics that are not fully offline, and those can be far larger.
@@ -177,8 +181,9 @@ def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     lost = {busy.name: busy.before or 0.0 for busy in silent} | offline
     names = sorted(listed, key=lambda name: -lost.get(name, 0.0) if offline else 0.0)[:rows]
     free = width - _NUMBER_WIDTH - _MIN_NAME_WIDTH
+    has_marks = bool(leading) or not changes.keys().isdisjoint(names)
     mark_width = (
-        MARK_WIDTH if changes and free >= MARK_WIDTH + 15 else SHORT_MARK_WIDTH if changes or lost else 0
+        MARK_WIDTH if has_marks and free >= MARK_WIDTH + 15 else SHORT_MARK_WIDTH if has_marks or lost else 0
     )
     spark_width = 30 if free - mark_width >= 50 else 15 if free - mark_width >= 15 else 10
     name_width = max(0, width - _NUMBER_WIDTH - spark_width - mark_width)
@@ -198,7 +203,7 @@ def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         )
 
     shown = tuple(PanelRow(line(name), RowLink(Location(ScreenName.TOPIC, name))) for name in names)
-    hidden = len(changes.keys() - names)
+    hidden = len(leading.keys() - names)
     more = f" +{hidden} changed" if hidden else ""
     headings = f"msg/s {span_label(rates, spark_width):<{spark_width}}{more:<{mark_width}}"
     return Panel((TextRun("Busiest topics", Tone.TITLE),), (TextRun(headings, Tone.MUTED),), shown)
@@ -224,9 +229,10 @@ def largest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 
 
 def recent_activity_changes(rates: RatesSnapshot, which: str | None, now: float) -> list[ActivityChange]:
-    """Return the topics that went idle or became active in the last 15 minutes, newest first.
+    """Return the topics that went idle in the last day, or became active in the last 15 minutes, newest first.
 
     `which` is `stopped` or `began`. Any other value gives an empty list.
     """
     changes = {"stopped": rates.stopped, "began": rates.began}.get(which or "", ())
-    return [change for change in changes if abs(now - change.at) < SHOWN_S]
+    shown_s = STOP_SHOWN_S if which == "stopped" else SHOWN_S
+    return [change for change in changes if abs(now - change.at) < shown_s]

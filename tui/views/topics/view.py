@@ -32,7 +32,13 @@ from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.lists.ordering import LIMIT, KeyOrder
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.topic_order import OrderedTopics, sort_topics
-from ktui.tui.text._traffic_changes import MARK_WIDTH, SHORT_MARK_WIDTH, TINY_MARK_WIDTH, notable_changes
+from ktui.tui.text._traffic_changes import (
+    MARK_WIDTH,
+    SHORT_MARK_WIDTH,
+    TINY_MARK_WIDTH,
+    leading_changes,
+    marked_changes,
+)
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.verdict import NO_TOPICS
@@ -58,7 +64,7 @@ _MARGINS: Final = 4
 BUSIEST: Final = "busiest"
 STOPPED: Final = "stopped"
 ACTIVITY_FILTERS: Final = {
-    STOPPED: "stopped in the last 15 minutes",
+    STOPPED: "stopped in the last 24 hours",
     "began": "became active in the last 15 minutes",
 }
 """The title text for each location aspect that lists only topics whose activity changed recently."""
@@ -74,6 +80,7 @@ class TopicsView(DetailedTableView):
             ("HEALTH", "the worst partition state and its partition count"),
             ("MSG/S", "messages per second; = toggles a shared sparkline scale"),
             ("▲ ▼", "traffic changed: a surge, drop, stop or new traffic"),
+            ("paused", "traffic stopped for a while, and has resumed"),
             ("RF", "replication factor; ▲ the topic cannot lose a broker"),
             ("GROUPS", "consumer groups, worst first (not standalone consumers)"),
             ("RETENTION", "retention time; compact keeps each key's latest record"),
@@ -345,7 +352,7 @@ class TopicsView(DetailedTableView):
 
     def _changes_first(self, rates: RatesSnapshot) -> Changes:
         """Return the changes that affect the order, which they do only until the user chooses one."""
-        return {} if self._has_user_sort else notable_changes(rates, self.state.snapshot.topics)
+        return {} if self._has_user_sort else leading_changes(rates, self.state.snapshot.topics)
 
     def _has_late_rate(self) -> bool:
         """Return whether one of the busiest topics, visible or not, had no rate at the last sort."""
@@ -434,7 +441,7 @@ class TopicsView(DetailedTableView):
 
     def _mark_width(self) -> int:
         """Return the room for marks, which shrink before names or sizes do, and never displace the sorted column."""
-        if not notable_changes(self.state.rates, self.state.snapshot.topics):
+        if not marked_changes(self.state.rates, self.state.snapshot.topics):
             return 0
         held = rows.TopicColumnWidths.from_snapshot(self.state.snapshot)
         _, *others = rows.columns(self.spark_width, held)
@@ -445,7 +452,15 @@ class TopicsView(DetailedTableView):
         size_width = 0 if self.sort[0] == "size" else held.size + 1
         least = min(TINY_MARK_WIDTH, free - min(_READABLE_NAME_WIDTH, held.name + size_width))
         room = max(least, free - size_width - min(_LONG_NAME_WIDTH, held.name))
-        return MARK_WIDTH if room >= MARK_WIDTH else max(0, min(room, SHORT_MARK_WIDTH))
+        fits = room >= MARK_WIDTH and not 0 <= self._room_beside_last_write(held) < MARK_WIDTH
+        return MARK_WIDTH if fits else max(0, min(room, SHORT_MARK_WIDTH))
+
+    def _room_beside_last_write(self, held: rows.TopicColumnWidths) -> int:
+        """Return the cells that are spare while LAST WRITE is shown, which matters most when a topic has stopped."""
+        specs = rows.columns(self.spark_width, held)
+        rank = next(spec.rank for spec in specs if spec.key == rows.LAST_WRITE_COLUMN)
+        needed = sum(spec.narrowest_width + spec.leaves + 1 for spec in specs if spec.rank <= rank)
+        return self.available_width - _MARGINS - needed
 
     def _topic_selector(self) -> TopicSelector | None:
         """Return the cached selector for the current filters, or None if no filter is active."""

@@ -540,6 +540,26 @@ def test_ongoing_outage_outranks_newer_events_and_a_long_name_leaves_the_verb() 
     assert "broker 2" in outage
 
 
+@pytest.mark.parametrize(("after_s", "is_first"), [(-8, False), (40, False), (-120, True), (200, True)])
+def test_change_during_a_broker_failure_does_not_displace_the_busiest_topics(
+    after_s: int, is_first: bool
+) -> None:
+    scripted, orders = scripted_cluster.ScriptedCluster(), scripted_cluster.topic("orders")
+    scripted.load(orders)
+    scripted.apply(scripted.brokers(1, 3), scripted.topics(scripted_cluster.without(orders, 2)))
+    change = TrafficChange("drop", scripted.now + after_s, 9_000, 3_900)
+    shown = replace(
+        facts_with_traffic(small()),
+        rates=replace(busy(changes={"orders": change}), at=scripted.now + 300),
+        timeline=scripted.reducer.timeline.view,
+    )
+    rows = lines(busiest_topics_panel(shown, 76, 2))
+    assert [row.split()[0] for row in rows] == (
+        ["orders", "payments"] if is_first else ["payments", "orders"]
+    )
+    assert any("drop" in row for row in rows)
+
+
 def test_overview_events_keep_their_order_when_the_clock_is_set_back() -> None:
     scripted = scripted_cluster.ScriptedCluster()
     scripted.load(scripted_cluster.topic("a"))
