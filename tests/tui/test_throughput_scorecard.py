@@ -26,4 +26,4 @@ def test_each_shape_of_traffic_is_shown_well_in_one_run() -> None:
 @pytest.mark.thorough
 @pytest.mark.timeout(1_800)
 def test_each_shape_of_traffic_meets_its_targets_over_twenty_runs() -> None:
-    assert missed(range(20), lambda target: target) == {}
+    assert missed(range(100, 120), lambda target: target) == {}

@@ -20,10 +20,11 @@ from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.lower_bound import LowerBound
 from ktui.tui.cells._sparkline_heights import TOP, batch_records, dips, heights
 from ktui.tui.text.formats import age
-from ktui.widgets.charts.sparklines import Values, render_sparkline
-from ktui.widgets.text.cells import ColumnSpec
+from ktui.widgets.charts.sparklines import Values, colour_sparkline, render_sparkline
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _SPANS_S: Final = (30, 60, 120, 300, 600, SHOWN_S)
+_NO_PAST: Final = "no past"
 _MIN_GAP_S: Final = 7.5
 _MAX_BATCHED_SHARE: Final = 0.25
 
@@ -74,6 +75,24 @@ def draw(
     if top is not None:
         return render_sparkline(cells, width, top=top)
     return _draw_heights(heights(cells, cell_s, batch), width)
+
+
+def sparkline(rates: RatesSnapshot, key: RateKey, width: int, top: float | None = None) -> Line:
+    """Return a coloured sparkline. If other topics show a past that this one lacks, its empty part says so."""
+    drawn, past = draw(rates, key, width, top), rates.past
+    if (
+        past
+        and key in past.missing
+        and drawn[: len(_NO_PAST)].isspace()
+        and width >= len(_NO_PAST)
+        and _draws_past(rates)
+    ):
+        return TextRun(_NO_PAST, Tone.MUTED), *colour_sparkline(drawn[len(_NO_PAST) :])
+    return colour_sparkline(drawn)
+
+
+def _draws_past(rates: RatesSnapshot) -> bool:
+    return rates.shows_past and past_start(rates.past) < inf
 
 
 @lru_cache(maxsize=1_024)

@@ -9,11 +9,11 @@ from typing import Final
 from ktui.adapters.rates.keys import ClusterKey, RateKey
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
-from ktui.tui.cells._rate_sparklines import draw, rate_cells
+from ktui.tui.cells._rate_sparklines import rate_cells, sparkline
 from ktui.tui.text._traffic_changes import change_mark
 from ktui.tui.text.formats import rate
 from ktui.tui.text.past_traffic import backfilled_samples
-from ktui.widgets.charts.sparklines import Values, colour_sparkline, peak, rate_column
+from ktui.widgets.charts.sparklines import Values, peak, rate_column
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
 
 NUMBER_WIDTH: Final = 6
@@ -64,8 +64,8 @@ class RateRenderer:
         tone = Tone.NORMAL if value else Tone.MUTED
         if not self.spark_width:
             return TextRun(rate(value), tone, value=value)
-        drawn = draw(self.rates, key, self.spark_width, self.top)
-        runs = TextRun(f"{rate(value):>{NUMBER_WIDTH}} ", tone, value=value), *colour_sparkline(drawn)
+        drawn = sparkline(self.rates, key, self.spark_width, self.top)
+        runs = TextRun(f"{rate(value):>{NUMBER_WIDTH}} ", tone, value=value), *drawn
         if self.mark_width and isinstance(key, str) and (change := (self.rates.changes or {}).get(key)):
             return *runs, change_mark(change, self.rates.at, self.mark_width)
         return runs

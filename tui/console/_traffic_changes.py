@@ -8,8 +8,9 @@ from math import inf
 
 from ktui.adapters.rates._changes import CHECK_INTERVAL_S, SHOWN_S, ChangeFinder, Changes
 from ktui.adapters.rates.activity import ActivityChange
-from ktui.adapters.rates.past.model import APPLICATIONS, PastTraffic
+from ktui.adapters.rates.past.model import PastTraffic
 from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.console._trusted_past import is_topic
 from ktui.tui.lists.slices import run_steps_sync
 
 
@@ -26,9 +27,7 @@ class DisplayedChanges:
             return self._add_to_replay(rates) if rates.topics.tiers[1] else rates
         past = rates.past if rates.past and rates.at < rates.past.end_ms / 1000 + 2 * SHOWN_S else None
         # A stop that only the backfill showed outlasts it.
-        own = self._finder.changes.keys() | (
-            [key for key in past.series if isinstance(key, str) and key != APPLICATIONS] if past else ()
-        )
+        own = {*self._finder.changes, *filter(is_topic, past.series if past else ())}
         if not own:
             return rates
         self._check(rates, own, is_new=past is not None and past is not self._past)

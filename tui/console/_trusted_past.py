@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from itertools import groupby, pairwise, takewhile
 from statistics import median
-from typing import Final
+from typing import Final, TypeGuard
 
 from ktui.adapters.rates._change_rule import BEYOND_CHANCE_RECORDS
 from ktui.adapters.rates._periods import Period
@@ -26,15 +26,29 @@ def trusted_past(past: PastTraffic) -> PastTraffic | None:
         return None
     periods: dict[RateKey, Sequence[Period]] = {key: _periods(key, one) for key, one in active.items()}
     misleading = {
-        key for key, one in active.items() if _is_too_coarse(one) or _has_pile_before_hole(periods[key])
+        key
+        for key, one in active.items()
+        if _is_too_coarse(one)
+        or _has_pile_before_hole(periods[key])
+        or (_is_total(key) and one.doubts & Doubt.UNREAD)
     }
-    return without(replace(past, series=active, periods=periods), misleading)
+    missing = [key for key, one in past.series.items() if one.doubts & Doubt.UNREAD or key in active]
+    names = frozenset(key for key in missing if is_topic(key) and not periods.get(key))
+    return without(replace(past, series=active, periods=periods, missing=names), misleading)
+
+
+def is_topic(key: RateKey) -> TypeGuard[str]:
+    return isinstance(key, str) and key != APPLICATIONS
+
+
+def _is_total(key: RateKey) -> bool:
+    return not is_topic(key[0] if isinstance(key, tuple) else key)
 
 
 def without(past: PastTraffic, keys: Collection[RateKey]) -> PastTraffic:
     series = {key: one for key, one in past.series.items() if key not in keys}
     periods = {key: own for key, own in past.periods.items() if key not in keys}
-    return replace(past, series=series, periods=periods)
+    return replace(past, series=series, periods=periods, missing=past.missing.union(filter(is_topic, keys)))
 
 
 def silence_to_confirm_s(series: TrafficSeries) -> float | None:
@@ -54,8 +68,7 @@ def silence_to_confirm_s(series: TrafficSeries) -> float | None:
 
 def _periods(key: RateKey, series: TrafficSeries) -> list[Period]:
     """Return the periods between the times that were looked up, except the doubtful ones."""
-    name = key[0] if isinstance(key, tuple) else key
-    harmless = Doubt.COARSE if isinstance(name, str) and name != APPLICATIONS else _HARMLESS_IN_TOTALS
+    harmless = _HARMLESS_IN_TOTALS if _is_total(key) else Doubt.COARSE
     periods, start_ms, records, doubts = [], series.steps[0].start_ms, 0.0, 0
     for step in series.steps:
         records += step.messages or 0.0

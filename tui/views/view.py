@@ -302,6 +302,10 @@ class View(Vertical):
         """Return the names of the topics that are currently visible in this view."""
         return ()
 
+    def _sparkline_topics(self) -> Collection[str]:
+        """Return the topics whose sparklines are in sight, from top to bottom."""
+        return ()
+
     def wanted_groups(self) -> GroupInterest:
         """Return the consumer group data that must be polled for this view."""
         return NO_INTEREST

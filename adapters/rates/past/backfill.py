@@ -10,10 +10,10 @@ from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topic_names import KAFKA_TOPICS
 from ktui.adapters.rates.keys import CLUSTER, RateKey
+from ktui.adapters.rates.past._topic_backfill import backfill_boundaries
 from ktui.adapters.rates.past.history import TrafficQuery
-from ktui.adapters.rates.past.model import APPLICATIONS, BACKFILL_MS, step_boundaries
+from ktui.adapters.rates.past.model import APPLICATIONS
 
-_STEP_MS: Final = 15_000
 _MAX_PARTITION_SERIES: Final = 500
 """With more partitions, their own series would cost much memory for sparklines that last a few minutes."""
 
@@ -35,8 +35,9 @@ def backfill_query(snapshot: ClusterSnapshot, now_ms: int) -> TrafficQuery:
     return TrafficQuery(
         tuple(snapshot.topics),
         dict(series),
-        step_boundaries(now_ms - now_ms % 60_000 - BACKFILL_MS, now_ms, _STEP_MS),
+        backfill_boundaries(now_ms),
         is_automatic=True,
+        is_for_sparklines=True,
         skipped_brokers={
             broker.id
             for broker in snapshot.brokers

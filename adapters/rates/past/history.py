@@ -7,6 +7,7 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import field
 from typing import Final
 
 from ktui.adapters.client.client import KafkaClient
@@ -57,6 +58,10 @@ class TrafficQuery:
     skipped_brokers: Collection[int] = ()
     active_topics: Collection[str] = ()
     """The topics that live samples show to be receiving records now."""
+    is_for_sparklines: bool = field(default=False, kw_only=True)
+    """Whether an automatic query gives up if the budget allows only steps that are too long to draw."""
+    is_sparing: bool = field(default=False, kw_only=True)
+    """Whether an automatic query ends once its steps are fine enough to draw, and leaves the rest of the budget."""
 
 
 class TrafficHistory:
@@ -79,6 +84,12 @@ class TrafficHistory:
         self._cache: dict[TopicPartition, TimeIndex] = {}
         self._topic_ids: dict[str, bytes | None] = {}
         self._lock = asyncio.Lock()
+
+    def _affordable_lookups(self, reserve: float = 0.0) -> int:
+        """Return how many automatic lookups are left, without a share of the budgets that is held in reserve."""
+        if any(broker._automatic_share_left <= reserve for broker in tuple(self._brokers.values())):
+            return 0
+        return max(0, self._automatic_left - round(reserve * AUTOMATIC_LOOKUPS))
 
     async def read(self, query: TrafficQuery, report: Report | None = None) -> PastTraffic:
         """Run a query, passing ever finer results to `report`. What cannot be read is unknown, not an exception."""
@@ -164,7 +175,13 @@ class TrafficHistory:
         try:
             async with asyncio.TaskGroup() as tasks:
                 for worker in workers:
-                    tasks.create_task(worker.run(query.boundaries))
+                    tasks.create_task(
+                        worker.run(
+                            query.boundaries,
+                            is_for_sparklines=query.is_for_sparklines,
+                            is_sparing=query.is_sparing,
+                        )
+                    )
         finally:
             lookups = sum(worker.lookups for worker in workers)
             self.lookups += lookups

@@ -21,11 +21,13 @@ from ktui.adapters.rates.past.model import Doubt
 from ktui.adapters.rates.past.pacing import PacedBroker
 from ktui.adapters.rates.past.time_index import TimeIndex
 
+COARSE_LOOKUPS: Final = 10
+"""The lookups that give an active partition steps of two minutes, which are the longest that are drawn."""
 _WATCH_S: Final = 0.5
 """How long logs that seem idle are watched for records that arrive with old timestamps."""
 _RESERVED_SHARE: Final = 0.05
 """The part of an allowance that is kept for checking those records."""
-_LARGE_BATCHES_FROM_PER_S: Final = 200
+LARGE_BATCHES_FROM_PER_S: Final = 200
 """The rate from which a partition may have large batches, which a broker decompresses for each lookup."""
 
 
@@ -78,14 +80,18 @@ class LeaderSearch:
         self._indexes: dict[TopicPartition, TimeIndex] = {}
         """The partitions that have not failed."""
 
-    async def run(self, boundaries: Sequence[int]) -> None:
+    async def run(
+        self, boundaries: Sequence[int], *, is_for_sparklines: bool = False, is_sparing: bool = False
+    ) -> None:
         """Look up each boundary in the partitions where it does not follow from earlier lookups."""
         try:
             await self._read_ranges()
             watched_until = time.monotonic() + _WATCH_S
             lookup = self._new_lookup(self._fetcher)
             is_spent = False
-            for at_ms, keys in self._rounds(boundaries):
+            for at_ms, keys in self._rounds(
+                boundaries, is_for_sparklines=is_for_sparklines, is_sparing=is_sparing
+            ):
                 wanted = [key for key in keys if self._indexes[key].offset_at(at_ms) is None]
                 if self._allowance is not None:
                     free = [key for key in wanted if lookup.is_settled(key, at_ms)]
@@ -105,16 +111,22 @@ class LeaderSearch:
             for search in self._searches.values():
                 search.error = search.error or f"broker {self._broker.id}: {error}"
 
-    def _rounds(self, boundaries: Sequence[int]) -> Iterator[tuple[int, list[TopicPartition]]]:
+    def _rounds(
+        self, boundaries: Sequence[int], *, is_for_sparklines: bool, is_sparing: bool
+    ) -> Iterator[tuple[int, list[TopicPartition]]]:
         """Yield each time with its partitions. On a budget, cheap ones get 8 steps first, and uneven ones then 16."""
         times, indexes = search_order(boundaries), self._indexes
         if self._allowance is not None:
             yield times[0], list(indexes)
-            many = _LARGE_BATCHES_FROM_PER_S * (boundaries[-1] - times[0]) / 1000
+            many = LARGE_BATCHES_FROM_PER_S * (boundaries[-1] - times[0]) / 1000
             cheap = [key for key, own in indexes.items() if own.end - (own.offset_at(times[0]) or 0) <= many]
-            yield from ((at_ms, [key for key in cheap if key in indexes]) for at_ms in times[:10])
+            active = sum(indexes[key].offset_at(times[0]) != indexes[key].end for key in cheap)
+            if is_for_sparklines and self.lookups + (COARSE_LOOKUPS - 1) * active > self._allowance:
+                return  # The steps would be too long to draw, so the lookups are better spent on fewer topics.
+            yield from ((at_ms, [key for key in cheap if key in indexes]) for at_ms in times[:COARSE_LOOKUPS])
             uneven = {key[0] for key in cheap if key in indexes and _is_uneven(indexes[key], boundaries[::8])}
             yield from ((at_ms, [key for key in indexes if key[0] in uneven]) for at_ms in times[:18])
+            times = times[:COARSE_LOOKUPS] if is_sparing else times
         yield from ((at_ms, list(indexes)) for at_ms in times)
 
     async def _read_ranges(self) -> None:

@@ -85,6 +85,8 @@ class PastTraffic:
     """The share of the offsets that have been searched for."""
     periods: Mapping[RateKey, Sequence[Period]] = field(default_factory=dict)
     """The parts of the series that a console trusts enough for sparklines and marks."""
+    missing: frozenset[str] = field(default=frozenset(), kw_only=True)
+    """The topics whose past a console could not read, or does not trust."""
 
 
 def step_boundaries(since_ms: int, until_ms: int, step_ms: int) -> tuple[int, ...]:

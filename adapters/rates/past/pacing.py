@@ -65,6 +65,11 @@ class PacedBroker:
             or self._is_diagnosed_slow(self.id)
         )
 
+    @property
+    def _automatic_share_left(self) -> float:
+        """The share of the budget of time that is left after one more automatic lookup."""
+        return (self._automatic_left_s - self._lookup_s) / _AUTOMATIC_BUDGET_S
+
     async def search(self, partitions: Sequence[TopicPartition], at: Timestamps) -> OffsetSearch:
         """Look up a timestamp or an `OffsetSpec`, after any pause. Raises AdapterError."""
         await gate_of(self._pool).take_turn()

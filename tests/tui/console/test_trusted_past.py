@@ -143,3 +143,11 @@ def test_stop_that_only_the_backfill_showed_outlasts_it_until_traffic_returns() 
     seen = opened(FakeLogs(t=log([20] * 660 + [0] * 300)), {"t": [0] * 1_900 + [20] * 15})
     assert [stop.at for stop in seen[1_899].stopped] == [pytest.approx(NOW - 300, abs=10)]
     assert not seen[-1].stopped
+
+
+def test_total_is_not_drawn_if_a_topic_was_left_out() -> None:
+    logs = FakeLogs(t=log([10] * 960), tiered=log([10] * 960))
+    logs.configs["tiered"] = {"remote.storage.enable": "true"}
+    (rates,) = opened(logs, {"t": [10], "tiered": [10]})
+    assert rates.past.series.keys() == {"t", ("t", 0)}
+    assert rates.past.missing == {"tiered"}

@@ -104,7 +104,7 @@ async def test_rate_history_backfill_skips_a_broker_that_turns_out_to_be_slow(
 
 
 @pytest.mark.parametrize(("partitions", "backfills"), [(1, False), (1_501, True)])
-async def test_rate_history_backfill_is_skipped_if_disabled_or_the_cluster_is_large(
+async def test_rate_history_backfill_is_skipped_if_disabled_or_a_topic_is_too_large(
     partitions: int, backfills: bool
 ) -> None:
     async with open_console(brokers(), partitions, backfills=backfills) as ui:

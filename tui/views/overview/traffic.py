@@ -14,7 +14,7 @@ from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.lower_bound import LowerBound
 from ktui.past_rate import PastEstimate, PastRate
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.cells._rate_sparklines import draw, span_label
+from ktui.tui.cells._rate_sparklines import span_label, sparkline
 from ktui.tui.cells.byte_rates import format_byte_rate
 from ktui.tui.cells.rates import SparkWidths, shared_scale_max, sparkline_samples
 from ktui.tui.lists.offline_traffic import find_interrupted_topics
@@ -38,7 +38,6 @@ from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.charts.area_chart import AreaData, Points, area_chart
 from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.marks import ChartEvent
-from ktui.widgets.charts.sparklines import colour_sparkline
 from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit, text_width
@@ -194,11 +193,10 @@ def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         mark = TextRun(f" was {rate(lost[name])}" if lost.get(name) else "", Tone.MUTED)
         if name in offline:
             return TextRun(f"{label}{'0 ':>{_NUMBER_WIDTH}}{'offline':<{spark_width}}", Tone.BAD), mark
-        drawn = draw(rates, name, spark_width, top)
         return (
             TextRun(label),
             TextRun(f"{rate(rates.per_s(name))} ".rjust(_NUMBER_WIDTH), Tone.TITLE),
-            *colour_sparkline(drawn),
+            *sparkline(rates, name, spark_width, top),
             change_mark(changes[name], rates.at, mark_width) if name in changes else mark,
         )
 

@@ -30,7 +30,7 @@ from ktui.tui.views.messages import Navigate
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
 from ktui.tui.views.overview.group_panel import groups_to_poll
 from ktui.tui.views.overview.health_panel import MAX_OTHER_PROBLEMS
-from ktui.tui.views.overview.layout import lay_out_panels
+from ktui.tui.views.overview.layout import PREFERRED_LIST_ROWS, lay_out_panels
 from ktui.tui.views.overview.traffic import message_rate_history
 from ktui.tui.views.view import View
 from ktui.widgets.charts.area_chart import Points
@@ -237,9 +237,12 @@ class OverviewView(View):
         """Return the selected group or connector, which troubleshooting commands act on."""
         return Selection(resource=resource_at(self._selected_location, self.cluster_state))
 
-    def visible_topics(self) -> Collection[str]:
+    def visible_topics(self) -> Sequence[str]:
         """Return the names of the busiest topics, which the overview displays."""
         return [busy.name for busy in self._busiest]
+
+    def _sparkline_topics(self) -> Collection[str]:
+        return self.visible_topics()[:PREFERRED_LIST_ROWS]
 
     def wanted_groups(self) -> GroupInterest:
         """Return the group data to poll for the Consumer groups panel."""

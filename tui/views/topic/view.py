@@ -251,6 +251,9 @@ class TopicView(TabbedView):
         """Return the name of the displayed topic as a set."""
         return {self.subject}
 
+    def _sparkline_topics(self) -> Collection[str]:
+        return self.visible_topics()
+
     def wanted_groups(self) -> GroupInterest:
         """Return the group data that the active tab needs."""
         return self._active_tab.wanted_groups()

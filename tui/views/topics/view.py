@@ -79,6 +79,7 @@ class TopicsView(DetailedTableView):
         (
             ("HEALTH", "the worst partition state and its partition count"),
             ("MSG/S", "messages per second; = toggles a shared sparkline scale"),
+            ("no past", "the time before ktui started was not read; c reads it"),
             ("▲ ▼", "traffic changed: a surge, drop, stop or new traffic"),
             ("paused", "traffic stopped for a while, and has resumed"),
             ("RF", "replication factor; ▲ the topic cannot lose a broker"),
@@ -581,7 +582,10 @@ class TopicsView(DetailedTableView):
 
     def visible_topics(self) -> Collection[str]:
         """Return the names of the topics in the visible rows."""
+        return set(self._sparkline_topics())
+
+    def _sparkline_topics(self) -> Collection[str]:
         model = self.table.model
         if not isinstance(model, rows.TopicRows):
             return ()
-        return {model.index.name_at(row) for row in self.table.visible_rows}
+        return [model.index.name_at(row) for row in self.table.visible_rows]
