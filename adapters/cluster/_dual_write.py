@@ -27,7 +27,7 @@ def without_lost_controller(snapshot: ClusterSnapshot, now: float) -> ClusterSna
     write_age_s = _write_age_s(snapshot, now)
     if write_age_s is not None and write_age_s <= MAX_WRITE_AGE_S:
         return snapshot
-    are_all_silent = {probe.answers for probe in snapshot.controllers} == {False}
+    are_all_silent = bool(snapshot.controllers) and not any(probe.answers for probe in snapshot.controllers)
     if (write_age_s is not None or are_all_silent) and not _may_have_hung_broker(snapshot):
         evidence = "to ktui" if write_age_s is None else "writes to ZooKeeper"
         reason = f"no KRaft controller responds to brokers or {evidence}"

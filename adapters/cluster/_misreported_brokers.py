@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from ktui.adapters.cluster.model import (
+    _NEVER_REACHED,
     HUNG,
     MISSING_LISTENER,
     Broker,
@@ -23,6 +24,11 @@ def brokers_without_listener(faults: Iterable[ReadFailure]) -> set[int | None]:
 def hung_brokers(faults: Iterable[ReadFailure]) -> dict[int | None, str]:
     """Return the brokers that accept connections but do not respond, each with the evidence."""
     return {fault.broker: fault.reason for fault in faults if fault.what == HUNG}
+
+
+def never_reached_brokers(faults: Iterable[ReadFailure]) -> set[int | None]:
+    """Return the active brokers whose name does not resolve or whose connections are closed, and always were."""
+    return {fault.broker for fault in faults if fault.what == _NEVER_REACHED}
 
 
 def absent_brokers(brokers: Iterable[Broker], faults: Iterable[ReadFailure]) -> frozenset[int]:

@@ -15,6 +15,7 @@ from ktui.adapters.cluster._misreported_brokers import absent_brokers, brokers_w
 from ktui.adapters.cluster.health import PartitionClass, PartitionHealth, _is_isr_short
 from ktui.adapters.cluster.model import REASSIGNMENTS, ClusterSnapshot
 from ktui.adapters.cluster.partitions import NO_LEADER, Column, Partition, column, partitions
+from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
 from ktui.adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, _table_to_classify
@@ -52,13 +53,21 @@ def partition_state(topic: Topic, partition: Partition, stalls: Stalls | None) -
     if not partition.is_loaded:
         return State.NOT_LOADED
     which = topic.class_of(partition)
-    if which not in UNWRITABLE_CLASSES and stalls and stalls.includes(topic.name, partition.index):
-        return stalled_state(stalls)
+    for each in () if which in UNWRITABLE_CLASSES else certain_first(stalls):
+        if each.includes(topic.name, partition.index):
+            return stalled_state(each)
     if which is not PartitionClass.OK:
         return State(which.value)
     if not partition.replicas:
         return State.ISR_UNKNOWN
     return State.REASSIGNING if partition.index in topic.moving else State.OK
+
+
+def certain_first(stalls: Stalls | None) -> tuple[Stalls, ...]:
+    """Return the stalls, followed by those that unreachable brokers may be causing."""
+    if stalls is None:
+        return ()
+    return (stalls,) if stalls._possible is None else (stalls, stalls._possible)
 
 
 def are_all_ok(snapshot: ClusterSnapshot) -> bool:
@@ -123,8 +132,9 @@ def summarize_topic(topic: Topic, stalls: Stalls | None) -> TopicSummary:
     if topic.is_deleting:
         return TopicSummary(State.DELETING, topic.partition_count)
     health = topic.health
-    if stalls and health.worst not in UNWRITABLE_CLASSES and (stalled := stalls.count_in(topic.name)):
-        return TopicSummary(stalled_state(stalls), stalled)
+    for each in certain_first(stalls):
+        if health.worst not in UNWRITABLE_CLASSES and (stalled := each.count_in(topic.name)):
+            return TopicSummary(stalled_state(each), stalled)
     return summarize_health(health) or TopicSummary(State.OK, topic.partition_count)
 
 
@@ -153,6 +163,22 @@ def under_replicated_flags(topic: Topic) -> list[int]:
     return list(map(int, map(_is_isr_short, column(table, Column.REPLICAS), column(table, Column.ISR))))
 
 
+class Unjudged(NamedTuple):
+    """The partitions whose leaders ktui cannot reach, so that only Kafka's metadata says whether they work."""
+
+    partitions: int
+    leaders: tuple[int, ...]
+
+
+def unjudged_partitions(snapshot: ClusterSnapshot) -> Unjudged:
+    """Count the partitions that are led by a broker that is unreachable or not responding."""
+    out = brokers_in(snapshot, NodeCondition.UNREACHABLE) | brokers_in(snapshot, NodeCondition.NOT_RESPONDING)
+    led = {
+        broker: share.leaders for broker, share in snapshot.shares.items() if broker in out and share.leaders
+    }
+    return Unjudged(sum(led.values()), tuple(sorted(led)))
+
+
 class PartitionTotals(NamedTuple):
     """The totals of a cluster. A count that could not be determined is None. The names appear in JSON output."""
 
@@ -172,7 +198,9 @@ def partition_totals(snapshot: ClusterSnapshot) -> PartitionTotals:
     """Return the totals of a snapshot, from counts that are cached for each chunk of topics."""
     topics, health = snapshot.topics, snapshot.topics.health
     knows_topics = snapshot.knows_topics
-    knows_states = knows_topics and not health.not_loaded
+    # Without a controller, nothing would report that an unreachable broker is dead.
+    may_hide_deaths = snapshot.is_metadata_frozen and brokers_in(snapshot, NodeCondition.UNREACHABLE)
+    knows_states = knows_topics and not health.not_loaded and not may_hide_deaths
     knows_isr = knows_states and snapshot.knows_replicas
     knows_min_isr = knows_isr and snapshot.knows_min_isr_counts
     knows_moves = knows_topics and all(fault.what != REASSIGNMENTS for fault in snapshot.faults)

@@ -137,7 +137,7 @@ class ControllerProbe:
     """The node ID, or None if only the address is known."""
     address: str | None
     answers: bool | None
-    """Whether the controller responds, or None if it cannot be reached from this machine even when it is running."""
+    """Whether the controller responds, or None if ktui may be unable to reach it even when it is running."""
     since: float | None = None
     """The time when it started or stopped responding, or None if that has not changed since the first query."""
     reason: str | None = None
@@ -204,6 +204,10 @@ _CUT_OFF: Final = "current metadata"
 """The `what` of the failure reported when a broker responds with stale metadata. Its `where` is the broker."""
 HUNG: Final = "hung broker"
 """The `what` of the warning that a broker accepts connections but does not respond. Its `where` is the broker."""
+_NEVER_REACHED: Final = "unreachable broker"
+"""The `what` of the warning that an active broker has never responded, because its name does not resolve or its
+connections are closed. Its `where` is the broker.
+"""
 MISSING_LISTENER: Final = "missing listener"
 """The `what` of the warning that a running broker may lack ktui's listener. It is urgent if that is proven."""
 LEFT_ZOOKEEPER: Final = ("authority", "zookeeper")
@@ -231,6 +235,7 @@ _LISTED_AS_PROBLEMS: Final = (
     _ZOOKEEPER_SERVER,
     _SHARED_ADDRESS,
     HUNG,
+    _NEVER_REACHED,
     MISSING_LISTENER,
 )
 """The `what` of the failures that the problem list shows, and that leave no data unread."""

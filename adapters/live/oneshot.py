@@ -24,6 +24,7 @@ from ktui.adapters.cluster._misreported_brokers import (
 )
 from ktui.adapters.cluster.model import (
     _CUT_OFF,
+    _NEVER_REACHED,
     HUNG,
     INTERNAL_TOPIC,
     MIN_ISR,
@@ -244,7 +245,7 @@ class OpenCluster:
         dead |= possibly_fenced_brokers(snapshot).intersection(silent)
         if (source := self._cluster.poll._config_source) is not None:
             snapshot = source.with_outage(snapshot)
-        corrected = _with_probe_results(snapshot, dead, silent)
+        corrected = _with_probe_results(self._with_newest_faults(snapshot, {_NEVER_REACHED}), dead, silent)
         if not corrected.topics.health.unjudged:
             return corrected
         # Kafka still reports these topics as in sync, although a broker is dead.

@@ -22,14 +22,8 @@ from ktui.adapters.cluster.problems._quorum_replicas import is_fetching, replace
 from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers, quorum_majority
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import (
-    AdapterError,
-    ClusterMismatchError,
-    ConnectError,
-    ConnectStep,
-    FailureKind,
-    NoResponseError,
-)
+from ktui.adapters.common.errors import AdapterError, ConnectError, FailureKind, NoResponseError
+from ktui.adapters.polling._probe_evidence import Evidence, evidence_of
 from ktui.adapters.polling.configured_controllers import fetch_configured_controllers
 from ktui.adapters.polling.poller import Poller, PollState
 
@@ -64,6 +58,8 @@ class EachControllerPoller(Poller):
         """The directory IDs of the voters whose node has returned with another disk."""
         self._absent: set[int] = set()
         """The voters that the leader in office does not hear from."""
+        self._errors: dict[str | None, AdapterError] = {}
+        """The errors of the current poll, by address."""
         self._last_results: tuple[ControllerProbe, ...] = ()
 
     def period_s(self) -> float:
@@ -83,7 +79,7 @@ class EachControllerPoller(Poller):
             self._is_needed.set()
         if self.is_troubled and not was_troubled:
             # The leader has heard from every voter since, so an earlier failure does not date this outage.
-            self._last_results = tuple(last for last in self._last_results if last.answers is not False)
+            self._last_results = tuple(last for last in self._last_results if last.answers)
         if self.is_troubled is not was_troubled:
             self.hurry()
 
@@ -116,12 +112,41 @@ class EachControllerPoller(Poller):
             await self._look_up_addresses()
         unidentified = [] if self._voters else sorted(self._unidentified, key=str)
         targets = [*sorted(self._voters.items()), *((None, address) for address in unidentified)]
-        results = tuple(await asyncio.gather(*(self._probe(*target) for target in targets)))
+        self._errors.clear()
+        probes = await asyncio.gather(*(self._probe(*target) for target in targets))
+        results = tuple(self._with_history(self._judge(each, probes)) for each in probes)
         if not self._has_leader:
             self.state.has_majority = _has_majority(results)
         if results != self._last_results:
             self._last_results = results
             self.state.sink([ControllersAsked(self.state.stamp(), results)])
+
+    def _judge(self, probe: ControllerProbe, probes: Sequence[ControllerProbe]) -> ControllerProbe:
+        """Return a failed probe as unreachable, unless more than the failure suggests that the controller is gone.
+
+        Most clients cannot reach the controllers at all, whether or not those are running.
+        """
+        if probe.answers is not False:
+            return probe
+        is_missed = probe.id in self._absent or (len(probes) == 1 and not self._has_leader)
+        return probe if is_missed or self._is_route_open(probe, probes) else replace(probe, answers=None)
+
+    def _is_route_open(self, probe: ControllerProbe, probes: Sequence[ControllerProbe]) -> bool:
+        """Return whether a controller would respond to ktui if it were running."""
+        if any(other.answers for other in probes):
+            return True
+        error = self._errors[probe.address]
+        if evidence_of(error) is Evidence.NO_ROUTE:
+            return False  # ktui's own resolver or tunnel may have failed.
+        # A controller with other security settings closes connections, and so shows that no firewall refuses them.
+        is_accepted = any(evidence_of(other) is Evidence.CLOSED for other in self._errors.values())
+        # While the quorum is healthy, only its leader is queried, so one response has to stand for all.
+        meters = map(
+            self.state.controllers.network.node, filter(None, (*self._voters.values(), *self._unidentified))
+        )
+        return (is_accepted and error.kind is FailureKind.REFUSED) or any(
+            each._has_responded for each in meters
+        )
 
     async def _look_up_addresses(self) -> None:
         """Look up the controllers' addresses in a broker's configuration, falling back to those that the user named."""
@@ -161,9 +186,7 @@ class EachControllerPoller(Poller):
         Once is enough if the leader confirms the silence. Far from the cluster, twice can use up a command's timeout.
         """
         result, is_silent = await self._query_controller(controller, address)
-        was_down = any(
-            last.address == result.address and last.answers is False for last in self._last_results
-        )
+        was_down = any(last.address == result.address and not last.answers for last in self._last_results)
         if is_silent and not was_down and controller not in self._absent:
             result, _ = await self._query_controller(controller, address)
         return result
@@ -178,20 +201,23 @@ class EachControllerPoller(Poller):
         try:
             leader = await known_leader(self._link(address), cluster_id=self.state.expected_cluster_id)
         except AdapterError as error:
-            is_silent = _is_silence(error)
+            is_silent, evidence = _is_silence(error), evidence_of(error)
+            self._errors[address_text] = error
             result = ControllerProbe(
                 controller,
                 address_text,
-                is_node_responding(error),
+                None if evidence is Evidence.NOTHING else evidence is Evidence.RESPONSE,
                 reason=short_failure_reason(error),
                 _is_hung=self.state.controllers.network.node(address)._is_hung,
             )
         else:
             result = ControllerProbe(controller, address_text, True, leader_id=leader.id, epoch=leader.epoch)
-        return self._with_history(result), is_silent
+        return result, is_silent
 
     def _with_history(self, result: ControllerProbe) -> ControllerProbe:
         """Return the result with the time since which it has held and the controller's last known log end offset."""
+        if result.address is None:
+            return result
         now, key = time.time(), result.address if result.id is None else result.id
         before = next(
             (
@@ -224,17 +250,8 @@ def is_node_responding(error: AdapterError) -> bool | None:
 
     Return None if the failure is in the path to the node: the tunnel, DNS, or an address of another cluster.
     """
-    if (
-        error.kind._is_tunnel
-        or error.kind is FailureKind.OPEN_FILES
-        or isinstance(error, ClusterMismatchError)
-    ):
-        return None
-    if isinstance(error, ConnectError) and error.step is ConnectStep.NAME:
-        return None
-    if isinstance(error, ConnectError):
-        return error.step is not ConnectStep.CONNECT and not error.is_silent
-    return not isinstance(error, NoResponseError)
+    evidence = evidence_of(error)
+    return None if evidence in (Evidence.NO_ROUTE, Evidence.NOTHING) else evidence is Evidence.RESPONSE
 
 
 def short_failure_reason(error: AdapterError) -> str:

@@ -1,6 +1,7 @@
 """Finds brokers that the cluster lists as active, but that do not respond.
 
-Kafka notices a hung broker only when its session expires, and never while there is no controller.
+Kafka notices a hung broker only when its session expires, and never while there is no controller. A broker that
+ktui has never reached is only unreachable, unless it refuses connections or lets them time out.
 """
 
 from __future__ import annotations
@@ -13,12 +14,19 @@ from itertools import count
 from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.network_meter import NodeMeter
 from ktui.adapters.client.requests.api_versions import ping
+from ktui.adapters.cluster.model import _NEVER_REACHED, broker_location
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConnectError
+from ktui.adapters.polling._probe_evidence import (
+    Evidence,
+    evidence_of,
+    may_be_rejected_certificate,
+    reaches_other_broker,
+)
 from ktui.adapters.polling._probe_limits import MIN_INTERVAL_S, ProbeLimit
 from ktui.adapters.polling._rest import SHARED_RESPONSE_S
-from ktui.adapters.polling.each_controller import is_node_responding
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
@@ -39,6 +47,7 @@ class LivenessPoller(Poller):
         self._failing_since: dict[int, float] = {}
         self._limits: defaultdict[int, ProbeLimit] = defaultdict(ProbeLimit)
         self._suspects: asyncio.Queue[int] = asyncio.Queue()
+        self._unreachable: set[int] = set()
         self._held_changes: int | None = None
         """The number of changes that wait to be announced, or None if the next one need not wait."""
 
@@ -59,12 +68,13 @@ class LivenessPoller(Poller):
         finally:
             network._on_failure = None
 
-    def _on_failed_connection(self, address: Address, is_refused: bool) -> None:
+    def _on_failed_connection(self, address: Address, is_new: bool) -> None:
         """Probe the broker at an address now, or at the next poll if it has just been probed."""
         now = time.monotonic()
         for broker in (each for each in self.state.up if self.state.pool.address_of(each) == address):
             limit = self._limits[broker]
-            if limit.running or broker in self.state.silent or not (is_refused or limit.admit_closure(now)):
+            is_known = broker in self.state.silent or broker in self._unreachable
+            if limit.running or is_known or not (is_new or limit.admit_closure(now)):
                 continue
             self._failing_since.setdefault(broker, time.time())
             if now - limit.sent_at >= MIN_INTERVAL_S:
@@ -73,6 +83,8 @@ class LivenessPoller(Poller):
 
     async def poll(self) -> None:
         up = self.state.up
+        for broker in [each for each in self._unreachable if each not in up or self._has_responded(each)]:
+            self._clear_unreachable(broker)
         self._failing_since = {broker: at for broker, at in self._failing_since.items() if broker in up}
         for broker in up:
             if silence_s := self.state.pool.silence_s(broker):
@@ -119,20 +131,65 @@ class LivenessPoller(Poller):
             self._report({broker: since, **self.state.silent})
 
     async def _is_silent(self, broker: int, timeout_s: float) -> bool | None:
-        """Send a probe. Return None if it failed because of latency, a login, a tunnel or a pause of ktui."""
-        pool, limit = self.state.pool, self._limits[broker]
+        """Send a probe. Return None if its failure does not show that the broker has stopped responding."""
+        limit = self._limits[broker]
         limit.running, limit.sent_at = limit.running + 1, time.monotonic()
         try:
-            await ping(pool.link(broker, Lane.READ, timeout_s=timeout_s, is_urgent=True))
-        except AdapterError as error:
-            self.state._probe_failures[broker] = error.kind
-            is_rejected = isinstance(error, ConnectError) and not error.is_silent
-            if responds := is_node_responding(error):
+            error = await self._ping(broker, Lane.READ, timeout_s)
+            if error is None or (evidence := evidence_of(error)) is Evidence.RESPONSE:
+                self._clear_unreachable(broker)
                 return False
-            return True if responds is False and (is_rejected or pool.silence_s(broker) > 0) else None
+            if evidence is Evidence.SILENCE:
+                self._clear_unreachable(broker)
+                # A timeout may be due to latency, a login or a pause of ktui, which the meter leaves out.
+                is_rejected = isinstance(error, ConnectError) and not error.is_silent
+                return is_rejected or self.state.pool.silence_s(broker) > 0 or None
+            if evidence is Evidence.NOTHING or broker in self.state.silent:
+                return None
+            if not self._has_responded(broker):
+                self._unreachable.add(broker)
+                self.state.set_fault(_NEVER_REACHED, broker_location(broker), str(error), kind=error.kind)
+                return None
+            return await self._is_broker_at_fault(broker, error, timeout_s) or None
         finally:
             limit.running -= 1
-        return False
+
+    async def _is_broker_at_fault(self, broker: int, error: AdapterError, timeout_s: float) -> bool:
+        """Rule out a connection limit, a rejected certificate and ktui's own network as the cause of an error."""
+        pool = self.state.pool
+        if (lane := pool._idle_lane(broker)) is not None and not await self._ping(broker, lane, timeout_s):
+            return False
+        if may_be_rejected_certificate(pool, error):
+            return False
+        if evidence_of(error) is Evidence.NO_ROUTE:
+            if not await reaches_other_broker(pool, broker, timeout_s=timeout_s):
+                return False
+            if not await self._ping(broker, Lane.READ, timeout_s):
+                return False  # The network has only just come back.
+        node = self._meter(broker)
+        # A request in flight will either get its response, or time out and close its connection.
+        return node is not None and not node.awaited and node.heard_at < self._limits[broker].sent_at
+
+    async def _ping(self, broker: int, lane: Lane, timeout_s: float) -> AdapterError | None:
+        """Send one request, and return its error, or None if the broker responds."""
+        try:
+            await ping(self.state.pool.link(broker, lane, timeout_s=timeout_s, is_urgent=True))
+        except AdapterError as error:
+            self.state._probe_failures[broker] = error.kind
+            return error
+        return None
+
+    def _meter(self, broker: int) -> NodeMeter | None:
+        address = self.state.pool.address_of(broker)
+        return None if address is None else self.state.pool.network.node(address)
+
+    def _has_responded(self, broker: int) -> bool:
+        """Return whether a broker has ever responded at its current address."""
+        return (node := self._meter(broker)) is not None and node._has_responded
+
+    def _clear_unreachable(self, broker: int) -> None:
+        self._unreachable.discard(broker)
+        self.state.clear_fault(_NEVER_REACHED, broker_location(broker))
 
     def _report(self, silent: Mapping[int, float]) -> None:
         if silent != self.state.silent:

@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 from enum import StrEnum
 
-from ktui.adapters.cluster._partition_states import State, partition_state
+from ktui.adapters.cluster._partition_states import State, certain_first, partition_state
 from ktui.adapters.cluster.elections import CandidatesByTopic
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
@@ -99,7 +99,9 @@ class BrokerStates:
 
     def stall(self, topic: str, index: int) -> TextRun | None:
         """Return the health of a partition that waits for a silent or dead broker, and otherwise None."""
-        return stall_label(self.stalls) if self.stalls and self.stalls.includes(topic, index) else None
+        return next(
+            (stall_label(each) for each in certain_first(self.stalls) if each.includes(topic, index)), None
+        )
 
     def is_down(self, broker: int) -> bool:
         """Return whether the broker is known not to be up."""

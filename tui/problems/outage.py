@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.cluster._partition_states import unjudged_partitions
 from ktui.adapters.cluster.model import NO_ZOOKEEPER, ClusterSnapshot, ControllerProbe, Mode
 from ktui.adapters.cluster.problems.brokers import check_cluster_unreachable
 from ktui.adapters.cluster.problems.controllers import (
@@ -13,9 +14,10 @@ from ktui.adapters.cluster.problems.controllers import (
     quorum_majority,
     unresponsive_controllers,
 )
+from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
 from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
-from ktui.adapters.cluster.problems.stalls import count_stalled
-from ktui.adapters.common.formats import counted
+from ktui.adapters.cluster.problems.stalls import count_possibly_stalled, count_stalled
+from ktui.adapters.common.formats import counted, name_brokers
 from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.aliases import field_aliases
@@ -117,18 +119,31 @@ def _controller_outage(
         "stalled": count_stalled(snapshot),
     }
     blocked = ", ".join(f"{count:,} {state}" for state, count in counts.items() if count)
-    if not blocked and not health.unjudged:
+    doubtful = count_possibly_stalled(snapshot) - counts["stalled"]
+    if not blocked and not doubtful and not health.unjudged:
         working = f"producing and consuming, with {leaders}" if snapshot.is_loaded else "unknown"
         return OutageSummary(headline, (working,), _BLOCKED_WITHOUT_CONTROLLER, advice)
-    writable = total - sum(counts.values())
+    writable = total - sum(counts.values()) - doubtful
     bound = "at most " if writable and (health.unjudged or health.not_loaded) else ""
     working = f"{bound}{writable:,} of {counted(total, 'partition')}"
     changes = (*_BLOCKED_WITHOUT_CONTROLLER, "metadata changes")
+    wordings = (f"{working}, with {leaders}" if writable else working, working)
     return OutageSummary(
         headline,
-        (f"{working}, with {leaders}" if writable else working, working),
+        _with_unjudged(snapshot, working if writable else "unknown", doubtful) if doubtful else wordings,
         tuple("; ".join(filter(None, (blocked, text))) for text in changes),
         advice,
+    )
+
+
+def _with_unjudged(snapshot: ClusterSnapshot, working: str, doubtful: int) -> tuple[str, ...]:
+    """Return the wordings of the Working line if some partitions work only if the unreachable brokers do."""
+    brokers = name_brokers(sorted(brokers_in(snapshot, NodeCondition.UNREACHABLE)))
+    led, count = unjudged_partitions(snapshot).partitions, counted(doubtful, "partition")
+    return (
+        f"{working}; {count} unjudged ({led:,} without a reachable leader): ktui cannot reach {brokers}",
+        f"{working}; {count} unjudged: cannot reach {brokers}",
+        f"{working}; {doubtful:,} unjudged ({brokers})",
     )
 
 

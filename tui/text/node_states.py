@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.cluster._partition_states import stalled_state, summarize_topic
+from ktui.adapters.cluster._partition_states import State, stalled_state, summarize_topic
 from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth
 from ktui.adapters.cluster.problems.stalls import Stalls
@@ -76,4 +76,6 @@ def stall_label(stalls: Stalls) -> TextRun:
 def topic_stall_label(stalls: Stalls | None, topic: Topic) -> TextRun | None:
     """Return a topic's health if stalled partitions are its worst, and otherwise None."""
     summary = summarize_topic(topic, stalls)
-    return summary_text(summary) if stalls and summary.state is stalled_state(stalls) else None
+    return (
+        summary_text(summary) if stalls and summary.state in (State.STALLED, State.NOT_RESPONDING) else None
+    )

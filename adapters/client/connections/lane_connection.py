@@ -185,11 +185,16 @@ class LaneConnection:
         if connection not in self._node.awaited:
             connection.abort()
 
+    @property
+    def _is_idle(self) -> bool:
+        """Whether the connection is open and could serve a request at once."""
+        if self._connection is None or self._callers or self._has_abandoned_request or not self.is_connected:
+            return False
+        return self._connection.muted_until <= asyncio.get_running_loop().time()
+
     def _hand_over(self) -> Connection | None:
         """Give up the connection for another lane, or return None if it is not idle."""
-        if self._connection is None or self._callers or self._has_abandoned_request or not self.is_connected:
-            return None
-        return None if self._connection.muted_until > asyncio.get_running_loop().time() else self._detach()
+        return self._detach() if self._is_idle else None
 
     def _detach(self) -> Connection | None:
         """Stop using the connection, and return it without closing it."""

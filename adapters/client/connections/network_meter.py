@@ -45,6 +45,10 @@ class NodeMeter:
         return min(self._round_trips, default=None)
 
     @property
+    def _has_responded(self) -> bool:
+        return self.heard_at > -inf
+
+    @property
     def is_receiving(self) -> bool:
         """Whether a response has arrived in part."""
         return any(connection.partial_bytes for connection in self.awaited)
@@ -81,11 +85,11 @@ class NetworkMeter:
         self._round_trips: deque[float] = deque(maxlen=_SAMPLES)
         self._logged_in_at = -inf
         self._on_failure: Callable[[Address, bool], None] | None = None
-        """Called with an address, and whether it refused a connection rather than closed one."""
+        """Called with an address, and whether a new connection failed rather than an open one."""
 
-    def _report_failure(self, address: Address, *, is_refused: bool) -> None:
+    def _report_failure(self, address: Address, *, is_new: bool) -> None:
         if self._on_failure is not None:
-            self._on_failure(address, is_refused)
+            self._on_failure(address, is_new)
 
     def node(self, address: Address) -> NodeMeter:
         """Return the measurements of an address."""

@@ -127,6 +127,13 @@ class BrokerPool:
         address = self.address_of(node)
         return 0.0 if address is None else self.network.node(address).silence_s
 
+    def _idle_lane(self, node: int | Address) -> Lane | None:
+        """Return a lane that has an open and unused connection to a node, or None if there is none."""
+        address = self.address_of(node)
+        endpoint = None if address is None else self._endpoints.get(address)
+        lanes = () if endpoint is None else endpoint._lanes.items()
+        return next((lane for lane, connection in lanes if connection._is_idle), None)
+
     def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> NodeLink:
         """Return a link to an address, or to a broker ID whose address is looked up on each use.
 
@@ -463,10 +470,10 @@ class BrokerPool:
                 connection.abort()
             if isinstance(error, ConnectError):
                 self._tried.add(address)
-                if error.is_refused:
-                    self.network._report_failure(address, is_refused=True)
+                if not (error.is_silent or error.kind.is_authentication):
+                    self.network._report_failure(address, is_new=True)
             raise
-        connection._call_when_lost(partial(self.network._report_failure, address, is_refused=False))
+        connection._call_when_lost(partial(self.network._report_failure, address, is_new=False))
         self._tried.add(address)
         self._opened.add(connection)
         return connection

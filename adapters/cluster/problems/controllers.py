@@ -21,7 +21,7 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.cluster.problems._quorum_replicas import controllers_to_add, replacement_of
 from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down_broker_keys
-from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.cluster.problems.node_states import broker_health, is_last_broker
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
 from ktui.adapters.cluster.problems.stalls import count_stalled
 from ktui.adapters.common._text_only_failures import reports_refusal
@@ -61,7 +61,7 @@ def check_controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         )
     else:
         yield _no_leader_problem(snapshot)
-        for probe in unresponsive_controllers(snapshot.controllers):
+        for probe in _controllers_to_recover(snapshot):
             yield _missing_controller_problem(snapshot, probe)
 
 
@@ -138,6 +138,12 @@ def confirmed_down_controllers(asked: Sequence[ControllerProbe]) -> list[Control
     return unresponsive_controllers(asked) if len(asked) == 1 or any(probe.answers for probe in asked) else []
 
 
+def _controllers_to_recover(snapshot: ClusterSnapshot) -> list[ControllerProbe]:
+    """Return the unresponsive controllers, except one whose node runs the last broker that responds."""
+    down = unresponsive_controllers(snapshot.controllers)
+    return [probe for probe in down if not is_last_broker(snapshot, probe.id)]
+
+
 def quorum_majority(voters: int) -> int:
     """Return the number of voters that make a majority."""
     return voters // 2 + 1
@@ -146,7 +152,7 @@ def quorum_majority(voters: int) -> int:
 def _no_leader_problem(snapshot: ClusterSnapshot) -> Problem:
     """Return the problem for a KRaft quorum without a leader, including how many voters it lacks for a majority."""
     probes = snapshot.controllers
-    down = unresponsive_controllers(probes)
+    down = _controllers_to_recover(snapshot)
     responding = sum(1 for probe in probes if probe.answers)
     shortfall = quorum_majority(len(probes)) - sum(probe.can_vote for probe in probes) if probes else 0
     # Only a leader reports replaced disks. If ktui never saw one, a controller that responds may have no vote.

@@ -10,7 +10,7 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import Final, NamedTuple
 
-from ktui.adapters.cluster._misreported_brokers import brokers_without_listener
+from ktui.adapters.cluster._misreported_brokers import brokers_without_listener, never_reached_brokers
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import (
     _CUT_OFF,
@@ -89,6 +89,7 @@ class _BrokerStates:
     def __init__(self, snapshot: ClusterSnapshot, problems: Sequence[Problem] = ()) -> None:
         self._snapshot = snapshot
         self._without_listener = brokers_without_listener(snapshot.faults)
+        self._never_reached = never_reached_brokers(snapshot.faults)
         self._lost_peers = {each.about.broker: each.about.peers for each in problems if each.about.peers}
         self._is_unknown = snapshot.authentication_fault is not None or snapshot._has_bootstrap_failed
         self._is_unreachable = snapshot.listener_fault is not None
@@ -115,6 +116,8 @@ class _BrokerStates:
             return NodeHealth(NodeCondition.UNREACHABLE)
         if self._is_unanswered or broker.silent_since is not None:
             return NodeHealth(NodeCondition.NOT_RESPONDING, broker.outage_since)
+        if broker.id in self._never_reached:
+            return NodeHealth(NodeCondition.UNREACHABLE)
         if (since := _cut_off_since(self._snapshot, broker.id)) is not None:
             return NodeHealth(NodeCondition.CUT_OFF, since)
         return NodeHealth(NodeCondition.UP, broker.since)
@@ -178,9 +181,14 @@ def probed_voter_health(snapshot: ClusterSnapshot, probe: ControllerProbe) -> No
     broker = None if probe.id is None else snapshot.broker(probe.id)
     if broker and (health := broker_health(snapshot, broker)).condition is NodeCondition.NOT_RESPONDING:
         return health
-    if probe.since is None and not _reaches_any(snapshot.controllers):
+    if is_last_broker(snapshot, probe.id) or (probe.since is None and not _reaches_any(snapshot.controllers)):
         return NodeHealth(NodeCondition.NOT_RESPONDING)
     return NodeHealth(NodeCondition.DOWN, (broker.outage_since if broker else None) or probe.since)
+
+
+def is_last_broker(snapshot: ClusterSnapshot, node: int | None) -> bool:
+    """Return whether this node's broker is the only one that responds, so that a restart would stop the cluster."""
+    return brokers_in(snapshot, NodeCondition.UP) == {node}
 
 
 def has_running_controller(snapshot: ClusterSnapshot, broker: Broker) -> bool:

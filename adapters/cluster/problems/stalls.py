@@ -32,7 +32,8 @@ class _Blockers(NamedTuple):
     missing: frozenset[int]
 
 
-_by_chunk: Final[WeakKeyDictionary[TopicChunk, tuple[_Blockers, int]]] = WeakKeyDictionary()
+_by_chunk: Final[WeakKeyDictionary[TopicChunk, dict[bool, tuple[_Blockers, int]]]] = WeakKeyDictionary()
+"""The last count of each chunk, for lasting and for possible stalls."""
 
 
 @frozen
@@ -43,6 +44,8 @@ class Stalls:
     reported: TopicMap
     is_lasting: bool
     """Whether no controller can end the stalls. Otherwise they last seconds, or only ktui is cut off."""
+    _possible: Stalls | None = None
+    """These stalls, and those that the unreachable brokers cause if they are dead."""
 
     @staticmethod
     def from_snapshot(snapshot: ClusterSnapshot) -> Stalls | None:
@@ -50,9 +53,14 @@ class Stalls:
         is_lasting = snapshot.is_metadata_frozen
         silent = brokers_in(snapshot, NodeCondition.NOT_RESPONDING)
         missing = brokers_in(snapshot, NodeCondition.MISSING)
-        if not (awaited := silent | missing if is_lasting else silent):
-            return None
-        return Stalls(_Blockers(awaited, missing), snapshot.reported_topics or snapshot.topics, is_lasting)
+        awaited, topics = (
+            silent | missing if is_lasting else silent,
+            snapshot.reported_topics or snapshot.topics,
+        )
+        # A working controller would have fenced an unreachable broker that is dead.
+        unreachable = brokers_in(snapshot, NodeCondition.UNREACHABLE) if is_lasting else frozenset[int]()
+        possible = Stalls(_Blockers(awaited | unreachable, missing), topics, False) if unreachable else None
+        return Stalls(_Blockers(awaited, missing), topics, is_lasting, possible) if awaited else possible
 
     def includes(self, name: str, index: int) -> bool:
         """Return whether a partition is stalled."""
@@ -82,9 +90,10 @@ class Stalls:
         """Return the number of stalled partitions. Only chunks that have changed are scanned."""
         total = 0
         for chunk in self.reported.chunks:
-            cached = _by_chunk.get(chunk)
+            counts = _by_chunk.setdefault(chunk, {})
+            cached = counts.get(self.is_lasting)
             if cached is None or cached[0] != self.blockers:
-                cached = _by_chunk[chunk] = self.blockers, _count(self.blockers, chunk.topics)
+                cached = counts[self.is_lasting] = self.blockers, _count(self.blockers, chunk.topics)
             total += cached[1]
         return total
 
@@ -92,7 +101,14 @@ class Stalls:
 def count_stalled(snapshot: ClusterSnapshot) -> int:
     """Return the number of stalled partitions in the cluster."""
     stalls = Stalls.from_snapshot(snapshot)
-    return 0 if stalls is None else stalls.total()
+    is_only_possible = stalls is not None and snapshot.is_metadata_frozen and not stalls.is_lasting
+    return 0 if stalls is None or is_only_possible else stalls.total()
+
+
+def count_possibly_stalled(snapshot: ClusterSnapshot) -> int:
+    """Return the number of partitions that are stalled, or would be if the unreachable brokers were dead."""
+    stalls = Stalls.from_snapshot(snapshot)
+    return 0 if stalls is None else (stalls._possible or stalls).total()
 
 
 def _min_isr_of(topic: Topic) -> tuple[int | None, bool]:

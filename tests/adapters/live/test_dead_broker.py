@@ -240,8 +240,9 @@ def test_dropped_tunnel_blames_no_broker(monkeypatch: pytest.MonkeyPatch, broker
     cluster = Cluster(monkeypatch)
 
     async def scenario() -> None:
+        cluster.dial_errors = dict.fromkeys(cluster.ids, TunnelError("the tunnel has closed"))
         for broker in brokers:
-            cluster.disconnect(broker, TunnelError("the tunnel has closed"))
+            cluster.disconnect(broker)
         await asyncio.sleep(10)
         cluster.dial_errors.clear()
         await asyncio.sleep(10)

@@ -9,7 +9,7 @@ from typing import Any
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster._misreported_brokers import may_lead_unseen
-from ktui.adapters.cluster._partition_states import partition_state, partition_totals
+from ktui.adapters.cluster._partition_states import partition_state, partition_totals, unjudged_partitions
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, QuorumReplica, ReadFailure
@@ -43,6 +43,7 @@ def status_document(
         **_migration_fields(snapshot),
         "brokers": [_broker_document(broker, snapshot, problems) for broker in snapshot.brokers],
         "counts": partition_counts(snapshot),
+        **_unjudged_fields(snapshot),
         "problems": _partition_documents(snapshot, unhealthy),
         "problems_total": count_unhealthy_partitions(snapshot) if snapshot.knows_topics else None,
         "faults": [*_controller_faults(snapshot), *map(_fault_document, snapshot.faults)],
@@ -166,6 +167,12 @@ def _quorum_document(snapshot: ClusterSnapshot) -> Json | None:
         "voters": [_quorum_replica_document(voter) for voter in quorum.voters],
         "observers": [_quorum_replica_document(observer) for observer in quorum.observers],
     }
+
+
+def _unjudged_fields(snapshot: ClusterSnapshot) -> Json:
+    """Return the `unjudged` field, or an empty dict if ktui reaches every leader."""
+    partitions, leaders = unjudged_partitions(snapshot)
+    return {"unjudged": {"partitions": partitions, "leaders": list(leaders)}} if partitions else {}
 
 
 def _migration_fields(snapshot: ClusterSnapshot) -> Json:

@@ -7,7 +7,12 @@ from itertools import islice
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster._misreported_brokers import may_lead_unseen
-from ktui.adapters.cluster._partition_states import State, lasting_stalls, partition_state
+from ktui.adapters.cluster._partition_states import (
+    State,
+    lasting_stalls,
+    partition_state,
+    unjudged_partitions,
+)
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import (
@@ -27,7 +32,7 @@ from ktui.adapters.cluster.problems.node_states import (
 )
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.common.errors import FailureKind
-from ktui.adapters.common.formats import counted
+from ktui.adapters.common.formats import counted, name_brokers
 from ktui.adapters.problems.model import Problem
 from ktui.tui.cli._fitting.width import output_width
 from ktui.tui.cli.cluster._partition_table import partition_table
@@ -133,7 +138,10 @@ def _broker_lines(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Ite
     if not snapshot.brokers_loaded:
         yield "Brokers     unknown"
         return
-    up = count_brokers_up(snapshot, problems) + len(brokers_in(snapshot, NodeCondition.UNREACHABLE))
+    up, unreachable = (
+        count_brokers_up(snapshot, problems),
+        len(brokers_in(snapshot, NodeCondition.UNREACHABLE)),
+    )
     if snapshot.authentication_fault is not None:
         yield "Brokers     unknown, because ktui cannot authenticate"
     elif snapshot._has_bootstrap_failed:
@@ -142,9 +150,12 @@ def _broker_lines(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Ite
         yield "Brokers     none responding, and none registered"
     elif snapshot.is_unanswered:
         yield f"Brokers     0 of {len(snapshot.brokers)} responding; the details below may be out of date"
+    elif snapshot.listener_fault is not None:
+        listed = f"{up + unreachable} of {len(snapshot.brokers)}"
+        yield f"Brokers     {listed} up, none reachable at its advertised address"
     else:
-        unreachable = ", none reachable at its advertised address" if snapshot.listener_fault else ""
-        yield f"Brokers     {up} of {len(snapshot.brokers)} up{unreachable}"
+        others = f", {unreachable} unreachable" if unreachable else ""
+        yield f"Brokers     {up} of {len(snapshot.brokers)} up{others}"
     yield from (_labelled_brokers if output_width() is None else _broker_table)(snapshot, problems)
 
 
@@ -215,6 +226,8 @@ def _partition_count_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
         "  under-replicated {under_replicated}  non-preferred leader {not_preferred_leader}"
         "  reassigning {moving}" + ("  stalled {stalled}" if counts["stalled"] else "")
     ).format_map({name: _format_count(count) for name, count in counts.items()})
+    if (unjudged := unjudged_partitions(snapshot)).partitions:
+        yield f"  unjudged {unjudged.partitions}: led by {name_brokers(unjudged.leaders)}, which ktui cannot reach"
 
 
 def _unhealthy_partition_lines(snapshot: ClusterSnapshot, limit: int | None) -> Iterator[str]:
