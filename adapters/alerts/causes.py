@@ -50,6 +50,7 @@ PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
     ProblemKind.BROKER_FENCED: 60,
     ProblemKind.BROKER_CUT_OFF: 60,
     ProblemKind.DUPLICATE_ADDRESS: 60,
+    ProblemKind.WRONG_ADDRESS: 60,
     ProblemKind.BROKER_FLAPPING: 60,
     ProblemKind.CONTROLLER_MISSING: 60,
     ProblemKind.CONNECTOR_FAILED: 60,
@@ -147,6 +148,7 @@ _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
     ProblemKind.INTERNAL_TOPIC_MISSING: _MARGIN_S,
     ProblemKind.CERTIFICATE_ENDS: _MARGIN_S,
     ProblemKind.DUPLICATE_ADDRESS: _MARGIN_S,
+    ProblemKind.WRONG_ADDRESS: _MARGIN_S,
     ProblemKind.ZOOKEEPER_SERVER_MISSING: _MARGIN_S,
 }
 """How long a watcher that has just started needs to detect each of these kinds again."""

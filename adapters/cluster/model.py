@@ -222,6 +222,8 @@ _ZOOKEEPER_SERVER: Final = "ZooKeeper server"
 """The `what` of the failure reported when a voter of a working ensemble does not serve. Its `where` is the address."""
 _SHARED_ADDRESS: Final = "shared address"
 """The `what` of the warning that several brokers advertise one address. Its `where` is that address."""
+_WRONG_ADDRESS: Final = "wrong address"
+"""The `what` of the warning that a broker's address leads to another broker. Its `where` is the first broker."""
 THROTTLE: Final = "throttle"
 """The `what` of the warning that a reassignment left a throttle behind. Its `where` is the broker."""
 INTERNAL_TOPIC: Final = "internal topic"
@@ -234,6 +236,7 @@ _LISTED_AS_PROBLEMS: Final = (
     _ZOOKEEPER_ROUTE,
     _ZOOKEEPER_SERVER,
     _SHARED_ADDRESS,
+    _WRONG_ADDRESS,
     HUNG,
     _NEVER_REACHED,
     MISSING_LISTENER,

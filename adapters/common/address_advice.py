@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import json
+from typing import Final
+
+VIA_ADVICE: Final = "--via ssh:HOST or --via 'kubectl exec -i POD -- nc {host} {port}'"
 
 
 def address_mapping(advertised: str, reachable: str = "localhost:PORT") -> str:
@@ -21,6 +24,6 @@ def advertised_address_advice(advertised: str, bootstrap: str | None = None) -> 
             f"that advertises {bootstrap} (advertised.listeners)"
         )
     return (
-        "if this address is only reachable inside the cluster's network, connect through a host there with --via "
-        f"ssh:HOST, or forward a port to each broker and set {address_mapping(advertised)} in a profile"
+        "if this address is only reachable inside the cluster's network, connect through a host there with "
+        f"{VIA_ADVICE}, or forward a port to each broker and set {address_mapping(advertised)} in a profile"
     )

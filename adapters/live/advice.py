@@ -52,6 +52,7 @@ _SILENT_PORT_ADVICE: Final = (
     f"check the network and the server's load. If both are fine, {_ADVICE_BY_STEP[ConnectStep.PROTOCOL]}"
 )
 """A hung broker and a tunnel that has lost its link both accept connections, and then send nothing."""
+_PROXY_ADVICE: Final = "if this is a proxy or a port forward, check that the node behind it is running"
 _CONNECTION_LIMITS_ADVICE: Final = (
     "If the settings are right, check the broker's max.connections.per.ip, and the connection_creation_rate quota "
     "of this host"
@@ -153,8 +154,13 @@ def connection_advice(
         return _match_advice(reason, kind) or _HANDSHAKE_TIMEOUT_ADVICE
     if kind is FailureKind.TIMEOUT and step is ConnectStep.PROTOCOL:
         return _match_advice(reason, kind) or _SILENT_PORT_ADVICE
-    advice = _ADVICE_BY_KIND.get(kind) or _match_advice(reason, kind) or _ADVICE_BY_STEP[step]
-    return f"{advice}. {_CONNECTION_LIMITS_ADVICE}" if kind is FailureKind.CLOSED else advice
+    if kind is FailureKind.CLOSED:
+        # An advertised address comes from a bootstrap server that has accepted the same settings.
+        settings = (
+            "" if is_advertised else f" Otherwise, {_match_advice(reason, kind) or _ADVICE_BY_STEP[step]}."
+        )
+        return f"{_PROXY_ADVICE}.{settings} {_CONNECTION_LIMITS_ADVICE}"
+    return _ADVICE_BY_KIND.get(kind) or _match_advice(reason, kind) or _ADVICE_BY_STEP[step]
 
 
 def controller_advice(step: ConnectStep, reason: str, kind: FailureKind | None = None) -> str:

@@ -14,6 +14,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.requests.config_values import ConfigResourceType
+from ktui.adapters.cluster._stale_sizes import brokers_with_stale_sizes, has_stale_size
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import ClusterSource
 from ktui.adapters.common.errors import ConnectStep, WrongClusterError, ZooKeeperConnectError
@@ -159,8 +160,10 @@ class LiveCluster(Generic[Maker]):
         return None if self.poll._config_source is None else self.poll._config_source.read_from_broker()
 
     def _known_size(self, topic: str) -> int | None:
-        """Return the topic's size in bytes from the latest snapshot, or None if it is unknown."""
-        return self.pictures.snapshot().sizes.by_topic.get(topic)
+        """Return the topic's size in bytes from the latest snapshot, or None if it is unknown or stale."""
+        snapshot = self.pictures.snapshot()
+        is_stale = has_stale_size(snapshot.topics.get(topic), brokers_with_stale_sizes(snapshot))
+        return None if is_stale else snapshot.sizes.by_topic.get(topic)
 
     @cached_property
     def groups(self) -> GroupPoller:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import AsyncIterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from time import perf_counter
@@ -35,7 +36,8 @@ from ktui.adapters.common.errors import (
     FailureKind,
 )
 from ktui.adapters.polling._shared_addresses import SharedAddress, find_shared_addresses
-from ktui.adapters.polling.releases import infer_release
+from ktui.adapters.polling._wrong_addresses import describe_wrong_address, find_reached_broker
+from ktui.adapters.polling.releases import infer_broker_release
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -77,11 +79,14 @@ class ConnectionCheck:
     kind: FailureKind | None = None
     shared: SharedAddress | None = None
     """Set if other brokers advertise this address too, and it is not known to lead to this broker."""
+    _wrong_address: str | None = None
+    """Set to an explanation if the address leads to another broker of the cluster."""
 
     @property
     def is_ok(self) -> bool:
         """Return whether every step succeeded and the address leads to the expected cluster and broker."""
-        return self.failed is None and self.mismatch is None and not (self.shared and self.shared.reached)
+        is_misdirected = self._wrong_address is not None or bool(self.shared and self.shared.reached)
+        return self.failed is None and self.mismatch is None and not is_misdirected
 
     @property
     def is_advertised(self) -> bool:
@@ -171,7 +176,7 @@ async def diagnose_cluster(
 async def _check_advertised(
     description: ClusterDescription, pool: BrokerPool, opener: ConnectionOpener, timeout_s: float
 ) -> list[ConnectionCheck]:
-    """Test each broker's advertised address, and whether one that active brokers share leads to all of them."""
+    """Test each broker's advertised address, and whether it leads to that broker."""
     addresses = dict(sorted((broker.id, Address(broker.host, broker.port)) for broker in description.brokers))
     checks = await asyncio.gather(
         *(
@@ -180,8 +185,19 @@ async def _check_advertised(
         )
     )
     by_broker = dict(zip(addresses, checks, strict=True))
-    active = (each.id for each in description.brokers if by_broker[each.id].is_ok and not each.is_fenced)
-    for shared in await find_shared_addresses(pool, {broker: addresses[broker] for broker in active}):
+    active = {
+        each.id: addresses[each.id]
+        for each in description.brokers
+        if by_broker[each.id].is_ok and not each.is_fenced
+    }
+    for broker, address in active.items():
+        if [*active.values()].count(address) == 1:
+            with suppress(AdapterError):  # The test needs DescribeConfigs on Cluster.
+                if (reached := await find_reached_broker(pool, broker, address, addresses)) != broker:
+                    by_broker[broker] = replace(
+                        by_broker[broker], _wrong_address=describe_wrong_address(broker, reached)
+                    )
+    for shared in await find_shared_addresses(pool, active):
         for broker in set(shared.brokers).difference(shared.reached):
             by_broker[broker] = replace(by_broker[broker], shared=shared)
     return list(by_broker.values())
@@ -243,7 +259,7 @@ async def check_connection(
         address,
         steps,
         seconds=perf_counter() - started_at,
-        release=infer_release(versions.ranges),
+        release=infer_broker_release(versions),
         mode=detect_mode(versions),
         certificate=pool.certificates().get(address),
         cluster_id=cluster_id,

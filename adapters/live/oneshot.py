@@ -68,6 +68,8 @@ CHECK_INTERVAL_S: Final = 0.05
 _STUCK_READ_S: Final = 3.0
 """A ZooKeeper-mode broker that takes longer to return topic configs is probably waiting for ZooKeeper."""
 _MIN_ISR_TIMEOUT_S: Final = 3.0
+_SHORT_COMMAND_S: Final = 60.0
+"""A command that ends within this time gains nothing from a connection of its own to the controller."""
 TOPICS: Final = "topics"
 """The `what` of the failure reported when the topics could not be read."""
 
@@ -599,6 +601,7 @@ async def open_cluster(
     )
     live_cluster.pool.guard._policy.role = _role
     live_cluster.pool.shares_connections = not scope.follows_changes
+    live_cluster.poll.controller._direct_after_s = _SHORT_COMMAND_S
     live_cluster.poll.topics.hidden.counts_at_any_size = at_any_size
     live_cluster.poll.internal_topics.is_on_demand = True
     # Send the next request first, so that the broker works on it while earlier responses are reduced.

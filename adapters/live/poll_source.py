@@ -22,6 +22,7 @@ from ktui.adapters.polling._missing_listeners import MissingListenerPoller
 from ktui.adapters.polling._shared_addresses import SharedAddressPoller
 from ktui.adapters.polling._stale_views import StaleViewPoller
 from ktui.adapters.polling._topics_first import TopicsFirst
+from ktui.adapters.polling._wrong_addresses import WrongAddressPoller
 from ktui.adapters.polling._zookeeper_witness import ZooKeeperWitnessPoller
 from ktui.adapters.polling.advertised import AdvertisedPoller
 from ktui.adapters.polling.brokers import BrokersPoller
@@ -262,7 +263,7 @@ class PollSource:
         """Enable the pollers for throughput, idle topics and, if configured, broker metrics."""
         from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 
-        self._pollers += [self.rates, IdleTopicsPoller(self.rates)]
+        self._pollers += [self.rates, IdleTopicsPoller(self.rates), WrongAddressPoller(self.state)]
         self.enable_metrics()
 
     def enable_metrics(self) -> MetricsPoller | None:

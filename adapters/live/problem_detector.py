@@ -24,6 +24,7 @@ from ktui.adapters.cluster.problems._saved_configs import with_config_age
 from ktui.adapters.cluster.problems.brokers import (
     _check_cut_off_brokers,
     _check_shared_addresses,
+    _check_wrong_addresses,
     _mark_if_zookeeper_suspected,
     check_cluster_mismatch,
     check_cluster_unreachable,
@@ -76,6 +77,7 @@ CLUSTER_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]
     check_missing_listeners,
     _check_cut_off_brokers,
     _check_shared_addresses,
+    _check_wrong_addresses,
     check_log_directories,
     check_internal_topics,
     check_leftover_throttles,

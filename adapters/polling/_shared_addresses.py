@@ -61,13 +61,13 @@ async def _test(pool: BrokerPool, address: Address, brokers: Sequence[int]) -> S
     """Return which brokers an address leads to, or None if it leads to all of them."""
     link = pool.link(address, Lane.BULK, timeout_s=QUICK_TIMEOUT_S)
     try:
-        reached = [broker for broker in brokers if await _leads_to(link, broker)]
+        reached = [broker for broker in brokers if await leads_to(link, broker)]
     except AdapterError:
         reached = []
     return None if len(reached) == len(brokers) else SharedAddress(address, brokers, reached)
 
 
-async def _leads_to(link: Link, broker: int) -> bool:
+async def leads_to(link: Link, broker: int) -> bool:
     """Return whether a request for this broker reaches it. Raises AdapterError if the response does not say."""
     try:
         await describe_broker_configs(link, broker, keys=("broker.id",))

@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 import random
 import time
+from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Mapping
 from functools import partial
 from typing import Final
 
+from ktui.adapters.client.connections.backoff import Backoff
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import AnyLink, NodeLink
@@ -40,6 +42,7 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     WrongClusterError,
 )
+from ktui.adapters.polling._probe_evidence import Evidence, evidence_of
 from ktui.adapters.polling._rest import SHARED_RESPONSE_S
 from ktui.adapters.polling.each_controller import is_node_responding
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
@@ -90,6 +93,9 @@ class BrokersPoller(Poller):
         self._next_header: Callable[[], Awaitable[MetadataHeader | None]] | None = None
         self._last_response: ClusterDescription | None = None
         self._described_at = 0.0
+        self._fenced_backoffs: defaultdict[int, Backoff] = defaultdict(partial(Backoff, time.monotonic))
+        self._away_at: dict[int, float] = {}
+        """The start of the last poll that found each broker out of the cluster."""
 
     def period_s(self) -> float:
         return PERIOD_S
@@ -142,9 +148,8 @@ class BrokersPoller(Poller):
             self._on_change(True)
         fenced = [broker.id for broker in response.brokers if broker.is_fenced]
         before = (self._responding, self._dead)
-        self._responding = dict(
-            zip(fenced, await asyncio.gather(*map(self._is_responding, fenced)), strict=True)
-        )
+        errors = await asyncio.gather(*map(self._probe_fenced, fenced))
+        self._responding = {broker: error is None for broker, error in zip(fenced, errors, strict=True)}
         self._dead = await self._find_dead([broker.id for broker in response.brokers if not broker.is_fenced])
         self._dead = {broker: at for broker, at in self._dead.items() if not self._responding.get(broker)}
         if before != (self._responding, self._dead):
@@ -303,6 +308,7 @@ class BrokersPoller(Poller):
         """Store the described brokers and emit events for them and for the cluster ID."""
         brokers = {broker.id: self._to_broker(broker) for broker in response.brokers}
         before, self.state.brokers = self.state.brokers, brokers
+        self._follow_rejoins(before)
         self.state.orient()
         stamp = self.state.stamp()
         self.state.emit(
@@ -311,6 +317,21 @@ class BrokersPoller(Poller):
         )
         if brokers != before:
             self._on_change(bool(before))
+
+    def _follow_rejoins(self, before: Collection[int]) -> None:
+        """Renew the connections to brokers that have returned, since they may now run on another host.
+
+        A broker that was only silent keeps its connections, unless no controller could have dropped it.
+        """
+        up = set(self.state.up)
+        if self.state.silent and self._may_be_frozen():
+            up.difference_update(self.state.silent)
+        for broker in {*before, *self.state.brokers, *self._away_at}:
+            if broker not in up:
+                self._away_at[broker] = self._polled_at
+            elif broker in self._away_at:
+                self._fenced_backoffs.pop(broker, None)
+                self.state.pool._renew_connections(broker, opened_before=self._away_at.pop(broker))
 
     def _to_broker(self, described: DescribedBroker) -> Broker:
         """Convert a described broker to a `Broker` that is up, fenced or missing according to the probes."""
@@ -333,6 +354,18 @@ class BrokersPoller(Poller):
     async def _is_responding(self, broker_id: int) -> bool:
         """Return whether a broker responds to a probe."""
         return await self._probe(broker_id) is None
+
+    async def _probe_fenced(self, broker_id: int) -> AdapterError | None:
+        """Probe a fenced broker. Back off while a proxy closes the connections, since it logs each one."""
+        backoff = self._fenced_backoffs[broker_id]
+        if (error := backoff.active_error()) is not None:
+            return error
+        failure = await self._probe(broker_id)
+        if isinstance(failure, ConnectError) and evidence_of(failure) in (Evidence.CLOSED, Evidence.NO_ROUTE):
+            backoff.record_failure(failure)
+        else:
+            backoff.reset()
+        return failure
 
     async def _probe(self, broker_id: int) -> AdapterError | None:
         """Send ApiVersions to a broker, and return the error, or None if it responds."""

@@ -125,6 +125,8 @@ class ControllerPoller(Poller):
         self._errors: dict[QuorumTarget, AdapterError] = {}
         self._rounds = 0
         self._direct_tried_at: dict[Address, float] = {}
+        self._direct_after_s = 0.0
+        """How long to rely on forwarding while that works. A controller with other security logs each attempt."""
         self._read_znode: Callable[[], Awaitable[ControllerNode | None]] | None = None
         self._modes_read: asyncio.Event | None = None
 
@@ -471,6 +473,8 @@ class ControllerPoller(Poller):
         if endpoint is None or endpoint == self._preferred_node:
             return
         now = time.monotonic()
+        if now - self._started_at < self._direct_after_s:
+            return
         if now - self._direct_tried_at.get(endpoint, -DIRECT_RETRY_INTERVAL_S) >= DIRECT_RETRY_INTERVAL_S:
             self._direct_tried_at[endpoint] = now
             task = self._pending[endpoint] = asyncio.create_task(self._describe_quorum(endpoint))

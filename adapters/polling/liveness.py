@@ -68,13 +68,13 @@ class LivenessPoller(Poller):
         finally:
             network._on_failure = None
 
-    def _on_failed_connection(self, address: Address, is_new: bool) -> None:
+    def _on_failed_connection(self, address: Address, idle_s: float | None) -> None:
         """Probe the broker at an address now, or at the next poll if it has just been probed."""
         now = time.monotonic()
         for broker in (each for each in self.state.up if self.state.pool.address_of(each) == address):
             limit = self._limits[broker]
             is_known = broker in self.state.silent or broker in self._unreachable
-            if limit.running or is_known or not (is_new or limit.admit_closure(now)):
+            if limit.running or is_known or not limit.admit_failure(now, idle_s):
                 continue
             self._failing_since.setdefault(broker, time.time())
             if now - limit.sent_at >= MIN_INTERVAL_S:

@@ -19,6 +19,7 @@ from ktui.adapters.client.requests.api_versions import ApiVersions, api_versions
 from ktui.adapters.client.requests.cluster_id import _brokers_named_at_verification
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.reassignments import list_reassignments
+from ktui.adapters.cluster._stale_sizes import LOG_DIRS
 from ktui.adapters.cluster.events import ClusterIdentified, LogDirsObserved, MovingChanged, VersionsInferred
 from ktui.adapters.cluster.model import REASSIGNMENTS, VERSIONS, ClusterSnapshot, Mode, broker_location
 from ktui.adapters.common.errors import (
@@ -29,7 +30,7 @@ from ktui.adapters.common.errors import (
     NoResponseError,
 )
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
-from ktui.adapters.polling.releases import infer_release, metadata_version_text
+from ktui.adapters.polling.releases import infer_broker_release, metadata_version_text
 from ktui.aliases import method_aliases
 
 REASSIGNMENTS_PERIOD_S: Final = 5.0
@@ -283,7 +284,7 @@ class ModePoller(EachBrokerPoller):
             versions = await self._fetch_versions(broker)
         finally:
             late_timer.cancel()
-        release = infer_release(versions.ranges)
+        release = infer_broker_release(versions)
         if release is not None:
             self._releases[broker] = release
         self._report_mode(versions, broker)
@@ -323,7 +324,7 @@ class ModePoller(EachBrokerPoller):
 class LogDirsPoller(EachBrokerPoller):
     """A poller for the replica sizes and failed log directories of every broker."""
 
-    what = "log dirs"
+    what = LOG_DIRS
 
     def __init__(self, state: PollState, on_sizes: OnSizes | None = None) -> None:
         super().__init__(state)

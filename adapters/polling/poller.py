@@ -114,6 +114,8 @@ class PollState:
     """The monotonic time at which the quorum last had a leader."""
     _probe_failures: dict[int, FailureKind] = field(default_factory=dict)
     """How each broker's last failed liveness probe ended."""
+    _denials: dict[int, tuple[float, float]] = field(default_factory=dict)
+    """The monotonic times at which each leader first and last denied that it leads, until it stops doing so."""
 
     def __post_init__(self) -> None:
         gate = gate_of(self.pool)
@@ -160,6 +162,12 @@ class PollState:
         """Set `is_oriented` if both the API versions and the broker list are known."""
         if self.is_kind_told and self.brokers and not self.awaits_replicas:
             self.is_oriented.set()
+
+    def _record_leadership(self, leader: int, *, is_denied: bool) -> None:
+        """Record whether a leader has just denied that it leads some of its partitions."""
+        first_at, _ = self._denials.pop(leader, (time.monotonic(), None))
+        if is_denied:
+            self._denials[leader] = first_at, time.monotonic()
 
     def stamp(self) -> Stamp:
         """Return an event stamp with the current time and polling as the source."""

@@ -142,6 +142,7 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.DUPLICATE_ADDRESS: lambda problem: (
         f"brokers share {safe(problem.about.place or 'an address')}"
     ),
+    ProblemKind.WRONG_ADDRESS: lambda problem: safe(problem.reason or "an address leads to the wrong broker"),
     ProblemKind.BROKER_ISOLATED: lambda problem: (
         f"broker {problem.about.broker} is not replicating with {name_brokers(problem.about.peers)}"
     ),
@@ -305,8 +306,9 @@ _FIXED_STEPS: Final = {
     SuggestedAction.CHECK_UPGRADE: NextStep("check upgrade", "open"),
     SuggestedAction.CHECK_MIRROR: NextStep("check MirrorMaker", "open"),
     SuggestedAction.ADD_BROKERS: NextStep("add brokers or lower the RF"),
-    SuggestedAction.CHECK_LISTENERS: NextStep("check advertised.listeners"),
+    SuggestedAction.CHECK_LISTENERS: NextStep("map addresses or use --via"),
     SuggestedAction.ADD_LISTENER: NextStep("check advertised.listeners"),
+    SuggestedAction.FIX_ROUTE: NextStep("check forwards and proxy"),
     SuggestedAction.FIX_ADDRESS: NextStep("check advertised.listeners"),
 }
 """The next steps whose words do not depend on the problem."""
@@ -332,6 +334,8 @@ def next_step(problem: Problem) -> NextStep:
         case SuggestedAction.UNREGISTER:
             verb = "check" if problem.may_be_running else "start"
             return NextStep(f"{verb} it, or unregister {about.broker}", "unregister")
+        case SuggestedAction.LOOK if problem.kind is ProblemKind.NO_CONTROLLER and problem.effect.count:
+            return NextStep("check the controllers", "open")
         case SuggestedAction.AUTHENTICATE:
             return NextStep(_AUTHENTICATION_STEPS.get(problem.failure, "check the credentials"))
         case _:

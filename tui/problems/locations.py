@@ -15,6 +15,7 @@ _BY_KIND: Final[Mapping[ProblemKind, ScreenName]] = {
     ProblemKind.ZOOKEEPER_UNREACHABLE: ScreenName.QUORUM,
     ProblemKind.ZOOKEEPER_SERVER_MISSING: ScreenName.QUORUM,
     ProblemKind.DUPLICATE_ADDRESS: ScreenName.BROKERS,
+    ProblemKind.WRONG_ADDRESS: ScreenName.BROKERS,
     ProblemKind.CONTROLLER_MISSING: ScreenName.QUORUM,
     ProblemKind.MOVE_STUCK: ScreenName.MOVES,
     ProblemKind.THROTTLE_LEFT: ScreenName.MOVES,

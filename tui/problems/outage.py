@@ -17,6 +17,7 @@ from ktui.adapters.cluster.problems.controllers import (
 from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
 from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
 from ktui.adapters.cluster.problems.stalls import count_possibly_stalled, count_stalled
+from ktui.adapters.common.address_advice import VIA_ADVICE
 from ktui.adapters.common.formats import counted, name_brokers
 from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
@@ -234,7 +235,11 @@ def _broker_outage(snapshot: ClusterSnapshot, problem: Problem) -> OutageSummary
             "No broker is reachable at its advertised address.",
             ("metadata requests to the bootstrap address",),
             ("producing and consuming from this machine",),
-            (f"{check}, or connect through a host in the cluster's network with --via ssh:HOST", check),
+            (
+                f"run ktui doctor for a profile that maps the addresses, or use {VIA_ADVICE}",
+                f"{check}; see ktui doctor",
+                check,
+            ),
         )
     if problem.may_be_running:
         return _bootstrap_outage(snapshot, problem)

@@ -122,6 +122,7 @@ _PROBLEMS: Final = (
     ProblemKind.SLOW_BROKER, ProblemKind.BROKER_CUT_OFF, ProblemKind.BROKER_DISK_REPLACED,
     ProblemKind.BROKER_FLAPPING, ProblemKind.BROKER_CATCHING_UP, ProblemKind.BROKER_ISOLATED,
     ProblemKind.DUPLICATE_ADDRESS,
+    ProblemKind.WRONG_ADDRESS,
 )  # fmt: skip
 _QUORUM_PROBLEMS: Final = (
     ProblemKind.NO_CONTROLLER, ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemKind.CONTROLLER_MISSING,

@@ -33,6 +33,7 @@ from ktui.adapters.client.connections.dial import CURRENT_DIAL, DialProgress
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.connections.reasons import (
+    CLOSED_WITH_PROVEN_SETTINGS,
     SASL_AUTHENTICATION_FAILED,
     UnexpectedBytesError,
     classify_connect_error,
@@ -109,6 +110,7 @@ class ConnectionOpener:
         """
         self._login_timeouts: deque[tuple[float, ConnectError]] = deque(maxlen=_MAX_TIMEOUTS_AHEAD)
         self._rejects_early_request: set[Address] = set()
+        self._brokers: set[Address] = set()
         self._rereading = CredentialReloader(clock)
         self._tls_reloader = TlsReloader(clock, self._apply_tls)
         self._apply_security(security)
@@ -183,6 +185,8 @@ class ConnectionOpener:
         """
         CURRENT_DIAL.get(DialProgress()).waiting_since = None
         logins = self.logins if is_broker else self._controller_logins
+        if is_broker:
+            self._brokers.add(address)
         await self._tls_reloader.reload_if_due(self.security, timeout_s)
         if logins.is_in_doubt or self.logins.is_in_doubt:
             await self._reload_credentials(address, timeout_s)
@@ -395,9 +399,17 @@ class ConnectionOpener:
         is_certificate = kind.is_authentication
         if is_certificate or step in (ConnectStep.TLS, ConnectStep.PROTOCOL):
             self._tls_reloader.record_failure()  # Some servers reject a certificate without an alert.
-        if address in self.responded and isinstance(cause, _CLOSED_ERRORS) and not is_certificate:
-            return ConnectError(str(address), step, "the connection was closed", kind)
+        is_proven = address in self.responded or (
+            kind is FailureKind.CLOSED and self._has_working_peer(address)
+        )
+        if is_proven and isinstance(cause, _CLOSED_ERRORS) and not is_certificate:
+            reason = "the connection was closed" if step is ConnectStep.SASL else CLOSED_WITH_PROVEN_SETTINGS
+            return ConnectError(str(address), step, reason, kind)
         return ConnectError(str(address), *describe_connect_error(cause, step, self.security), kind)
+
+    def _has_working_peer(self, address: Address) -> bool:
+        """Return whether this is a broker's address, and another broker has accepted the same settings."""
+        return address in self._brokers and not self._brokers.isdisjoint(self.responded)
 
     def _sasl_error(self, address: Address, cause: BaseException, reason: str) -> ConnectError:
         """Return the error for a failed SASL exchange. It is an AuthenticationError if credentials were rejected."""
@@ -434,8 +446,8 @@ class Connection:
         self.muted_until = 0.0
         """The loop time until which a quota keeps the broker from reading this connection."""
 
-    def _call_when_lost(self, callback: Callable[[], None]) -> None:
-        """Arrange a call for when the peer closes or resets the connection, even while it is idle."""
+    def _call_when_lost(self, callback: Callable[[float], None]) -> None:
+        """Arrange a call, with the seconds since the last response, for when the peer ends the connection."""
         self._transport._on_lost = callback
 
     def require_changes(self) -> None:

@@ -129,7 +129,7 @@ class LaneConnection:
 
     @property
     def is_connected(self) -> bool:
-        return self._connection is not None and self._connection.is_usable
+        return self._connection is not None and self._node._is_current(self._connection)
 
     async def connect(self, deadline: float, *, is_urgent: bool = False) -> Mapping[int, VersionRange]:
         """Return a live connection's API versions. Raises ConnectError, or NoResponseError if the lane is busy."""

@@ -36,6 +36,8 @@ class NodeMeter:
         """The cause of the last logged connection failure, or None if the node has been reached since."""
         self._round_trips: deque[float] = deque(maxlen=_SAMPLES)
         self._timed_out_at = -inf
+        self._outdated_before = -inf
+        """The monotonic time before which connections may lead to the node's previous host."""
         self._is_hung = False
         """Whether the node has accepted a connection and ignored it, and has neither responded nor refused since."""
 
@@ -52,6 +54,10 @@ class NodeMeter:
     def is_receiving(self) -> bool:
         """Whether a response has arrived in part."""
         return any(connection.partial_bytes for connection in self.awaited)
+
+    def _is_current(self, connection: Connection) -> bool:
+        """Return whether a connection is usable, and not from before the broker last rejoined the cluster."""
+        return connection.is_usable and connection._opened_at >= self._outdated_before
 
     def record_response(self, round_trip_s: float | None = None) -> None:
         """Record that the node responded. Pass the round trip only for a request that it serves from memory."""
@@ -84,12 +90,12 @@ class NetworkMeter:
         self._setups: deque[float] = deque(maxlen=_SAMPLES)
         self._round_trips: deque[float] = deque(maxlen=_SAMPLES)
         self._logged_in_at = -inf
-        self._on_failure: Callable[[Address, bool], None] | None = None
-        """Called with an address, and whether a new connection failed rather than an open one."""
+        self._on_failure: Callable[[Address, float | None], None] | None = None
+        """Called with an address, and how long its lost connection was idle, or None if a new one failed."""
 
-    def _report_failure(self, address: Address, *, is_new: bool) -> None:
+    def _report_failure(self, address: Address, idle_s: float | None = None) -> None:
         if self._on_failure is not None:
-            self._on_failure(address, is_new)
+            self._on_failure(address, idle_s)
 
     def node(self, address: Address) -> NodeMeter:
         """Return the measurements of an address."""

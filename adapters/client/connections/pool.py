@@ -331,6 +331,16 @@ class BrokerPool:
         elif (address := self.address_of(node)) is not None and address in self._endpoints:
             self._endpoints[address].back_off.reset()
 
+    def _renew_connections(self, broker: int, *, opened_before: float) -> None:
+        """Have every lane of this pool and its siblings replace an older connection to a broker at its next use.
+
+        A host that vanishes closes nothing, and its unanswered request would keep a bulk lane busy. Requests that
+        callers still wait for, and those that the guard follows, keep their connections.
+        """
+        if (address := self.address_of(broker)) is not None:
+            self.network.node(address)._outdated_before = opened_before
+            self.retry_now(address)
+
     def wish(self) -> None:
         """Call `retry_now` for all nodes; this is its released name."""
         self.retry_now()
@@ -471,9 +481,9 @@ class BrokerPool:
             if isinstance(error, ConnectError):
                 self._tried.add(address)
                 if not (error.is_silent or error.kind.is_authentication):
-                    self.network._report_failure(address, is_new=True)
+                    self.network._report_failure(address)
             raise
-        connection._call_when_lost(partial(self.network._report_failure, address, is_new=False))
+        connection._call_when_lost(partial(self.network._report_failure, address))
         self._tried.add(address)
         self._opened.add(connection)
         return connection

@@ -33,6 +33,11 @@ _REVOCATION_LIST_ERRORS = (3, 8, 11, 12)
 """OpenSSL's codes for a revocation list that is missing, wrongly signed, not yet valid or expired."""
 _TLS_RECORDS = (b"\x15\x03", b"\x16\x03")
 _EXCERPT_BYTES = 24
+_NO_BACKEND = "a proxy has no live broker behind it"
+_CLOSED_IN_HANDSHAKE = (
+    f"the connection was closed during the handshake; perhaps {_NO_BACKEND}, or the port does not use TLS"
+)
+CLOSED_WITH_PROVEN_SETTINGS = f"the connection was closed; perhaps {_NO_BACKEND}"
 SASL_AUTHENTICATION_FAILED = 58
 """Kafka's error code for rejected credentials."""
 _ENCODING_HINT = (
@@ -84,7 +89,7 @@ def describe_connect_error(
             return ConnectStep.TLS, f"the port uses TLS, but security.protocol is {security.protocol}"
         return ConnectStep.PROTOCOL, str(error)
     if step is ConnectStep.TLS and isinstance(error, OSError | EOFError):
-        return step, "the connection was closed during the handshake; perhaps the port does not use TLS"
+        return step, _CLOSED_IN_HANDSHAKE
     if isinstance(error, AdapterError):
         return step, str(error)
     if isinstance(error, ConnectionRefusedError):
@@ -249,7 +254,7 @@ def _describe_tls_error(error: ssl.SSLError, security: Security) -> str:
         alert = reason.replace("_", " ").lower()
         return f"the server appears to have rejected the client certificate: {alert}{_key_choice(security)}"
     if isinstance(error, ssl.SSLEOFError) or not reason:
-        return "the connection was closed during the handshake; perhaps the port does not use TLS"
+        return _CLOSED_IN_HANDSHAKE
     return f"the handshake failed: {reason.replace('_', ' ').lower()}"
 
 
@@ -288,8 +293,8 @@ def _describe_early_close(step: ConnectStep, security: Security) -> str:
     if step is ConnectStep.SASL:
         return "the connection was closed during authentication"
     return (
-        "the connection was closed without a response; this port is not Kafka, or it requires TLS "
-        f"(security.protocol is {security.protocol}), or the broker is at a connection limit"
+        f"the connection was closed without a response; perhaps {_NO_BACKEND}, the broker is at a connection "
+        f"limit, or this port is not Kafka, or it requires TLS (security.protocol is {security.protocol})"
     )
 
 

@@ -79,7 +79,7 @@ class ConnectionSupply:
         """Return the API versions of a connection that any lane could get, or None if there is none."""
         if self.policy.shares_connections:
             for connection, _ in (*self.offered.values(), *self._spares.values()):
-                if connection.is_usable:
+                if self._is_current(connection):
                     return connection.versions
         return None
 
@@ -122,7 +122,7 @@ class ConnectionSupply:
     def take_idle(self) -> Connection | None:
         """Take a spare connection, or an idle one from a lane."""
         for lane, (spare, _) in self._spares.items():
-            if spare.is_usable:
+            if self._is_current(spare):
                 return self._pop_spare(lane)
         return next(filter(None, (hand_over() for _, hand_over in list(self.offered.values()))), None)
 
@@ -132,9 +132,12 @@ class ConnectionSupply:
             self._attempts.pop(lane).cancel()
         self._close_spare(lane)
 
+    def _is_current(self, connection: Connection) -> bool:
+        return self.policy.network.node(self._address)._is_current(connection)
+
     def _take(self, lane: Lane) -> Connection | None:
         """Take a connection that is ready now, if there is one."""
-        if lane in self._spares and self._spares[lane][0].is_usable:
+        if lane in self._spares and self._is_current(self._spares[lane][0]):
             return self._pop_spare(lane)
         self._close_spare(lane)
         if not self.policy.shares_connections:

@@ -109,7 +109,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self.is_password_sent = False
         self._explained = partial(connector.openings.explain_error, address)
         self._ended_by: BaseException | None = None
-        self._on_lost: Callable[[], None] | None = None
+        self._on_lost: Callable[[float], None] | None = None
         self._max_response_bytes = _MAX_HANDSHAKE_BYTES
         self._response_count = 0
         self._early_request: RawRequest | None = None
@@ -304,7 +304,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             transport._ended_by = error
             transport.close(exc=error)
             if transport._on_lost is not None:
-                transport._on_lost()
+                transport._on_lost(time.monotonic() - transport.came_at)
 
 
 class _StaticTokenProvider(AbstractTokenProvider):  # type: ignore[misc]

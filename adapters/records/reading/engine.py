@@ -23,6 +23,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.reading._confirming import find_while_preparing, record_confirmation
 from ktui.adapters.records.reading._deletion import DeletionEvidence
+from ktui.adapters.records.reading._denying_leaders import DenyingLeaders
 from ktui.adapters.records.reading._start_lookups import StartLookups
 from ktui.adapters.records.reading._unconfirmed_end import confirm_ends
 from ktui.adapters.records.reading.budget import prime_allocator
@@ -78,6 +79,7 @@ class TailEngine:
         self._refreshed_at = 0.0
         self._unknown_since: float | None = None
         self._idle_since: float | None = None
+        self._denying_leaders = DenyingLeaders()
         self._deletion = DeletionEvidence()
 
     async def run(self) -> None:
@@ -149,6 +151,7 @@ class TailEngine:
         if remaining_s >= 0 or has_cancelled:
             self._starts.start(is_last_attempt=remaining_s < _LAST_ATTEMPT_S)
         await self._starts.wait()
+        await self._denying_leaders.explain(self._pool, [*context.cursors.values()])
         await reset_out_of_range(context, self._lookup)
         await confirm_ends(context, self._lookup)
         await adjust_starts_for_gaps(context, self._pool)

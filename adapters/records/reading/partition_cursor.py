@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import RecordSet
 from ktui.adapters.client.requests.fetch_wire import NOTHING
 from ktui.adapters.common._offset_account import OffsetAccount
@@ -112,6 +113,10 @@ class PartitionCursor:
     """Whether the tail has started without this partition, because its leader did not respond."""
     _is_start_late: bool = False
     """Whether its silence lasted longer than its distance explains."""
+    _denials: int = 0
+    """The number of consecutive failures in which the leader denied that it leads."""
+    _denial_reason: str | None = None
+    """The reason for those denials, if a test has found one."""
 
     def node(self, now: float) -> int:
         """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""
@@ -202,10 +207,14 @@ class PartitionCursor:
         if self.trouble is None:
             self.silent_since = None
 
-    def mark_failed(self, now: float, why: str, *, pause_s: float) -> None:
+    def mark_failed(self, now: float, why: str, *, pause_s: float, _code: int | None = None) -> None:
         """Record a failure and delay the next attempt with exponential backoff of up to two seconds."""
         self.mark_waiting(now)
-        self.trouble = why
+        is_denial = _code in (ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+        self._denials, self._denial_reason = (
+            (self._denials + 1, self._denial_reason) if is_denial else (0, None)
+        )
+        self.trouble = self._denial_reason or why
         self.failures += 1
         self.not_before = now + min(2.0, pause_s * 2 ** min(self.failures - 1, 5))
 
@@ -219,7 +228,8 @@ class PartitionCursor:
         """Clear the error, the backoff and the silence timer after a successful response."""
         self.trouble = self.silent_since = None
         self._is_overdue = self._is_start_late = False
-        self.failures = 0
+        self.failures = self._denials = 0
+        self._denial_reason = None
         self.not_before = 0.0
 
     def snapshot(self, now: float) -> PartitionPosition:

@@ -291,6 +291,7 @@ def _initialize_cursor(
             asyncio.get_running_loop().time(),
             describe_lookup_failure(error) if error else "the broker did not return its offsets",
             pause_s=_RETRY_BACKOFF_S,
+            _code=error.code if isinstance(error, RequestError) else None,
         )
         return
     cursor.mark_healthy()

@@ -421,7 +421,7 @@ class BrokerReader:
             cursor.is_out_of_range = True
         else:
             cursor.needs_leader = True
-        cursor.mark_failed(now, describe_error_code(code), pause_s=_RETRY_BACKOFF_S)
+        cursor.mark_failed(now, describe_error_code(code), pause_s=_RETRY_BACKOFF_S, _code=code)
         self._context.is_dirty = True
         self._context.wake.set()
 

@@ -16,6 +16,7 @@ from ktui.adapters.common.errors import (
     AuthorizationError,
     ConnectError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
     TunnelConnectError,
 )
@@ -33,6 +34,9 @@ from tests.support.broker_faults import OLD_DISK, replaced_voter
 NOW = 1_000.0
 ADDRESSES = {node: Address("c", node) for node in (101, 102, 103)}
 REFUSED = ConnectError("c:1", ConnectStep.CONNECT, "connection refused")
+CLOSED = ConnectError("c:1", ConnectStep.PROTOCOL, "the connection was closed", FailureKind.CLOSED)
+NAMELESS = ConnectError("c:1", ConnectStep.NAME, "does not resolve")
+TIMEOUT = NoResponseError("no response within 1 s")
 CANDIDATE = Leader(None, 9, {})
 
 
@@ -221,6 +225,7 @@ async def test_controllers_with_unknown_ids_each_get_their_own_probe_result(cont
     ("error", "is_responding"),
     [
         (REFUSED, False),
+        (CLOSED, False),
         (ConnectError("c:1", ConnectStep.PROTOCOL, "no response within 1 s"), False),
         (NoResponseError("timed out"), False),
         (AuthenticationError("c:1", ConnectStep.SASL, "authentication failed"), True),
@@ -234,6 +239,35 @@ def test_controller_that_rejects_a_request_counts_as_responding(
     error: AdapterError, is_responding: bool | None
 ) -> None:
     assert is_node_responding(error) is is_responding
+
+
+@pytest.mark.parametrize(
+    ("responses", "was_reached", "expected"),
+    [
+        pytest.param((NAMELESS, NAMELESS, TIMEOUT), False, [None] * 3, id="firewall-and-lost-names"),
+        pytest.param((REFUSED, REFUSED, REFUSED), False, [None] * 3, id="rejecting-firewall"),
+        pytest.param((CLOSED, CLOSED, CLOSED), False, [None] * 3, id="proxy"),
+        pytest.param((NAMELESS, CLOSED, CANDIDATE), False, [False, False, True], id="another-responds"),
+        pytest.param((CLOSED, REFUSED, TIMEOUT), True, [False] * 3, id="has-responded"),
+        pytest.param((NAMELESS, NAMELESS, NAMELESS), True, [None] * 3, id="own-resolver"),
+        pytest.param((REFUSED, REFUSED, CLOSED), False, [False, False, None], id="other-security"),
+    ],
+)
+async def test_controller_is_unreachable_unless_it_would_respond_if_it_were_running(
+    controllers: Controllers,
+    responses: tuple[Leader | AdapterError, ...],
+    was_reached: bool,
+    expected: list[bool | None],
+) -> None:
+    shared, events = state()
+    poller = EachControllerPoller(shared)
+    poller.learn(quorum_response())
+    if was_reached:
+        shared.controllers.network.node(ADDRESSES[101]).record_response()
+    controllers.responses = dict(zip(ADDRESSES.values(), responses, strict=True))
+    poller.learn(None)
+    await poller.poll()
+    assert [each.answers for each in last_probes(events).values()] == expected
 
 
 @pytest.mark.parametrize("seconds", ["1", "0.618"])

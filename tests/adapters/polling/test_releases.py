@@ -9,7 +9,7 @@ from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.requests.api_versions import ApiVersions, detect_mode
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.polling.releases import infer_release, metadata_version_text
+from ktui.adapters.polling.releases import infer_broker_release, infer_release, metadata_version_text
 
 TABLE = json.loads(Path(__file__).with_name("api_ranges.json").read_text())
 NODES = [(release, kind) for release, kinds in TABLE.items() for kind in kinds]
@@ -39,6 +39,15 @@ def test_kraft_or_zookeeper_mode_is_detected_from_api_versions(release: str, kin
 def test_broker_with_unknown_api_versions_is_reported_as_newer_than_the_latest_known_release() -> None:
     assert infer_release(ranges("4.4", "broker") | {3: VersionRange(0, 14)}) == "newer than 4.4"
     assert infer_release(ranges("4.4", "broker") | {95: VersionRange(0, 0)}) == "newer than 4.4"
+
+
+@pytest.mark.parametrize(
+    ("offered", "level", "expected"),
+    [("4.0", 33, "4.4+"), ("4.0", 25, "4.0"), ("4.4", 21, "4.4"), ("3.4", 8, "3.3-3.4"), ("3.9", 0, "3.9")],
+)
+def test_release_is_never_older_than_the_metadata_version(offered: str, level: int, expected: str) -> None:
+    versions = ApiVersions(ranges(offered, "broker"), finalized_features={"metadata.version": level})
+    assert infer_broker_release(versions) == expected
 
 
 def test_release_detection_ignores_vendor_apis() -> None:

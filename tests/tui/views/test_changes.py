@@ -26,7 +26,7 @@ from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.tui.views.topics import changes as topic_changes
 from tests.adapters.changes.fake_admin import FIRST_ID, FakeAdmin
-from tests.tui.builders import small, topic
+from tests.tui.builders import sizes, small, topic
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
 from tests.tui.views.topic.summary_values import value
@@ -277,6 +277,14 @@ async def test_topic_is_deleted_only_after_its_name_is_typed(cluster: Any, admin
         assert admin.sent == [DeleteTopic("payments", FIRST_ID)]
         await ui.press("escape")
         assert ui.feed.refreshes == 1
+
+
+async def test_delete_dialog_marks_a_size_that_a_leader_has_failed_to_update(cluster: Any) -> None:
+    stuck = ReadFailure("log dirs", "broker 1", "still busy with an earlier request", 0.0)
+    async with topics(cluster) as ui:
+        await ui.publish(replace(SNAPSHOT, faults=(stuck,), sizes=sizes({"payments": 654_336})))
+        await opened(ui, "G", "ctrl+d")
+        await ui.until(lambda: "size 639 KiB (stale)" in ui.text)
 
 
 async def test_pressing_ctrl_d_repeatedly_does_not_confirm_a_topic_deletion(

@@ -175,19 +175,24 @@ async def _check_brokers(
     from ktui.adapters.client.connections._guarded_profiles import recognize
     from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, diagnose_cluster
     from ktui.tui.cli._guarded_clusters import with_known_profiles
+    from ktui.tui.cli.cluster._doctor_profile import mapping_lines
     from ktui.tui.cli.cluster.doctor_text import finding_lines
     from ktui.tui.cli.cluster.doctor_topics import check_topics
 
-    is_healthy = True
+    findings = []
     async for finding in diagnose_cluster(target, cluster_id):
-        is_healthy = is_healthy and finding.is_ok
+        findings.append(finding)
         for line in finding_lines(finding, is_coloured=supports_colour()):
             emit(line)
         if isinstance(finding, ClusterPermissionsCheck) and finding.cluster_id is not None:
             for profile in recognize(with_known_profiles(target), finding.cluster_id):
                 emit(f"  {'profile':<10} {profile.notice}")
             _report_withheld(finding.cluster_id, emit, retry=retry_zookeeper)
-    return await check_topics(target, emit) if is_healthy else ExitCode.NO_CONNECTION
+    for line in mapping_lines(target, findings):
+        emit(line)
+    return (
+        await check_topics(target, emit) if all(each.is_ok for each in findings) else ExitCode.NO_CONNECTION
+    )
 
 
 def _report_withheld(cluster_id: str, emit: LinePrinter, *, retry: bool) -> None:

@@ -27,7 +27,9 @@ from ktui.adapters.live.diagnostics import (
     ConnectionCheck,
     DiagnosticResult,
 )
+from ktui.adapters.polling._wrong_addresses import WRONG_ADDRESS_ADVICE
 from ktui.tui.actions.permissions import MONITORING_PERMISSIONS, READ_ACCESS
+from ktui.tui.cli.cluster._doctor_profile import needs_mapping
 from ktui.tui.cli.colour import colourise
 from ktui.tui.cli.log import default_log_path
 from ktui.tui.profiles.config import config_path, read_config
@@ -157,6 +159,10 @@ def _connection_lines(attempt: ConnectionCheck, is_coloured: bool) -> Iterator[s
         )
         yield f"  {'':<10} hint: {advice}"
         return
+    if attempt._wrong_address is not None:
+        yield f"{prefix}: {steps}, but {colourise(attempt._wrong_address, Tone.BAD, is_coloured=is_coloured)}"
+        yield f"  {'':<10} hint: {WRONG_ADDRESS_ADVICE}"
+        return
     if (shared := attempt.shared) is not None:
         tone = Tone.WARN if attempt.is_ok else Tone.BAD
         yield f"{prefix}: {steps}, but {colourise(shared.reason, tone, is_coloured=is_coloured)}"
@@ -175,7 +181,7 @@ def _connection_lines(attempt: ConnectionCheck, is_coloured: bool) -> Iterator[s
         f"{attempt.failed} failed: {safe(attempt.reason or '')}", Tone.BAD, is_coloured=is_coloured
     )
     yield f"{prefix}: {passed}{failed}"
-    if attempt.failed is not None:
+    if attempt.failed is not None and not needs_mapping(attempt):  # Those share one hint, with a profile.
         yield f"  {'':<10} hint: {safe(_advice(attempt, attempt.failed))}"
 
 

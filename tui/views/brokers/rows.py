@@ -9,6 +9,7 @@ from typing import Final
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster._misreported_brokers import hung_brokers, may_lead_unseen
+from ktui.adapters.cluster._stale_sizes import LOG_DIRS, brokers_with_stale_sizes
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import (
     Broker,
@@ -30,6 +31,7 @@ from ktui.tui.cells import rates
 from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.rates import RateRenderer, SparkWidths
 from ktui.tui.cells.values import size_cell, time_cell
+from ktui.tui.text._stale_figures import marked_if_stale
 from ktui.tui.text.formats import DENIED, UNKNOWN, number, percent, rate, signed_percent
 from ktui.tui.text.labels import BROKER_STATE_LABELS, CONTROLLER_SYMBOL, CORDONED_LABEL
 from ktui.tui.text.node_states import broker_label, node_label, node_symbol
@@ -102,7 +104,7 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
 SPARKS: Final = SparkWidths(0, 10, 14)
 COLUMNS: Final = columns(SPARKS.narrow)
 
-LOG_DIRECTORIES: Final = "log dirs"
+LOG_DIRECTORIES: Final = LOG_DIRS
 """The name of the read failure that is reported when a broker's log directories cannot be read."""
 
 
@@ -233,7 +235,9 @@ def _broker_row(
         _state_cell(broker, health, now, is_cordoned=is_broker_cordoned(snapshot, broker.id)),
         _since_cell(broker, times, now),
         *_partition_count_cells(snapshot, broker, leaders, leaders_bar_width(renderer.spark_width)),
-        size_cell(_total_replica_bytes(snapshot, broker)),
+        marked_if_stale(
+            size_cell(_total_replica_bytes(snapshot, broker)), broker.id in brokers_with_stale_sizes(snapshot)
+        ),
         *_disk_cells(snapshot, broker, disk_bar_width(renderer.spark_width)),
         *_rate_cells(broker.id, renderer),
         TextRun(safe(broker.release or UNKNOWN), Tone.MUTED),
@@ -344,8 +348,9 @@ def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> tu
         if used >= DISK_USAGE_THRESHOLDS[1]
         else Tone.GOOD
     )
-    cell = _gauge(TextRun(disk.used_percent, value=used), used, bar_width, tone)
-    return cell, size_cell(disk.usable, Tone.MUTED)
+    is_stale = broker.id in brokers_with_stale_sizes(snapshot)
+    cell = _gauge(marked_if_stale(TextRun(disk.used_percent, value=used), is_stale), used, bar_width, tone)
+    return cell, marked_if_stale(size_cell(disk.usable, Tone.MUTED), is_stale)
 
 
 def _rate_cells(broker: int, renderer: RateRenderer) -> tuple[Cell, ...]:

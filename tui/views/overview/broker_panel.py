@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
+from ktui.adapters.cluster._stale_sizes import brokers_with_stale_sizes
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import (
     Broker,
@@ -19,6 +20,7 @@ from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth
 from ktui.frozen import frozen
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells._rate_sparklines import span_label
+from ktui.tui.text._stale_figures import marked_if_stale
 from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.formats import UNKNOWN, number, rate
 from ktui.tui.text.labels import CONTROLLER_SYMBOL, CORDONED_LABEL, MODE_LABELS, release_label
@@ -198,7 +200,8 @@ def _disk_usage(snapshot: ClusterSnapshot, broker: Broker) -> TextRun:
         mark = missing_value_text(snapshot, LOG_DIRECTORIES, broker_location(broker.id))
         return TextRun(mark, Tone.MUTED)
     is_nearly_full = 1 - disk.usable / disk.total >= _NEARLY_FULL
-    return TextRun(disk.used_percent, Tone.WARN if is_nearly_full else Tone.NORMAL)
+    usage = TextRun(disk.used_percent, Tone.WARN if is_nearly_full else Tone.NORMAL)
+    return marked_if_stale(usage, broker.id in brokers_with_stale_sizes(snapshot))
 
 
 def _controller_lines(snapshot: ClusterSnapshot, width: int) -> Iterator[Line]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
+from ktui.adapters.cluster._stale_sizes import brokers_with_stale_sizes, has_stale_size
 from ktui.adapters.common.formats import and_more, format_throughput
 from ktui.adapters.rates._changes import SHOWN_S, STOP_SHOWN_S
 from ktui.adapters.rates.activity import ActivityChange
@@ -209,12 +210,13 @@ def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 
 def largest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the panel that lists the topics that use the most disk space."""
-    listed = tuple(name for name, _ in facts.largest[:rows])
+    listed, stale = tuple(name for name, _ in facts.largest[:rows]), brokers_with_stale_sizes(facts.snapshot)
+    marks = {name: "~" if has_stale_size(facts.snapshot.topics.get(name), stale) else "" for name in listed}
     shown = tuple(
         PanelRow(
             (
                 TextRun(fit(short_name(name, listed, width - _SIZE_WIDTH), width - _SIZE_WIDTH)),
-                TextRun(fit(size_with_unit(size_bytes), _SIZE_WIDTH, Align.RIGHT)),
+                TextRun(fit(marks[name] + size_with_unit(size_bytes), _SIZE_WIDTH, Align.RIGHT)),
             ),
             RowLink(Location(ScreenName.TOPIC, name), LARGEST),
         )

@@ -26,6 +26,7 @@ from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.cells.values import size_cell
 from ktui.tui.lists.selection import PartitionIndex
 from ktui.tui.text._partition_states import partition_state_text
+from ktui.tui.text._stale_figures import marked_if_stale
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables._reused_rows import ReusableRows
@@ -82,6 +83,7 @@ class PartitionRowContext:
     broker: int | None = None
     """The broker whose replica sizes are shown, or None to show the size on each leader."""
     mutes_risks: bool = False
+    _stale_brokers: frozenset[int] = frozenset()
 
 
 class PartitionRows(NamedRows, ReusableRows):
@@ -134,7 +136,9 @@ def partition_row(topic: Topic, partition: Partition, look: PartitionRowContext)
         min_isr_cell(topic),
         epoch_cell(partition),
         look.rates.cell((topic.name, partition.index)),
-        size_cell(size_bytes, Tone.NORMAL if size_bytes else Tone.MUTED),
+        marked_if_stale(
+            size_cell(size_bytes, Tone.NORMAL if size_bytes else Tone.MUTED), broker_id in look._stale_brokers
+        ),
         state,
     )
     if look.mutes_risks and state.tone is Tone.WARN and not topic.is_deleting:

@@ -11,6 +11,7 @@ from textual import on
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster._partition_states import are_all_ok, lasting_stalls
+from ktui.adapters.cluster._stale_sizes import brokers_with_stale_sizes
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.formats import counted
@@ -168,6 +169,7 @@ class PartitionTableView(TableView):
             self._change_marks.current(),
             rates=self.state.rate_renderer(self.spark_width, self._visible_keys),
             sizes=snapshot.sizes,
+            _stale_brokers=brokers_with_stale_sizes(snapshot),
             broker=self.size_broker,
             mutes_risks=is_outage(snapshot),
         )

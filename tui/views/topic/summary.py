@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from ktui.adapters.cluster._stale_sizes import brokers_with_stale_sizes, has_stale_size
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.stalls import Stalls
@@ -43,6 +44,8 @@ def summary_lines(snapshot: ClusterSnapshot, topic: Topic, look: RateRenderer = 
     """Return lines with a topic's size and main settings, its health, and its throughput if that is known."""
     size_bytes = snapshot.sizes.by_topic.get(topic.name)
     size = missing_value_text(snapshot, LOG_DIRECTORIES) if size_bytes is None else size_with_unit(size_bytes)
+    if size_bytes is not None and has_stale_size(topic, brokers_with_stale_sizes(snapshot)):
+        size += " (stale)"
     properties = (
         counted(topic.partition_count, "partition"),
         f"RF {number(topic.replication_factor)}",

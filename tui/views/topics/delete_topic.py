@@ -11,6 +11,7 @@ from textual.binding import Binding, BindingType
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
 from ktui.adapters.changes.plan import ChangePlan, TopicImpact
 from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.cluster._stale_sizes import brokers_with_stale_sizes, has_stale_size
 from ktui.adapters.common.formats import counted
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
@@ -68,7 +69,12 @@ class DeleteTopicDialog(_DeletionDialog):
         settings = self._state.settings
         rates = self._state.newest_rates
         per_s = rates.with_lower_bounds.per_s(self._topic_name) or rates.per_s(self._topic_name)
-        return deletion_lines(plan, *settings._cluster_label, per_s=per_s, now=self._state.now())
+        snapshot = self._state.snapshot
+        is_stale = has_stale_size(snapshot.topics.get(self._topic_name), brokers_with_stale_sizes(snapshot))
+        stale_bytes = snapshot.sizes.by_topic.get(self._topic_name) if is_stale else None
+        return tuple(
+            _iter_deletion_lines(plan, *settings._cluster_label, per_s, self._state.now(), stale_bytes)
+        )
 
 
 # Formatting the deletion plan
@@ -83,13 +89,21 @@ def deletion_lines(
 
 
 def _iter_deletion_lines(
-    plan: ChangePlan, cluster: str, environment: str | None, per_s: float | None, now: float
+    plan: ChangePlan,
+    cluster: str,
+    environment: str | None,
+    per_s: float | None,
+    now: float,
+    stale_bytes: int | None = None,
 ) -> Iterator[Line]:
     """Yield the lines of a deletion plan: the target, refusals, size, activity and warnings."""
     yield target_line(plan.name, cluster, environment)
     yield from refusal_lines(plan)
     impact = plan.impact or TopicImpact(None, None)
-    facts = [f"RF {number(impact.replication_factor)}", f"size {size_with_unit(impact.size_bytes)}"]
+    size = (
+        size_with_unit(impact.size_bytes) if stale_bytes is None else f"{size_with_unit(stale_bytes)} (stale)"
+    )
+    facts = [f"RF {number(impact.replication_factor)}", f"size {size}"]
     if impact.partitions is not None:
         facts.insert(0, counted(impact.partitions, "partition"))
     loss = "" if plan.refusals or _has_backup(plan) else ". The records will be lost."

@@ -8,6 +8,7 @@ from functools import lru_cache
 from typing import Final, NamedTuple, Protocol
 
 from ktui.adapters.cluster._partition_states import are_all_ok
+from ktui.adapters.cluster._stale_sizes import brokers_with_stale_sizes, has_stale_size
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems._spare_replicas import has_no_spare_replica
 from ktui.adapters.cluster.problems.stalls import Stalls
@@ -30,6 +31,7 @@ from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.lists.topic_order import OrderedTopics, SortKey, health_sort_key, sort_topics
 from ktui.tui.text._partition_states import topic_state_text
+from ktui.tui.text._stale_figures import marked_if_stale
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
@@ -121,6 +123,7 @@ class TopicRowContext:
     """Whether the cluster has several brokers, so that a topic could have more than one replica."""
     stalls: Stalls | None = None
     mutes_risks: bool = False
+    _stale_brokers: frozenset[int] = frozenset()
 
     @staticmethod
     def from_snapshot(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> TopicRowContext:
@@ -132,6 +135,7 @@ class TopicRowContext:
             problems=problems,
             has_more_brokers=len(snapshot.brokers) > 1,
             stalls=Stalls.from_snapshot(snapshot),
+            _stale_brokers=brokers_with_stale_sizes(snapshot),
         )
 
     def has_single_replica_warning(self, name: str) -> bool:
@@ -246,7 +250,9 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
         TextRun(f" {health.text}", health.tone),  # The space separates it from the previous column's number.
         look.rates.cell(topic.name),
         bytes_cell(bytes_in, marks_estimate=bool(look.rates.rates.exact)),
-        TextRun(look.size_unknown, value=None) if bytes_on_disk is None else size_cell(bytes_on_disk),
+        TextRun(look.size_unknown, value=None)
+        if bytes_on_disk is None
+        else marked_if_stale(size_cell(bytes_on_disk), has_stale_size(topic, look._stale_brokers)),
         _daily_growth_cell(bytes_per_day(shown_rates, topic.name)),
         retention_cell,
         look.written.cell(topic.name, look.rates.rates.with_lower_bounds.per_s(topic.name)),

@@ -357,5 +357,7 @@ async def test_disconnect_error_has_no_tls_or_sasl_hint_if_the_broker_has_respon
         stub.closes_at = API_VERSIONS
         with pytest.raises(ConnectError) as failed:
             await opener.open(stub.address, timeout_s=5)
-        assert failed.value.reason == "the connection was closed"
+        assert (
+            failed.value.reason == "the connection was closed; perhaps a proxy has no live broker behind it"
+        )
         first.abort()

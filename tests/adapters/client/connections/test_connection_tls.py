@@ -126,7 +126,8 @@ async def test_error_points_to_security_protocol_if_tls_is_used_on_a_plaintext_p
 async def test_error_says_that_the_port_may_not_use_tls_after_a_disconnect_during_the_handshake() -> None:
     async with tcp_server(lambda reader, writer: None) as address:
         error = await failure(address, TRUST)
-    assert error.reason == "the connection was closed during the handshake; perhaps the port does not use TLS"
+    assert error.reason.startswith("the connection was closed during the handshake; perhaps a proxy")
+    assert error.reason.endswith("the port does not use TLS")
 
 
 async def test_tls_handshake_with_a_silent_port_times_out() -> None:
