@@ -82,6 +82,8 @@ SHARDS: Final = {
     "outages": integration("console_under_random_faults"),
     # Health, reads and `safe-to-stop` under seeded network partitions; changes through a stale broker.
     "partitions": integration("network_partitions stale_broker"),
+    # Kills, restarts, reloads and a lost quorum behind HAProxy, plain and with SNI routing.
+    "proxies": integration("behind_haproxy"),
     # 20,000 seeded random keys, clicks, pastes and resizes, in ten runs (`-k seed3`, `KTUI_TEST_SEED`).
     "random-input": integration("random_input"),
     # Metrics and alerts, with Prometheus and Alertmanager.
