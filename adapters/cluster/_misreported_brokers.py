@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from ktui.adapters.cluster.model import (
-    _NEVER_REACHED,
     HUNG,
     MISSING_LISTENER,
+    NEVER_REACHED,
     Broker,
     BrokerState,
     ClusterSnapshot,
@@ -28,7 +28,7 @@ def hung_brokers(faults: Iterable[ReadFailure]) -> dict[int | None, str]:
 
 def never_reached_brokers(faults: Iterable[ReadFailure]) -> set[int | None]:
     """Return the active brokers whose name does not resolve or whose connections are closed, and always were."""
-    return {fault.broker for fault in faults if fault.what == _NEVER_REACHED}
+    return {fault.broker for fault in faults if fault.what == NEVER_REACHED}
 
 
 def absent_brokers(brokers: Iterable[Broker], faults: Iterable[ReadFailure]) -> frozenset[int]:

@@ -204,7 +204,7 @@ _CUT_OFF: Final = "current metadata"
 """The `what` of the failure reported when a broker responds with stale metadata. Its `where` is the broker."""
 HUNG: Final = "hung broker"
 """The `what` of the warning that a broker accepts connections but does not respond. Its `where` is the broker."""
-_NEVER_REACHED: Final = "unreachable broker"
+NEVER_REACHED: Final = "unreachable broker"
 """The `what` of the warning that an active broker has never responded, because its name does not resolve or its
 connections are closed. Its `where` is the broker.
 """
@@ -222,7 +222,7 @@ _ZOOKEEPER_SERVER: Final = "ZooKeeper server"
 """The `what` of the failure reported when a voter of a working ensemble does not serve. Its `where` is the address."""
 _SHARED_ADDRESS: Final = "shared address"
 """The `what` of the warning that several brokers advertise one address. Its `where` is that address."""
-_WRONG_ADDRESS: Final = "wrong address"
+WRONG_ADDRESS: Final = "wrong address"
 """The `what` of the warning that a broker's address leads to another broker. Its `where` is the first broker."""
 THROTTLE: Final = "throttle"
 """The `what` of the warning that a reassignment left a throttle behind. Its `where` is the broker."""
@@ -236,9 +236,9 @@ _LISTED_AS_PROBLEMS: Final = (
     _ZOOKEEPER_ROUTE,
     _ZOOKEEPER_SERVER,
     _SHARED_ADDRESS,
-    _WRONG_ADDRESS,
+    WRONG_ADDRESS,
     HUNG,
-    _NEVER_REACHED,
+    NEVER_REACHED,
     MISSING_LISTENER,
 )
 """The `what` of the failures that the problem list shows, and that leave no data unread."""

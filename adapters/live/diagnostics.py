@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
+from collections import Counter
 from collections.abc import AsyncIterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -35,9 +36,9 @@ from ktui.adapters.common.errors import (
     ConnectStep,
     FailureKind,
 )
+from ktui.adapters.polling._proxied_release import infer_broker_release
 from ktui.adapters.polling._shared_addresses import SharedAddress, find_shared_addresses
 from ktui.adapters.polling._wrong_addresses import describe_wrong_address, find_reached_broker
-from ktui.adapters.polling.releases import infer_broker_release
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -190,13 +191,15 @@ async def _check_advertised(
         for each in description.brokers
         if by_broker[each.id].is_ok and not each.is_fenced
     }
-    for broker, address in active.items():
-        if [*active.values()].count(address) == 1:
-            with suppress(AdapterError):  # The test needs DescribeConfigs on Cluster.
-                if (reached := await find_reached_broker(pool, broker, address, addresses)) != broker:
-                    by_broker[broker] = replace(
-                        by_broker[broker], _wrong_address=describe_wrong_address(broker, reached)
-                    )
+
+    async def test_route(broker: int) -> None:
+        with suppress(AdapterError):  # The test needs DescribeConfigs on Cluster.
+            if (reached := await find_reached_broker(pool, broker, active[broker], addresses)) != broker:
+                reason = describe_wrong_address(broker, reached)
+                by_broker[broker] = replace(by_broker[broker], _wrong_address=reason)
+
+    users = Counter(active.values())
+    await asyncio.gather(*(test_route(broker) for broker, address in active.items() if users[address] == 1))
     for shared in await find_shared_addresses(pool, active):
         for broker in set(shared.brokers).difference(shared.reached):
             by_broker[broker] = replace(by_broker[broker], shared=shared)

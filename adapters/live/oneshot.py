@@ -24,10 +24,10 @@ from ktui.adapters.cluster._misreported_brokers import (
 )
 from ktui.adapters.cluster.model import (
     _CUT_OFF,
-    _NEVER_REACHED,
     HUNG,
     INTERNAL_TOPIC,
     MIN_ISR,
+    NEVER_REACHED,
     VERSIONS,
     BrokerState,
     ClusterSnapshot,
@@ -98,6 +98,7 @@ class OpenCluster:
             is_report and cluster.pool.guard._policy.role is Role.COMMAND
         )
         self._is_cross_checked = False
+        cluster.poll.controller._direct_after_s = _SHORT_COMMAND_S
         self._running = asyncio.create_task(cluster.run(with_connectors=with_connectors))
 
     @property
@@ -247,7 +248,7 @@ class OpenCluster:
         dead |= possibly_fenced_brokers(snapshot).intersection(silent)
         if (source := self._cluster.poll._config_source) is not None:
             snapshot = source.with_outage(snapshot)
-        corrected = _with_probe_results(self._with_newest_faults(snapshot, {_NEVER_REACHED}), dead, silent)
+        corrected = _with_probe_results(self._with_newest_faults(snapshot, {NEVER_REACHED}), dead, silent)
         if not corrected.topics.health.unjudged:
             return corrected
         # Kafka still reports these topics as in sync, although a broker is dead.
@@ -601,7 +602,6 @@ async def open_cluster(
     )
     live_cluster.pool.guard._policy.role = _role
     live_cluster.pool.shares_connections = not scope.follows_changes
-    live_cluster.poll.controller._direct_after_s = _SHORT_COMMAND_S
     live_cluster.poll.topics.hidden.counts_at_any_size = at_any_size
     live_cluster.poll.internal_topics.is_on_demand = True
     # Send the next request first, so that the broker works on it while earlier responses are reduced.

@@ -21,10 +21,10 @@ from ktui.adapters.cluster.problems._catching_up import CatchUpProblems
 from ktui.adapters.cluster.problems._flapping import FlappingBrokers
 from ktui.adapters.cluster.problems._replaced_disks import ReplacedDisks
 from ktui.adapters.cluster.problems._saved_configs import with_config_age
+from ktui.adapters.cluster.problems._wrong_addresses import check_wrong_addresses
 from ktui.adapters.cluster.problems.brokers import (
     _check_cut_off_brokers,
     _check_shared_addresses,
-    _check_wrong_addresses,
     _mark_if_zookeeper_suspected,
     check_cluster_mismatch,
     check_cluster_unreachable,
@@ -77,7 +77,7 @@ CLUSTER_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]
     check_missing_listeners,
     _check_cut_off_brokers,
     _check_shared_addresses,
-    _check_wrong_addresses,
+    check_wrong_addresses,
     check_log_directories,
     check_internal_topics,
     check_leftover_throttles,

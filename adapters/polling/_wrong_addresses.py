@@ -12,7 +12,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.cluster.model import _WRONG_ADDRESS, broker_location
+from ktui.adapters.cluster.model import WRONG_ADDRESS, broker_location
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.polling._shared_addresses import leads_to
@@ -42,7 +42,7 @@ def describe_wrong_address(broker: int, reached: int) -> str:
 class WrongAddressPoller(Poller):
     """A poller that tests the address of a leader that keeps denying that it leads. Otherwise it sends nothing."""
 
-    what = _WRONG_ADDRESS
+    what = WRONG_ADDRESS
 
     def __init__(self, state: PollState) -> None:
         super().__init__(state)

@@ -16,7 +16,7 @@ from typing import Final
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.network_meter import NodeMeter
 from ktui.adapters.client.requests.api_versions import ping
-from ktui.adapters.cluster.model import _NEVER_REACHED, broker_location
+from ktui.adapters.cluster.model import NEVER_REACHED, broker_location
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConnectError
 from ktui.adapters.polling._probe_evidence import (
@@ -140,7 +140,6 @@ class LivenessPoller(Poller):
                 self._clear_unreachable(broker)
                 return False
             if evidence is Evidence.SILENCE:
-                self._clear_unreachable(broker)
                 # A timeout may be due to latency, a login or a pause of ktui, which the meter leaves out.
                 is_rejected = isinstance(error, ConnectError) and not error.is_silent
                 return is_rejected or self.state.pool.silence_s(broker) > 0 or None
@@ -148,7 +147,7 @@ class LivenessPoller(Poller):
                 return None
             if not self._has_responded(broker):
                 self._unreachable.add(broker)
-                self.state.set_fault(_NEVER_REACHED, broker_location(broker), str(error), kind=error.kind)
+                self.state.set_fault(NEVER_REACHED, broker_location(broker), str(error), kind=error.kind)
                 return None
             return await self._is_broker_at_fault(broker, error, timeout_s) or None
         finally:
@@ -189,7 +188,7 @@ class LivenessPoller(Poller):
 
     def _clear_unreachable(self, broker: int) -> None:
         self._unreachable.discard(broker)
-        self.state.clear_fault(_NEVER_REACHED, broker_location(broker))
+        self.state.clear_fault(NEVER_REACHED, broker_location(broker))
 
     def _report(self, silent: Mapping[int, float]) -> None:
         if silent != self.state.silent:

@@ -29,8 +29,9 @@ from ktui.adapters.common.errors import (
     FailureKind,
     NoResponseError,
 )
+from ktui.adapters.polling._proxied_release import infer_broker_release
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
-from ktui.adapters.polling.releases import infer_broker_release, metadata_version_text
+from ktui.adapters.polling.releases import metadata_version_text
 from ktui.aliases import method_aliases
 
 REASSIGNMENTS_PERIOD_S: Final = 5.0

@@ -13,7 +13,6 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.requests.api_versions import METADATA_VERSION, ApiVersions
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 
 _VOTE: Final = 52
@@ -124,19 +123,6 @@ def infer_release(ranges: Mapping[int, VersionRange]) -> str | None:
     if release == "3.3" and ApiKey.LEADER_AND_ISR in ranges:
         return _ZOOKEEPER_3_4.release if _satisfies_marker(_ZOOKEEPER_3_4, ranges) else release
     return _UNMARKED.get(release, release)
-
-
-def infer_broker_release(versions: ApiVersions) -> str | None:
-    """Return `infer_release`, or a result such as "4.4+" if the metadata version needs a newer release.
-
-    A proxy that understands the protocol offers only the API versions that it knows.
-    """
-    release, level = infer_release(versions.ranges), versions.finalized_features.get(METADATA_VERSION, 0)
-    if release is None or not release[0].isdigit() or level < 1:
-        return release
-    needed = _LEVELS[min(level, len(_LEVELS)) - 1].partition("-")[0]
-    newest, oldest = ([*map(int, each.split("."))] for each in (release.rpartition("-")[2], needed))
-    return f"{needed}+" if newest < oldest else release
 
 
 def _is_apache_broker(ranges: Mapping[int, VersionRange]) -> bool:

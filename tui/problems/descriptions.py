@@ -334,8 +334,10 @@ def next_step(problem: Problem) -> NextStep:
         case SuggestedAction.UNREGISTER:
             verb = "check" if problem.may_be_running else "start"
             return NextStep(f"{verb} it, or unregister {about.broker}", "unregister")
-        case SuggestedAction.LOOK if problem.kind is ProblemKind.NO_CONTROLLER and problem.effect.count:
-            return NextStep("check the controllers", "open")
+        case SuggestedAction.LOOK if (
+            problem.kind is ProblemKind.NO_CONTROLLER and problem.effect.count and problem.may_follow_from
+        ):
+            return NextStep("check the controllers", "open")  # ktui reaches none of them.
         case SuggestedAction.AUTHENTICATE:
             return NextStep(_AUTHENTICATION_STEPS.get(problem.failure, "check the credentials"))
         case _:

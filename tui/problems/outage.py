@@ -16,7 +16,7 @@ from ktui.adapters.cluster.problems.controllers import (
 )
 from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
 from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
-from ktui.adapters.cluster.problems.stalls import count_possibly_stalled, count_stalled
+from ktui.adapters.cluster.problems.stalls import Stalls, count_stalled
 from ktui.adapters.common.address_advice import VIA_ADVICE
 from ktui.adapters.common.formats import counted, name_brokers
 from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
@@ -120,7 +120,8 @@ def _controller_outage(
         "stalled": count_stalled(snapshot),
     }
     blocked = ", ".join(f"{count:,} {state}" for state, count in counts.items() if count)
-    doubtful = count_possibly_stalled(snapshot) - counts["stalled"]
+    stalls = Stalls.from_snapshot(snapshot)
+    doubtful = (stalls._possible or stalls).total() - counts["stalled"] if stalls else 0
     if not blocked and not doubtful and not health.unjudged:
         working = f"producing and consuming, with {leaders}" if snapshot.is_loaded else "unknown"
         return OutageSummary(headline, (working,), _BLOCKED_WITHOUT_CONTROLLER, advice)

@@ -16,6 +16,13 @@ _MAX_NAMED_BROKERS: Final = 6
 def describe_step(step: RecoveryStep) -> str:
     """Describe one step of the recovery list."""
     first = step[0]
+    if (
+        first.kind is ProblemKind.NO_CONTROLLER
+        and first.next is SuggestedAction.LOOK
+        and first.effect.count
+        and first.may_follow_from
+    ):
+        return next_step(first).words
     if first.kind is ProblemKind.NO_CONTROLLER and first.next is not SuggestedAction.START:
         return "wait for the election" if first.next is SuggestedAction.WAIT else "check the controller logs"
     if first.kind is ProblemKind.NO_CONTROLLER and first.explained_by:

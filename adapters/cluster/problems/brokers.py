@@ -13,7 +13,6 @@ from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import (
     _SHARED_ADDRESS,
-    _WRONG_ADDRESS,
     CLUSTER_MISMATCH,
     MISSING_LISTENER,
     NO_BROKER,
@@ -348,20 +347,6 @@ def _check_shared_addresses(snapshot: ClusterSnapshot) -> Iterator[Problem]:
                 ProblemSubject(place=fault.where),
                 Severity.RED if fault.is_urgent else Severity.NOTE,
                 next=SuggestedAction.FIX_ADDRESS if fault.is_urgent else SuggestedAction.LOOK,
-                reason=fault.reason,
-                may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
-            )
-
-
-def _check_wrong_addresses(snapshot: ClusterSnapshot) -> Iterator[Problem]:
-    """Yield a problem for each broker whose address leads to another broker."""
-    for fault in snapshot.faults:
-        if fault.what == _WRONG_ADDRESS:
-            yield Problem(
-                ProblemKind.WRONG_ADDRESS,
-                ProblemSubject(broker=fault.broker),
-                Severity.RED,
-                next=SuggestedAction.FIX_ROUTE,
                 reason=fault.reason,
                 may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
             )

@@ -21,7 +21,7 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.cluster.problems._quorum_replicas import controllers_to_add, replacement_of
 from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down_broker_keys
-from ktui.adapters.cluster.problems.node_states import broker_health, is_last_broker
+from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, brokers_in
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
 from ktui.adapters.cluster.problems.stalls import count_stalled
 from ktui.adapters.common._text_only_failures import reports_refusal
@@ -140,8 +140,8 @@ def confirmed_down_controllers(asked: Sequence[ControllerProbe]) -> list[Control
 
 def _controllers_to_recover(snapshot: ClusterSnapshot) -> list[ControllerProbe]:
     """Return the unresponsive controllers, except one whose node runs the last broker that responds."""
-    down = unresponsive_controllers(snapshot.controllers)
-    return [probe for probe in down if not is_last_broker(snapshot, probe.id)]
+    up = brokers_in(snapshot, NodeCondition.UP)
+    return [probe for probe in unresponsive_controllers(snapshot.controllers) if up != {probe.id}]
 
 
 def quorum_majority(voters: int) -> int:

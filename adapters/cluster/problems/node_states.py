@@ -181,14 +181,10 @@ def probed_voter_health(snapshot: ClusterSnapshot, probe: ControllerProbe) -> No
     broker = None if probe.id is None else snapshot.broker(probe.id)
     if broker and (health := broker_health(snapshot, broker)).condition is NodeCondition.NOT_RESPONDING:
         return health
-    if is_last_broker(snapshot, probe.id) or (probe.since is None and not _reaches_any(snapshot.controllers)):
+    is_last_broker = brokers_in(snapshot, NodeCondition.UP) == {probe.id}  # Its process is running.
+    if is_last_broker or (probe.since is None and not _reaches_any(snapshot.controllers)):
         return NodeHealth(NodeCondition.NOT_RESPONDING)
     return NodeHealth(NodeCondition.DOWN, (broker.outage_since if broker else None) or probe.since)
-
-
-def is_last_broker(snapshot: ClusterSnapshot, node: int | None) -> bool:
-    """Return whether this node's broker is the only one that responds, so that a restart would stop the cluster."""
-    return brokers_in(snapshot, NodeCondition.UP) == {node}
 
 
 def has_running_controller(snapshot: ClusterSnapshot, broker: Broker) -> bool:

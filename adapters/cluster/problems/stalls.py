@@ -105,12 +105,6 @@ def count_stalled(snapshot: ClusterSnapshot) -> int:
     return 0 if stalls is None or is_only_possible else stalls.total()
 
 
-def count_possibly_stalled(snapshot: ClusterSnapshot) -> int:
-    """Return the number of partitions that are stalled, or would be if the unreachable brokers were dead."""
-    stalls = Stalls.from_snapshot(snapshot)
-    return 0 if stalls is None else (stalls._possible or stalls).total()
-
-
 def _min_isr_of(topic: Topic) -> tuple[int | None, bool]:
     return topic.settings.min_isr, topic.settings.is_strict
 

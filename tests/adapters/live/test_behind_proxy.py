@@ -32,7 +32,7 @@ from ktui.tui.cli.records.tail_runner import tail_topic
 from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.times import TimeFormatter
-from tests.adapters.live.test_dead_broker import Cluster
+from tests.adapters.live.failing_brokers import Cluster
 from tests.support.network import simulated_cluster
 from tests.support.network.simulated_cluster import HOST, Values
 from tests.support.outages.incident import is_shown_up

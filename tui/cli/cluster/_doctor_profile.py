@@ -38,6 +38,9 @@ def mapping_lines(target: ConnectionConfig, findings: Sequence[DiagnosticResult]
         f"  {'':<10} hint: check that these brokers and any port forwards are running. If the addresses work only "
         f"inside the cluster's network, use {VIA_ADVICE}"
     )
+    if all(str(each.address) in target.places for each in failed):
+        yield f"  {'':<10} hint: the profile maps these addresses, so check where its `addresses` lead"
+        return
     action = "add this profile to" if target.name is None else "use these as the profile's addresses in"
     yield f"  {'':<10} hint: or forward a port to each broker, and {action} {config_path()}"
     yield ""
