@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 NO_VALIDATION: Final = "Kafka has no way to validate this kind of change"
 _NO_VERDICT: Final = frozenset({ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_CONTROLLER})
 _CLIENT_ID: Final = "ktui"
-_ONE_PARTITION: Final = (
+ONE_PARTITION: Final = (
     "Kafka validated only one partition, because validation counts toward your controller mutation quota."
 )
 
@@ -48,13 +48,13 @@ async def validate_if_possible(executor: ChangeExecutor, plan: ChangePlan) -> tu
         if (reason := lack_of_verdict(error, is_reduced=smaller is not None)) is None:
             raise
         return plan, reason
-    return plan if smaller is None else replace(plan, warnings=(*plan.warnings, _ONE_PARTITION)), None
+    return plan if smaller is None else replace(plan, warnings=(*plan.warnings, ONE_PARTITION)), None
 
 
-async def validation_obstacle(context: PlanContext) -> str | None:
+async def validation_obstacle(context: PlanContext, api: ApiKey | None = None) -> str | None:
     """Return why ktui must not send a validation of its own accord, or None if it may."""
     identity = context.identity
-    if reason := might_apply_validation(identity):
+    if reason := might_apply_validation(identity, api):
         return reason
     if context.snapshot.has_no_controller:
         return "the cluster has no active controller"
@@ -78,25 +78,29 @@ def lack_of_verdict(error: AdapterError, *, is_reduced: bool) -> str | None:
         return "your controller mutation quota is used up for now"
     if error.code == ErrorCode.POLICY_VIOLATION and is_reduced:
         return (
-            f"ktui tried only one partition to spare any mutation quota, and a policy rejected that ({error})"
+            f"ktui tried only one partition to save your mutation quota, and a policy rejected that ({error})"
         )
     return str(error).rstrip(".") if error.code in _NO_VERDICT else None
 
 
 async def _within_quota(context: PlanContext, plan: ChangePlan) -> Change | None:
-    """Return a change with one partition if validating the real one is known to spend a quota. Only KRaft charges."""
+    """Return a change with one partition if validating the real one is known to spend a quota."""
+    smaller = operation_for(plan.change)._with_one_partition(plan, plan.change)
+    return smaller if smaller is not None and await is_validation_charged(context) else None
+
+
+async def is_validation_charged(context: PlanContext) -> bool:
+    """Return whether a validation is known to count toward a mutation quota. Only KRaft charges it."""
     from ktui.adapters.acls.quota_precedence import CLIENT, USER
     from ktui.adapters.acls.requests.client_quotas import describe_quotas
 
-    smaller = operation_for(plan.change)._with_one_partition(plan, plan.change)
-    if smaller is None or plan.mode is Mode.ZOOKEEPER:
-        return None
+    if context.identity.mode is Mode.ZOOKEEPER:
+        return False
     reading = context.admin.client.on_any_broker(ApiKey.DESCRIBE_CLIENT_QUOTAS, describe_quotas)
     quotas = unknown_to_none(await best_effort(reading, within_s=context.target.timeout_s)) or ()
     own = {USER: context.principal and context.principal.removeprefix("User:"), CLIENT: _CLIENT_ID}
-    applies = any(
+    return any(
         "controller_mutation_rate" in quota.limits
         and all(name is None or name == own.get(kind) for kind, name in quota.entity.items())
         for quota in quotas
     )
-    return smaller if applies else None

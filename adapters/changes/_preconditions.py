@@ -33,7 +33,7 @@ class Precondition(Generic[T]):
     read: Read[T]
     check: Callable[[T], Findings | None] = lambda value: None
     is_advisory: bool = False
-    """Whether the fact only informs the user's decision, and so is read again only after a prompt."""
+    """Whether the fact only informs the user's decision, and so is read again only after a prompt or a quota wait."""
     guards_records: bool = False
     """Whether the change destroys records, so that even an advisory fact must be readable."""
     is_in_recheck: bool = False

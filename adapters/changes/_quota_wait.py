@@ -13,7 +13,7 @@ from ktui.adapters.client.connections.muting import LONGEST_MUTED_WAIT_S
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common._request_errors import MutedError
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, ConnectionLostError, NoResponseError, ProtocolError
 
 DEFAULT_LIMIT_S: Final = 60.0
 _SHORTEST_WAIT_S: Final = 1.0
@@ -62,10 +62,14 @@ class QuotaWait:
             await self._wait(topic, wait_s)
 
     async def _check_again(self, topic: str) -> None:
-        if self._recheck is not None:
-            await self._recheck(topic)
-        if check := self.last_checks.get(topic):
-            await check()
+        try:
+            if self._recheck is not None:
+                await self._recheck(topic)
+            if check := self.last_checks.get(topic):
+                await check()
+        except (ConnectionLostError, ProtocolError) as error:
+            # The caller would take these errors for a lost response to the change, which was never applied.
+            raise NoResponseError(f"the checks after the wait for the quota failed: {error}") from error
 
     async def _attempt(self, request: Callable[[], Awaitable[ChangeResult]]) -> ChangeResult:
         token = LONGEST_MUTED_WAIT_S.set(_SHORTEST_WAIT_S)

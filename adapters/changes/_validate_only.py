@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 EARLY_KRAFT: Final = ("2.8", "3.0", "3.1", "3.2")
 """The releases whose KRaft controllers apply some requests despite validateOnly."""
-_IGNORED_BY: Final = {
+_IGNORED_BY: Final[dict[ApiKey | None, tuple[str, ...]]] = {
     ApiKey.CREATE_TOPICS: ("2.8", "3.0"),  # KAFKA-13324
     ApiKey.CREATE_PARTITIONS: EARLY_KRAFT,  # KAFKA-13861
 }
@@ -27,11 +27,11 @@ class EarlyKRaftError(NotSupportedError):
     """Raised instead of sending a validate-only request that the controller would apply."""
 
 
-def might_apply_validation(identity: ClusterInfo) -> str | None:
-    """Return why the server cannot be trusted to only validate a request, or None if it can."""
+def might_apply_validation(identity: ClusterInfo, api: ApiKey | None = None) -> str | None:
+    """Return why the server cannot be trusted to only validate this request (by default, any), or None if it can."""
     if identity.mode is Mode.UNKNOWN or identity.release == KAFKA_COMPATIBLE:
         return "a server other than Apache Kafka might apply it instead"
-    if identity.mode is Mode.KRAFT and identity.release in EARLY_KRAFT:
+    if identity.mode is Mode.KRAFT and identity.release in _IGNORED_BY.get(api, EARLY_KRAFT):
         return f"Kafka {identity.release} in KRaft mode might apply it instead"
     return None
 

@@ -468,11 +468,14 @@ class ChangeExecutor:
             raise wrong_cluster_refusal(error, operation.not_done_text(plan.change)) from error
 
     async def _recheck_topic(self, plan: ChangePlan, topic: str) -> None:
-        """Repeat the checks for one topic after a wait. The change may have deleted its other topics by now."""
+        """Repeat the checks for one topic after a wait, which outdates advisory facts as a prompt does.
+
+        The change may have deleted its other topics by now.
+        """
         await self._check_guards(plan, plan.confirmation.expected)
         facts = (one for one in plan._preconditions if one.topic in (None, topic))
         with optional_reads_timeout(self._target.timeout_s):
-            await verify_all(self.admin, (one for one in facts if plan._is_reviewed or not one.is_advisory))
+            await verify_all(self.admin, facts)
 
     def _save_definitions(self, plan: ChangePlan) -> tuple[Path, ...]:
         """Save the definitions of the topics to delete and return their paths. If one fails, none is kept."""

@@ -23,6 +23,12 @@ class Doubt:
     verdict: Verdict
     reason: str
     """A clause that can follow "because"."""
+    unresponsive: frozenset[int] = frozenset()
+    """The IDs of the brokers that did not respond, if that is the reason."""
+
+    def is_covered_by(self, other: Doubt | None) -> bool:
+        """Return whether the other doubt is the same, or names every broker that is unresponsive in this one."""
+        return self == other or bool(other and self.unresponsive and self.unresponsive <= other.unresponsive)
 
     @property
     def is_dispute(self) -> bool:

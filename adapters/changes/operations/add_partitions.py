@@ -24,9 +24,9 @@ from ktui.adapters.changes.change import (
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import unknown_to_none
+from ktui.adapters.changes.optional_reads import UNKNOWN, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
-from ktui.adapters.changes.reassignments._moving_topic import is_known_to_move, read_reassignments
+from ktui.adapters.changes.reassignments._moving_topic import read_reassignments
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import require_topic, same_topic
 from ktui.adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
@@ -66,6 +66,10 @@ _IGNORE_REASSIGNMENT = Field(
 _EXTRA_REPLICAS_WARNING = (
     "The topic is being reassigned. Kafka copies the replica count of an existing partition, with its old and "
     "new replicas, so the new partitions may permanently get too many."
+)
+_UNKNOWN_REASSIGNMENT_WARNING = (
+    "The topic is under-replicated, and its reassignments could not be read. If it is being reassigned, the new "
+    "partitions may permanently get too many replicas."
 )
 
 
@@ -167,7 +171,9 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             )
         factors = {len(partition.replicas) for partition in topic.partitions}
         factor = factors.pop() if len(factors) == 1 else None
-        is_moving = await is_known_to_move(context, topic)
+        moves = await read_reassignments(context.admin, topic, context.target.timeout_s)
+        is_moving = bool(unknown_to_none(moves))
+        may_move = moves is UNKNOWN and _copies_replica_count(context, change)
         return PlanDraft(
             replace(change, topic_id=topic.id),
             request=f"CreatePartitions: {change.topic}, from {current:,} to {counted(change.count, 'partition')}",
@@ -177,6 +183,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
                 *remote_metadata_warnings(topic.name),
                 *await read_partition_warnings(context, topic),
                 *_replica_warnings(context, topic, is_moving=is_moving),
+                *((_UNKNOWN_REASSIGNMENT_WARNING,) if may_move else ()),
                 _KEY_MAPPING_WARNING,
             ),
             impact=TopicImpact(current, factor, topic_id=topic.id, is_internal=topic.is_internal),
@@ -228,9 +235,14 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         )
 
 
+def _copies_replica_count(context: PlanContext, change: AddPartitions) -> bool:
+    """Return whether Kafka would copy the replica count of a moving partition. A ZooKeeper controller refuses."""
+    return context.identity.mode is not Mode.ZOOKEEPER and not change.assignment
+
+
 def _not_moving(context: PlanContext, change: AddPartitions, *, is_moving: bool) -> Preconditions:
-    """Require that no reassignment inflates the replica count. A ZooKeeper controller checks that itself."""
-    if context.identity.mode is Mode.ZOOKEEPER or change.assignment or change._ignores_reassignment:
+    """Require that no reassignment inflates the replica count."""
+    if not _copies_replica_count(context, change) or change._ignores_reassignment:
         return ()
 
     async def read(admin: AdminClient) -> bool:

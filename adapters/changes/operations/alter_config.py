@@ -326,7 +326,7 @@ def _done_text(change: AlterConfig) -> str:
     """Say what has changed, without claiming that an override existed if that is unknown."""
     owner, unlisted = change.owner.text, ", ".join(sorted(change._unlisted_deletes))
     known = _without_settled(replace(change, _settled_keys=change._settled_keys | change._unlisted_deletes))
-    doubt = f"{owner.capitalize()} now has no override of {unlisted}, but it is unknown whether it had one."
+    doubt = f"{owner.capitalize()} has no override for {unlisted} now. It may not have had one before."
     if unlisted and not (known.sets or known.deletes):
         return doubt
     return f"Changed {owner}: {describe_applied_config_change(known)}." + (f" {doubt}" if unlisted else "")

@@ -23,7 +23,7 @@ from ktui.adapters.changes.groups.readers import read_topic_use
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
-from ktui.adapters.changes.reassignments._moving_topic import is_known_to_move
+from ktui.adapters.changes.reassignments._moving_topic import read_reassignments, with_target_replicas
 from ktui.adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
 from ktui.adapters.changes.shell import format_create_command, format_restore_command
 from ktui.adapters.changes.topic_checks import format_topic_id, require_topic, topic_recreated_error
@@ -59,6 +59,7 @@ LATE_WRITE_WARNING = (
 )
 _RECENT_WRITE_MS: Final = 60_000
 _REMEMBERED_S: Final = 600
+_REASSIGNMENTS_TIMEOUT_S: Final = 5.0
 _Ranges = dict[int, OffsetRange]
 
 
@@ -97,27 +98,27 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
     async def plan(self, context: PlanContext, change: DeleteTopic) -> PlanDraft:
         topic = await topic_to_delete(context.admin, change, is_thorough=_has_thorough_check(change))
         reading_overrides = best_effort(context.admin.overrides(topic.name))
-        (overrides, settings), defaults, size, last_write_ms, ranges, use = await asyncio.gather(
+        reading_moves = read_reassignments(context.admin, topic, context.target.timeout_s)
+        (overrides, settings), defaults, size, last_write_ms, ranges, (use, moves) = await asyncio.gather(
             gather_pair(reading_overrides, read_settings(context.admin, topic.name)),
             best_effort(context.admin.defaults()),
             best_effort(context.admin.bytes_on_disk(topic)),
             best_effort(fetch_last_write(context.admin, topic)),
             _known_ranges(context.admin, topic, context.target.timeout_s),
-            read_topic_use(context, topic),
+            gather_pair(read_topic_use(context, topic), reading_moves),
         )
         overrides, (consumers, no_new_consumers) = unknown_to_none(overrides), use
-        definition = topic_definition(topic, overrides)
+        definition = topic_definition(with_target_replicas(topic, moves), overrides)
         offsets = total_offset_span(topic, ranges)
         draft = PlanDraft(
             replace(change, topic_id=topic.id, backup=None),
             request=_request_text(topic),
-            undo="Deleted records cannot be recovered. To recreate the topic without them, run: "
-            f"{format_create_command(definition.as_spec(), context.target)}",
+            undo=_undo_text(context, definition),
             warnings=(
                 *remote_metadata_warnings(topic.name),
                 *consumers,
                 *doubt_warnings(topic),
-                *await _reassignment_warnings(context, topic),
+                *_reassignment_warnings(context, is_moving=bool(unknown_to_none(moves))),
                 *delete_warnings(
                     topic,
                     context.identity,
@@ -173,6 +174,11 @@ def _request_text(topic: TopicDescription) -> str:
     return f"DeleteTopics: {topic.name}, {method}"
 
 
+def _undo_text(context: PlanContext, definition: TopicDefinition) -> str:
+    command = format_create_command(definition.as_spec(), context.target)
+    return f"Deleted records cannot be recovered. To recreate the topic without them, run: {command}"
+
+
 def _has_thorough_check(change: DeleteTopic) -> bool:
     """Return whether a thorough check may follow a prompt. It would take a doubt that the plan missed for a new one."""
     return not change._skips_prompt and change.backup_directory is None
@@ -203,9 +209,11 @@ async def _expecting_no_writes(
 
     async def read(admin: AdminClient) -> _Ranges:
         # A leader that is cut off still reports its old end offsets, and may be the first to respond.
-        now = await topic_to_delete(admin, change, is_thorough=bool(seen) and not may_grow)
-        if now._doubt and now._doubt != topic._doubt and looks_idle and not change._ignores_dispute:
-            raise unreadable_error(f"the records of {topic.name}", now._doubt.reason)
+        is_thorough = bool(seen) and not may_grow and _has_thorough_check(change)
+        now = await topic_to_delete(admin, change, is_thorough=is_thorough)
+        doubt = now._doubt
+        if doubt and not doubt.is_covered_by(topic._doubt) and looks_idle and not change._ignores_dispute:
+            raise unreadable_error(f"the records of {topic.name}", doubt.reason)
         return await _known_ranges(admin, now, context.target.timeout_s)
 
     def check(now: _Ranges) -> None:
@@ -232,9 +240,12 @@ async def _current_definition(admin: AdminClient, planned: TopicDefinition) -> T
     overrides = (
         None if planned.overrides is None else unknown_to_none(await best_effort(admin.overrides(topic.name)))
     )
-    return replace(
-        topic_definition(topic, planned.overrides if overrides is None else overrides), backup=planned.backup
+    moves = await read_reassignments(admin, topic, _REASSIGNMENTS_TIMEOUT_S)
+    current = topic_definition(
+        with_target_replicas(topic, moves), planned.overrides if overrides is None else overrides
     )
+    kept = planned.replicas if moves is UNKNOWN else ()
+    return replace(current, replicas=(*kept, *current.replicas[len(kept) :]), backup=planned.backup)
 
 
 async def _is_written(context: PlanContext, topic: TopicDescription, now_ms: int) -> bool:
@@ -369,9 +380,9 @@ def _error_message(change: DeleteTopic, result: ChangeResult) -> str | None:
     return None
 
 
-async def _reassignment_warnings(context: PlanContext, topic: TopicDescription) -> tuple[str, ...]:
+def _reassignment_warnings(context: PlanContext, *, is_moving: bool) -> tuple[str, ...]:
     """Warn that a ZooKeeper controller postpones the deletion, and then rejects requests to cancel."""
-    if context.identity.mode is not Mode.ZOOKEEPER or not await is_known_to_move(context, topic):
+    if context.identity.mode is not Mode.ZOOKEEPER or not is_moving:
         return ()
     return (
         "The deletion will be queued until the topic's reassignment ends, and Kafka then no longer lets you cancel "

@@ -12,7 +12,12 @@ from ktui.adapters.backups.backup import backup_warnings
 from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
 from ktui.adapters.backups.retention import cleanup_policies
 from ktui.adapters.backups.verification import VerifiedBackup
-from ktui.adapters.changes._dry_run import lack_of_verdict, validation_obstacle
+from ktui.adapters.changes._dry_run import (
+    ONE_PARTITION,
+    is_validation_charged,
+    lack_of_verdict,
+    validation_obstacle,
+)
 from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.inherited_configs import read_new_topic_defaults
@@ -43,6 +48,7 @@ from ktui.adapters.changes.restores.target import (
 )
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client._confirmation.topics import doubt_warnings
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import min_isr_strictness
@@ -159,18 +165,26 @@ class RestorePlanner:
     async def _without_unknown_configs(self, create: CreateTopic) -> CreateTopic:
         """Have the controller validate the topic, and drop the backup's configs that this Kafka version lacks.
 
-        It validates one partition, because all of them could spend the mutation quota that the restore needs.
+        It validates one partition, because all of them could spend the mutation quota that the restore needs. A
+        preview does so only if a quota is known to apply, like a dry run.
         """
         context = self._context
-        obstacle = await validation_obstacle(context)
-        while not (obstacle or context.target.is_read_only):
+        obstacle = await validation_obstacle(context, ApiKey.CREATE_TOPICS)
+        may_send = not (obstacle or context.target.is_read_only)
+        is_reduced = (
+            may_send
+            and create.partitions != 1
+            and (not self._change._is_preview or await is_validation_charged(context))
+        )
+        while may_send:
             try:
-                await _CREATE.validate(context.admin, replace(create, partitions=1), context.target.timeout_s)
+                request = replace(create, partitions=1) if is_reduced else create
+                await _CREATE.validate(context.admin, request, context.target.timeout_s)
                 break
             except AuthorizationError:
                 raise
             except RequestError as error:
-                if obstacle := lack_of_verdict(error, is_reduced=create.partitions != 1):
+                if obstacle := lack_of_verdict(error, is_reduced=is_reduced):
                     break
                 unknown = match[1] if (match := _UNKNOWN_CONFIG.search(str(error))) else ""
                 if unknown not in create.configs or unknown in self._change.configs:
@@ -181,6 +195,8 @@ class RestorePlanner:
             )
         if obstacle:
             self._warnings.append(f"The cluster has not validated the new topic: {obstacle}.")
+        elif is_reduced and self._change._is_preview:
+            self._warnings.append(ONE_PARTITION)
         return create
 
     async def _check_creation(self, create: CreateTopic) -> None:

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.client.requests.reassignments import Reassignment
@@ -22,6 +23,13 @@ async def read_reassignments(
     return {index: move for (name, index), move in running.items() if name == topic.name}
 
 
-async def is_known_to_move(context: PlanContext, topic: TopicDescription) -> bool:
-    """Return whether the controller lists a reassignment of the topic."""
-    return bool(unknown_to_none(await read_reassignments(context.admin, topic, context.target.timeout_s)))
+def with_target_replicas(
+    topic: TopicDescription, moves: dict[int, Reassignment] | Unknown
+) -> TopicDescription:
+    """Return the topic without the replicas that its reassignments are known to remove."""
+    removing = {index: move.removing for index, move in (unknown_to_none(moves) or {}).items()}
+    rows = (
+        replace(row, replicas=tuple(one for one in row.replicas if one not in removing.get(row.index, ())))
+        for row in topic.partitions
+    )
+    return replace(topic, partitions=tuple(rows)) if removing else topic

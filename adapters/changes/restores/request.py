@@ -77,6 +77,8 @@ class RestoreTopic(Change):
     state_folder: Path = Path()
     connection: ConnectionConfig = field(default_factory=ConnectionConfig, repr=False, compare=False)
     allows_expiry: bool = field(default=False, kw_only=True)
+    _is_preview: bool = field(default=False, kw_only=True)
+    """Whether the plan is only shown, so that no creation follows its validation."""
 
     @property
     def selected_groups(self) -> tuple[str, ...]:

@@ -123,7 +123,7 @@ class Comparison:
         if absent := sorted(
             broker for broker, address in live.items() if address in silent and address in required
         ):
-            return Doubt(Verdict.UNCONFIRMED, f"{name_brokers(absent)} did not respond")
+            return Doubt(Verdict.UNCONFIRMED, f"{name_brokers(absent)} did not respond", frozenset(absent))
         if len(senders) > 1 or addresses <= _senders(self.views):
             return None
         return Doubt(Verdict.UNCONFIRMED, f"{_NO_SECOND_BROKER.reason} in time")

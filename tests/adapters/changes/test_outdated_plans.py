@@ -25,16 +25,19 @@ from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOff
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
 from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.client._doubt import Doubt, Verdict
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common._suggestions import split_commands
 from ktui.adapters.common.errors import GuardError, NoResponseError, RequestError
 from ktui.tui.cli.changes import run_change
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.adapters.changes.operations.group_stage import MEMBER, Stage
+from tests.tui.builders import partition
 
 
 async def refusal(stage: Stage, plan: ChangePlan) -> object:
@@ -287,6 +290,34 @@ async def test_silent_replica_refuses_a_deletion_unless_the_plan_shows_it(
     monkeypatch.setattr(_disputes, "describe_on_all_brokers", AsyncMock(side_effect=views))
     plan = await stage.plan(DeleteTopic("orders"))
     assert ("of broker 2" in str(plan.warnings), await refusal(stage, plan)) == (bool(planned), guard)
+
+
+@pytest.mark.parametrize(
+    ("checked", "guard"), [({2}, None), ({2, 4}, GuardName.OUTDATED), ((), GuardName.OUTDATED)]
+)
+async def test_fewer_unresponsive_brokers_do_not_refuse_a_deletion(
+    tmp_path: Path, monkeypatch, checked, guard
+) -> None:
+    stage = Stage(tmp_path)
+    InMemoryCluster(stage.admin)
+    doubts = (
+        Doubt(Verdict.UNCONFIRMED, f"of {brokers}", frozenset(brokers)) for brokers in ({2, 3}, checked)
+    )
+    views = [replace(stage.admin.topics["orders"], _doubt=doubt) for doubt in doubts]
+    monkeypatch.setattr(_disputes, "describe_on_all_brokers", AsyncMock(side_effect=views))
+    assert await refusal(stage, await stage.plan(DeleteTopic("orders"))) == guard
+
+
+@pytest.mark.parametrize("is_listed_later", [True, False])
+async def test_definition_of_a_moving_topic_has_its_target_replicas(tmp_path: Path, is_listed_later) -> None:
+    stage = Stage(tmp_path)
+    stage.set_partitions(partition(0, (2, 1), (1,)))
+    InMemoryCluster(stage.admin, moving={("orders", 0): ((2,), (1,))})
+    plan = await stage.plan(DeleteTopic("orders"))
+    if not is_listed_later:
+        del stage.admin.link.responses[ApiKey.LIST_PARTITION_REASSIGNMENTS]
+    refreshed = await operation_for(plan.change)._refreshed(stage.admin, plan)
+    assert [one.definitions[0].replicas for one in (plan, refreshed)] == [((2,),)] * 2
 
 
 @pytest.mark.parametrize(("end", "guard"), [(None, None), (0, None), (1, GuardName.OUTDATED)])

@@ -21,7 +21,13 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common._request_errors import MutedError
-from ktui.adapters.common.errors import GuardError, RequestError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectionLostError,
+    GuardError,
+    ProtocolError,
+    RequestError,
+)
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.adapters.changes.in_memory_quotas import InMemoryQuotas
@@ -50,8 +56,9 @@ def throttle(admin, method: str, waits: dict[str, list[float]]) -> list[str]:
     return requests
 
 
-async def apply(executor, change, on_wait=lambda progress: None):
-    plan = as_reviewed(await executor.plan(change))
+async def apply(executor, change, on_wait=lambda progress: None, *, is_prompted=True):
+    plan = await executor.plan(change)
+    plan = as_reviewed(plan) if is_prompted else plan
     return await executor.apply(
         plan, typed=plan.confirmation.expected, report=lambda one: one._cancel_wait and on_wait(one)
     )
@@ -112,10 +119,48 @@ async def test_interrupted_wait_is_audited_as_not_sent(admin, operator_of, paths
     assert (phases(paths)[-1], "new" in admin.topics) == (("result", "not sent"), False)
 
 
-async def test_records_that_arrive_during_the_wait_save_the_topic(admin, cluster, operator_of) -> None:
+@pytest.mark.parametrize("error", [ConnectionLostError, ProtocolError])
+@pytest.mark.parametrize(
+    ("method", "change"), [("create", CreateTopic("new")), ("delete", DeleteTopic("orders"))]
+)
+async def test_failed_recheck_is_audited_as_not_sent(
+    admin, operator_of, paths, error, method, change
+) -> None:
+    requests = throttle(admin, method, {change.name: [5]})
+
+    def fail_while_another_user_acts(_) -> None:
+        admin.identity = AsyncMock(side_effect=error("closed"))
+        admin.put("new", ((1,),))
+        del admin.topics["orders"]
+
+    with pytest.raises(AdapterError, match="was not"):
+        await apply(operator_of(), change, fail_while_another_user_acts)
+    assert (requests, phases(paths)[-1]) == ([change.name], ("result", "not sent"))
+
+
+async def test_script_notices_a_reassignment_that_starts_during_the_wait(admin, cluster, operator_of) -> None:
+    cluster.errors[ApiKey.CREATE_PARTITIONS] = (THROTTLED, None)
+    orders = admin.topics["orders"]
+
+    def reassign(_) -> None:
+        cluster.errors.clear()
+        cluster.moving = {("orders", 0): ((2,), (1,))}
+        rows = tuple(replace(row, replicas=(2, 1), isr=(1,)) for row in orders.partitions)
+        admin.topics["orders"] = replace(orders, partitions=rows)
+
+    with pytest.raises(GuardError) as refused:
+        await apply(operator_of(), AddPartitions("orders", 5), reassign, is_prompted=False)
+    assert (refused.value.guard, len(admin.topics["orders"].partitions)) == (GuardName.REASSIGNMENT, 2)
+
+
+@pytest.mark.parametrize("is_prompted", [True, False])
+async def test_records_that_arrive_during_the_wait_save_the_topic(
+    admin, cluster, operator_of, is_prompted
+) -> None:
+    change = DeleteTopic("orders", _skips_prompt=not is_prompted)
     throttle(admin, "delete", {"orders": [5]})
     with pytest.raises(GuardError) as refused:
-        await apply(operator_of(), DeleteTopic("orders"), lambda _: setattr(cluster, "end", 11))
+        await apply(operator_of(), change, lambda _: setattr(cluster, "end", 11), is_prompted=is_prompted)
     assert (refused.value.guard, "orders" in admin.topics) == (GuardName.OUTDATED, True)
 
 

@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
-from ktui.adapters.changes._dry_run import NO_VALIDATION, validate_if_possible
+from ktui.adapters.changes._dry_run import NO_VALIDATION, ONE_PARTITION, validate_if_possible
 from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes.change import Change, ConfirmKind, SubjectKind
 from ktui.adapters.changes.guard import GuardName
@@ -103,7 +103,7 @@ async def execute_change(
         except RequestError:
             _print_objections(plan)  # They often explain the rejection.
             raise
-        current_report().is_validated = obstacle is None
+        current_report().is_validated = obstacle is None and ONE_PARTITION not in plan.warnings
         return report_dry_run([plan], tells, _obstacle=obstacle)
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")

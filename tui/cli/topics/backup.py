@@ -98,7 +98,7 @@ async def _restore(target: ConnectionConfig, change: RestoreTopic, *, executes: 
         backup = await verify_backup(
             change.file, lambda done, total: show(f"Verifying: {percent(done, total)}")
         )
-    change = change.with_backup(backup)
+    change = replace(change.with_backup(backup), _is_preview=not executes)
     async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         executor = cluster.operator

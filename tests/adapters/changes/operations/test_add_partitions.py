@@ -133,3 +133,15 @@ async def test_reassignment_refuses_new_partitions_without_the_override(
         await stage.operator.apply(as_reviewed(plan) if starts_late else plan, typed="yes")
     assert len(stage.admin.topics["orders"].partitions) == (3 if is_ignored else 1)
     assert ("--ignore-reassignment" in plan.command) is is_ignored
+
+
+@pytest.mark.parametrize(
+    ("isr", "is_listed", "warns"), [((1,), False, True), ((1,), True, False), ((1, 2), False, False)]
+)
+async def test_unknown_reassignment_warns_without_refusing(stage, isr, is_listed, warns) -> None:
+    stage.set_partitions(partition(0, (1, 2), isr))
+    InMemoryCluster(stage.admin)
+    if not is_listed:
+        del stage.admin.link.responses[ApiKey.LIST_PARTITION_REASSIGNMENTS]
+    plan = await stage.plan(AddPartitions("orders", 3))
+    assert ("too many replicas" in str(plan.warnings), plan.refusals) == (warns, ())

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from unittest.mock import AsyncMock, Mock
 
 import pytest
@@ -16,6 +17,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AuthorizationError, ConfigError, NoResponseError
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
+from tests.adapters.changes.in_memory_quotas import InMemoryQuotas
 from tests.adapters.changes.operations.group_stage import MEMBER
 from tests.support.backups import stored, write_backup
 from tests.support.decoded import decoded
@@ -216,3 +218,28 @@ async def test_plan_validates_one_partition_and_needs_no_verdict(stage, plan_res
 async def test_compatible_server_gets_no_validation(stage, plan_restore) -> None:
     stage.admin.mode = Mode.UNKNOWN
     assert ("not validated" in str((await plan_restore()).warnings), stage.admin.dry_runs) == (True, [])
+
+
+@pytest.mark.parametrize(("release", "is_dropped"), [("3.0", False), ("3.1", True), ("3.2", True)])
+async def test_early_kraft_drops_unknown_configs_if_it_can_validate(
+    stage, plan_restore, release, is_dropped
+) -> None:
+    identity = replace(await stage.admin.identity(), mode=Mode.KRAFT, release=release)
+    stage.admin.identity = AsyncMock(return_value=identity)
+    unknown = ChangeResult(ErrorCode.INVALID_CONFIG, "Unknown topic config name: new.config")
+    stage.admin.create = AsyncMock(side_effect=[unknown, ChangeResult()])
+    plan = await plan_restore({"configs": FOREVER | {"new.config": "1"}})
+    assert ("new.config" not in plan.change.target.create.configs) is is_dropped
+
+
+@pytest.mark.parametrize("has_quota", [False, True])
+async def test_preview_validates_all_partitions_unless_a_quota_applies(
+    stage, plan_restore, has_quota
+) -> None:
+    InMemoryQuotas(stage.admin, {(("user", None),): {"controller_mutation_rate": 1.0}} if has_quota else {})
+    stage.admin.answer = ChangeResult(ErrorCode.POLICY_VIOLATION)
+    partitions = [{"start": 0, "end": 1, "high_watermark": 1}] * 2
+    backup = {"partitions": partitions, "trailer": {"records": [1, 0], "source_bytes": [0, 0]}}
+    plan = await plan_restore(backup, _is_preview=True)
+    assert [one.partitions for one in stage.admin.dry_runs] == [1 if has_quota else 2]
+    assert bool(plan.refusals) is not has_quota

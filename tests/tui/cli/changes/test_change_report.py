@@ -21,6 +21,7 @@ from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster
 from tests.adapters.changes.in_memory_groups import with_groups
+from tests.adapters.changes.in_memory_quotas import InMemoryQuotas
 from tests.tui.cli.changes.change_runner import executor_for, run
 
 
@@ -204,3 +205,9 @@ def test_duplicate_in_a_list_is_no_difference(report):
     assert (
         report("topic create orders --if-not-exists --config cleanup.policy=delete,delete").differences == []
     )
+
+
+@pytest.mark.parametrize("partitions", [1, 60])
+def test_reduced_dry_run_is_not_reported_as_validated(report, admin, partitions):
+    InMemoryQuotas(admin, {(("user", None),): {"controller_mutation_rate": 1.0}})
+    assert report(f"topic create new --partitions {partitions} --dry-run").validated is (partitions == 1)
