@@ -18,7 +18,11 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 class FakeRegistry(SubjectRegistry):
     def __init__(self) -> None:
         super().__init__("http://registry:8081", 1)
+        del self._client  # A method that is not faked must fail instead of connecting to that host.
         self.reset_for(FakeAdmin())
+
+    def _alias_target(self, name: str) -> None:
+        return None
 
     def reset_for(self, admin: FakeAdmin) -> None:
         self._admin, self._texts = admin, ['"string"']
