@@ -29,7 +29,7 @@ from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.errors import ConfigError, FailureKind
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
-from ktui.adapters.tunnels._http_responses import rate_limit_for
+from ktui.adapters.tunnels._http_responses import describe_wait, rate_limit_for
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.adapters.tunnels.web import NoRedirects, create_opener
 
@@ -142,7 +142,7 @@ def _http_error(response: urllib.error.HTTPError, endpoint: str) -> TokenError:
     if response.code in _REDIRECT_STATUSES:
         return TokenError(f"{message}; ktui does not follow redirects, which could expose the client secret")
     if response.code not in _REJECTION_STATUSES:
-        return TokenError(message)
+        return TokenError(message + describe_wait(response))
     code = _read_error_code(response)
     kind = FailureKind.TOKEN_SCOPE if code == "invalid_scope" else FailureKind.TOKEN_ENDPOINT
     return TokenRejectedError(f"{message} ({code})" if code else message, kind=kind)

@@ -101,7 +101,7 @@ def _first_setting(config: Mapping[str, Any], *names: str) -> str | None:
     return next((str(config[name]) for name in names if config.get(name)), None)
 
 
-def worker_http_error(url: str, code: int, body: bytes, *, _is_change: bool = False) -> AdapterError:
+def worker_http_error(url: str, code: int, body: bytes, *, _is_change: bool = False, _wait: str = "") -> AdapterError:
     """Return the exception that corresponds to a worker's HTTP error response."""
     detail = _error_detail(body)
     match code:
@@ -135,7 +135,7 @@ def worker_http_error(url: str, code: int, body: bytes, *, _is_change: bool = Fa
             return UnknownOutcomeError(f"{url} returned HTTP {code} and did not confirm the change.")
         case _ if 300 <= code < 400:
             return ProtocolError(f"{url} redirects to another URL (HTTP {code}); use that URL instead.")
-    return RequestError(code, f"HTTP_{code}", f"{url} returned HTTP {code}{detail}")
+    return RequestError(code, f"HTTP_{code}", f"{url} returned HTTP {code}{_wait}{detail}")
 
 
 def _error_detail(body: bytes) -> str:

@@ -38,6 +38,7 @@ from ktui.adapters.connectors.responses import (
     worker_http_error,
 )
 from ktui.adapters.connectors.secrets import mask_config, mask_secrets
+from ktui.adapters.tunnels._http_responses import describe_wait
 from ktui.adapters.tunnels.json_client import JsonHttpClient, describe_http_error
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.adapters.tunnels.web import NoRedirects
@@ -411,7 +412,7 @@ class ConnectRestClient:
         except urllib.error.HTTPError as error:
             is_change = method != "GET" and path.startswith("/connectors")
             with error:
-                raise worker_http_error(self.url, error.code, error.read(), _is_change=is_change) from None
+                raise worker_http_error(self.url, error.code, error.read(), _is_change=is_change, _wait=describe_wait(error)) from None
         except urllib.error.URLError as error:
             raise NoResponseError(
                 f"Cannot connect to the Connect worker at {self.url}: {describe_http_error(error.reason)}."

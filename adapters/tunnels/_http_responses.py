@@ -59,6 +59,12 @@ def retry_after_s(error: HTTPError) -> float:
     return min(max(wait_s, 0.0), MAX_RETRY_AFTER_S)
 
 
+def describe_wait(error: HTTPError) -> str:
+    """Return a clause with the wait that a rate limit requests, to append to a message, or "" if there is none."""
+    wait_s = retry_after_s(error) if classify_failure(error.code) is HttpFailure.THROTTLED else 0
+    return f" (retry after {wait_s:.0f} s)" if wait_s >= 1 else ""
+
+
 def _seconds_until(date: str) -> float:
     """Return the seconds until an HTTP date. Raises ValueError if the text is not a date."""
     if (parsed := email.utils.parsedate_tz(date)) is None:

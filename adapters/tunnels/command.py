@@ -39,9 +39,8 @@ class CommandTunnel(Tunnel):
                 "{host} and {port}"
             )
         # Without a shell, a leading `TOKEN=…` is taken for the program.
-        super().__init__(
-            Path(mask_arguments(self._argv[0], self._argv)).name, redact_url_credentials(command)
-        )
+        program = re.sub(r"(?s)^(\w+=).*", r"\1***", self._argv[0])
+        super().__init__(Path(program).name, redact_url_credentials(command))
         self._exit_reasons: dict[Address, str] = {}
         """The failure of the last process for each address. There is no entry after a clean exit."""
 

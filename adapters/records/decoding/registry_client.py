@@ -24,7 +24,7 @@ from uuid import UUID
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
-from ktui.adapters.tunnels._http_responses import HttpFailure, classify_failure
+from ktui.adapters.tunnels._http_responses import HttpFailure, classify_failure, describe_wait
 from ktui.adapters.tunnels.json_client import JsonHttpClient, describe_http_error
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.aliases import method_aliases
@@ -289,7 +289,7 @@ def _convert_http_error(what: str, error: urllib.error.HTTPError, *, is_change: 
         return lost
     if error.code != _NOT_FOUND:
         error_class = RegistryForbiddenError if error.code == _FORBIDDEN else RegistryRejectedError
-        return error_class(f"the registry returned HTTP {error.code}", message)
+        return error_class(f"the registry returned HTTP {error.code}{describe_wait(error)}", message)
     if isinstance(code, int) and code // 100 == _NOT_FOUND:
         return RegistryNotFoundError(f"{what} is not in the registry", message)
     if "/guids/" in error.url:

@@ -42,4 +42,4 @@ def test_long_token_is_masked_where_the_line_is_cut():
 
 
 def test_variable_in_place_of_the_program_is_masked_in_the_label():
-    assert parse_via("TOKEN=hunter2 relay {host} {port}").label == "TOKEN=***"
+    assert parse_via("PW=hunter/2 relay {host} {port}").label == "PW=***"

@@ -110,7 +110,7 @@ def test_throttled_request_is_resent_after_the_requested_wait(send, server, wait
 def test_nothing_is_sent_during_a_pause_that_is_too_long_to_wait_for(send, error, server, waits):
     server.retry_afters = ["60"]
     for _ in range(2):
-        with pytest.raises(error, match="429") as raised:
+        with pytest.raises(error, match=r"429.* 60 s") as raised:
             send(server)
     assert not isinstance(raised.value, TokenRejectedError), "it would count as a failed login"
     assert (waits, len(server.requests)) == ([], 1)
