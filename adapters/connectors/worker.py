@@ -412,7 +412,9 @@ class ConnectRestClient:
         except urllib.error.HTTPError as error:
             is_change = method != "GET" and path.startswith("/connectors")
             with error:
-                raise worker_http_error(self.url, error.code, error.read(), _is_change=is_change, _wait=describe_wait(error)) from None
+                raise worker_http_error(
+                    self.url, error.code, error.read(), _is_change=is_change, _wait=describe_wait(error)
+                ) from None
         except urllib.error.URLError as error:
             raise NoResponseError(
                 f"Cannot connect to the Connect worker at {self.url}: {describe_http_error(error.reason)}."
