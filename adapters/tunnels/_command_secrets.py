@@ -12,8 +12,10 @@ from ktui.adapters.tunnels.redaction import redact_url_credentials
 
 _SECRET_NAME: Final = re.compile(r"(?i)auth(?!entications?$)|pass|pwd|token|secret|credential|key$")
 """Matches the name of an option or variable, but not ssh's choice of methods, such as `PreferredAuthentications`."""
-_USER_PASSWORD: Final = re.compile(r"(?:-[uU]|--(?:proxy-)?user)[ =]?[^-:\s][^:\s]*:(.+)")
-"""Matches the options of curl and similar programs that take `USER:PASSWORD`."""
+_USER_PASSWORD: Final = re.compile(r"(?:-[uU]|--(?:proxy-)?user)[^:]*:(.+)")
+"""Matches an option of curl and similar programs with its `USER:PASSWORD`. The user may be empty."""
+_USER_OPTION: Final = re.compile(r"-[a-zA-Z]*[uU]|--(?:proxy-)?user")
+"""Matches such an option if its value is the next argument."""
 _SCHEMES: Final = ("bearer", "basic")
 """The words that precede the credentials in an `Authorization` header."""
 _MIN_LENGTH: Final = 3
@@ -40,10 +42,10 @@ def _secrets(argv: Sequence[str]) -> Iterator[str]:
         name, _, value = argument.partition("=")
         if previous.startswith("-") and "=" not in previous and _SECRET_NAME.search(previous):
             yield from (argument, argument.partition(":")[2])
-        elif login := _USER_PASSWORD.match(argument) or (
-            ":" not in previous and _USER_PASSWORD.match(f"{previous} {argument}")
-        ):
+        elif login := _USER_PASSWORD.match(argument):
             yield login[1]
+        elif _USER_OPTION.fullmatch(previous) and ":" in argument and not argument.startswith("-"):
+            yield argument.partition(":")[2]
         elif previous.lower() in _SCHEMES:
             yield argument
         elif has_sshpass and (previous == "-p" or argument.startswith("-p")) and not argument.isdigit():
