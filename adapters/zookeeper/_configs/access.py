@@ -151,6 +151,15 @@ class DiscoveredAccess:
         is_same_kind = (ensemble.chroot, requires_tls) == (self.ensemble.chroot, self._requires_tls)
         return is_same_kind and set(ensemble.addresses) <= set(self.ensemble.addresses)
 
+    async def supersedes(self, old: DiscoveredAccess) -> bool:
+        """Dial, and return whether the response shows that the outage at the old address is only a move."""
+        await self.check(always_waits=True)
+        if self.failure is None:
+            return True
+        # Servers that hang or have no quorum still accept connections on their TLS port.
+        is_old_running = old.failure is not None and old.failure.cause in (Cause.HUNG, Cause.NO_QUORUM)
+        return self.failure.cause is Cause.AUTHENTICATION and not is_old_running
+
     async def session(self) -> ZkSession | None:
         self._needs_session = True
         await self.check()

@@ -299,12 +299,24 @@ class TopicConfigReader:
         if (defaults := topic_defaults(configs) if MIN_ISR in configs else {}) != self.defaults:
             self.defaults = defaults
         if defaults and (self._access is None or self._may_have_moved):
-            previous = self.discovered
-            self._discover(configs, [address.host for address in brokers.values()])
-            if previous is not None and previous is not self.discovered:
-                await previous.close_when_idle()
+            found = self._discover(configs, [address.host for address in brokers.values()])
+            if self.discovered is None:
+                self.discovered = found
+            elif found is not None:
+                await self._follow_move(self.discovered, found)
 
-    def _discover(self, configs: Configs, hosts: Sequence[str]) -> None:
+    async def _follow_move(self, old: DiscoveredAccess, new: DiscoveredAccess) -> None:
+        """Switch to another address once it has responded. It may only be another name for the same dead servers."""
+        try:
+            if await new.supersedes(old) and self.discovered is old:
+                self.discovered = new
+                await old.close_when_idle()
+        finally:
+            if self.discovered is not new:
+                await new.close()
+
+    def _discover(self, configs: Configs, hosts: Sequence[str]) -> DiscoveredAccess | None:
+        """Return an access to the ensemble, or None if its address is unusable or already in use."""
         target, self._located_at = self._target, time.monotonic()
         if target.zookeeper is None:
             # Only an address that the user has given gets credentials.
@@ -312,18 +324,19 @@ class TopicConfigReader:
         else:
             ensemble, config = parse_ensemble(target.zookeeper, "--zookeeper"), load_target_zk_config(target)
         if isinstance(ensemble, str):
-            self.discovered, self.undiscovered_reason = None, ensemble
-        elif not (self.discovered and self.discovered.covers(ensemble, requires_tls=requires_tls(configs))):
-            allowance_s = partial(self._pool.network.allowance_s, None)
-            is_given = target.zookeeper is not None
-            self.discovered = DiscoveredAccess(
-                ensemble,
-                config,
-                self._cluster_id,
-                allowance_s,
-                is_given=is_given,
-                requires_tls=not is_given and requires_tls(configs),
-            )
+            self.undiscovered_reason = ensemble
+            return None
+        if self.discovered and self.discovered.covers(ensemble, requires_tls=requires_tls(configs)):
+            return None
+        is_given = target.zookeeper is not None
+        return DiscoveredAccess(
+            ensemble,
+            config,
+            self._cluster_id,
+            partial(self._pool.network.allowance_s, None),
+            is_given=is_given,
+            requires_tls=not is_given and requires_tls(configs),
+        )
 
     async def _describe_if_allowed(
         self, link: Link, names: Sequence[str], keys: Sequence[str] | None

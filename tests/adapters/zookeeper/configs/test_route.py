@@ -257,20 +257,41 @@ async def lose_ensemble(lab, lookup, monkeypatch):
     assert await min_isr(lookup) == WITHHELD
 
 
-@pytest.mark.parametrize(
-    ("change", "expected"), [("address", FROM_ZNODES), ("tls", FROM_BROKER), ("invalid", FROM_BROKER)]
-)
+@pytest.mark.parametrize(("change", "expected"), [("address", FROM_ZNODES), ("tls", FROM_BROKER)])
 async def test_running_watch_follows_an_ensemble_that_has_moved(lab, change, expected, monkeypatch):
     async with FakeServer(lab.zookeeper.tree) as new, lab.process(Role.WATCH) as watch:
         await lose_ensemble(lab, watch, monkeypatch)
         if change == "tls":
             inject("tls only", lab, monkeypatch)
         else:
-            lab.configs["zookeeper.connect"] = str(new.ensemble) if change == "address" else ""
+            lab.configs["zookeeper.connect"] = str(new.ensemble)
         monkeypatch.setattr(reader, "_REDISCOVERY_S", 0)
         assert await min_isr(watch) == expected
         assert not watch.pool._config_reader().suspects_outage
     assert lab.blocking_requests == (expected == FROM_BROKER)
+
+
+@pytest.mark.parametrize("address", ["localhost:{port}", ""], ids=["alias", "invalid"])
+async def test_address_that_does_not_respond_does_not_end_an_outage(lab, address, monkeypatch):
+    async with FakeServer(lab.zookeeper.tree) as new, lab.process(Role.WATCH) as watch:
+        await lose_ensemble(lab, watch, monkeypatch)
+        lab.configs["zookeeper.connect"] = address.format(port=lab.zookeeper.ensemble.addresses[0].port)
+        monkeypatch.setattr(reader, "_REDISCOVERY_S", 0)
+        assert await min_isr(watch) == WITHHELD
+        assert watch.pool._config_reader().suspects_outage
+        lab.configs["zookeeper.connect"] = str(new.ensemble)
+        assert await min_isr(watch) == FROM_ZNODES
+    assert lab.blocking_requests == 0
+
+
+async def test_open_tls_port_does_not_end_a_lost_quorum(lab, monkeypatch):
+    inject("no quorum", lab, monkeypatch)
+    async with lab.process(Role.WATCH) as watch:
+        assert await min_isr(watch) == WITHHELD
+        inject("tls only", lab, monkeypatch)
+        monkeypatch.setattr(reader, "_REDISCOVERY_S", 0)
+        assert await min_isr(watch) == WITHHELD
+    assert lab.blocking_requests == 0
 
 
 async def test_same_servers_in_another_order_do_not_end_an_outage(lab, monkeypatch):
