@@ -153,6 +153,10 @@ class ControllerProbe:
     """Whether the last leader saw this node with another disk, so that it does not vote even if it responds."""
     _is_hung: bool = False
     """Whether the controller accepts connections but does not respond."""
+    _is_silent: bool = False
+    """Whether `answers` is None although a query was refused or timed out, because a firewall may be the cause."""
+    _is_confirmed_down: bool = False
+    """Whether the controller refuses connections while another accepts them, which rules out a firewall."""
 
     @property
     def can_vote(self) -> bool:
@@ -206,7 +210,7 @@ HUNG: Final = "hung broker"
 """The `what` of the warning that a broker accepts connections but does not respond. Its `where` is the broker."""
 NEVER_REACHED: Final = "unreachable broker"
 """The `what` of the warning that an active broker has never responded, because its name does not resolve or its
-connections are closed. Its `where` is the broker.
+connections are closed. It also covers a broker that may be rejecting ktui's certificate. Its `where` is the broker.
 """
 MISSING_LISTENER: Final = "missing listener"
 """The `what` of the warning that a running broker may lack ktui's listener. It is urgent if that is proven."""

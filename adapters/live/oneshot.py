@@ -98,7 +98,8 @@ class OpenCluster:
             is_report and cluster.pool.guard._policy.role is Role.COMMAND
         )
         self._is_cross_checked = False
-        cluster.poll.controller._direct_after_s = _SHORT_COMMAND_S
+        if cluster.pool.guard._policy.role is not Role.STATUS:  # `status` checks the controller's address.
+            cluster.poll.controller._direct_after_s = _SHORT_COMMAND_S
         self._running = asyncio.create_task(cluster.run(with_connectors=with_connectors))
 
     @property

@@ -54,7 +54,7 @@ def may_be_rejected_certificate(pool: BrokerPool, error: AdapterError) -> bool:
 
 
 async def reaches_other_broker(pool: BrokerPool, broker: int, *, timeout_s: float) -> bool:
-    """Return whether a new connection to another broker works, which clears ktui's own resolver and tunnel."""
+    """Return whether a new connection to another broker works, which clears ktui's resolver, tunnel and certificate."""
     others = set(pool.known().values()) - {pool.address_of(broker)}
     witnesses = sorted(others, key=lambda address: -pool.network.node(address).heard_at)[:_MAX_WITNESSES]
     for address in witnesses:

@@ -128,25 +128,27 @@ class EachControllerPoller(Poller):
         """
         if probe.answers is not False:
             return probe
+        # A controller with other security settings closes connections, and so shows that no firewall refuses them.
+        is_accepted = any(evidence_of(other) is Evidence.CLOSED for other in self._errors.values())
+        error = self._errors[probe.address]
+        if is_accepted and error.kind is FailureKind.REFUSED:
+            return replace(probe, _is_confirmed_down=True)
         is_missed = probe.id in self._absent or (len(probes) == 1 and not self._has_leader)
-        return probe if is_missed or self._is_route_open(probe, probes) else replace(probe, answers=None)
+        if is_missed or self._is_route_open(probe, probes):
+            return probe
+        return replace(probe, answers=None, _is_silent=evidence_of(error) is Evidence.SILENCE)
 
     def _is_route_open(self, probe: ControllerProbe, probes: Sequence[ControllerProbe]) -> bool:
         """Return whether a controller would respond to ktui if it were running."""
         if any(other.answers for other in probes):
             return True
-        error = self._errors[probe.address]
-        if evidence_of(error) is Evidence.NO_ROUTE:
+        if evidence_of(self._errors[probe.address]) is Evidence.NO_ROUTE:
             return False  # ktui's own resolver or tunnel may have failed.
-        # A controller with other security settings closes connections, and so shows that no firewall refuses them.
-        is_accepted = any(evidence_of(other) is Evidence.CLOSED for other in self._errors.values())
         # While the quorum is healthy, only its leader is queried, so one response has to stand for all.
         meters = map(
             self.state.controllers.network.node, filter(None, (*self._voters.values(), *self._unidentified))
         )
-        return (is_accepted and error.kind is FailureKind.REFUSED) or any(
-            each._has_responded for each in meters
-        )
+        return any(each._has_responded for each in meters)
 
     async def _look_up_addresses(self) -> None:
         """Look up the controllers' addresses in a broker's configuration, falling back to those that the user named."""

@@ -11,6 +11,7 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping
 from itertools import count
+from math import inf
 from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
@@ -18,7 +19,7 @@ from ktui.adapters.client.connections.network_meter import NodeMeter
 from ktui.adapters.client.requests.api_versions import ping
 from ktui.adapters.cluster.model import NEVER_REACHED, broker_location
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConnectError
+from ktui.adapters.common.errors import AdapterError, ConnectError, FailureKind
 from ktui.adapters.polling._probe_evidence import (
     Evidence,
     evidence_of,
@@ -47,7 +48,10 @@ class LivenessPoller(Poller):
         self._failing_since: dict[int, float] = {}
         self._limits: defaultdict[int, ProbeLimit] = defaultdict(ProbeLimit)
         self._suspects: asyncio.Queue[int] = asyncio.Queue()
-        self._unreachable: set[int] = set()
+        self._unreachable: dict[int, float] = {}
+        """When each unreachable broker last failed a probe."""
+        self._rejected_at: dict[int, float] = {}
+        """When each broker last rejected ktui's certificate with an alert, which a reset sometimes overtakes."""
         self._held_changes: int | None = None
         """The number of changes that wait to be announced, or None if the next one need not wait."""
 
@@ -83,8 +87,9 @@ class LivenessPoller(Poller):
 
     async def poll(self) -> None:
         up = self.state.up
-        for broker in [each for each in self._unreachable if each not in up or self._has_responded(each)]:
-            self._clear_unreachable(broker)
+        for broker, failed_at in list(self._unreachable.items()):
+            if broker not in up or self._has_responded(broker, since=failed_at):
+                self._clear_unreachable(broker)
         self._failing_since = {broker: at for broker, at in self._failing_since.items() if broker in up}
         for broker in up:
             if silence_s := self.state.pool.silence_s(broker):
@@ -136,35 +141,47 @@ class LivenessPoller(Poller):
         limit.running, limit.sent_at = limit.running + 1, time.monotonic()
         try:
             error = await self._ping(broker, Lane.READ, timeout_s)
-            if error is None or (evidence := evidence_of(error)) is Evidence.RESPONSE:
+            if error is None or await self._is_alive_despite(broker, error, timeout_s):
                 self._clear_unreachable(broker)
                 return False
-            if evidence is Evidence.SILENCE:
+            if (evidence := evidence_of(error)) is Evidence.SILENCE:
                 # A timeout may be due to latency, a login or a pause of ktui, which the meter leaves out.
                 is_rejected = isinstance(error, ConnectError) and not error.is_silent
                 return is_rejected or self.state.pool.silence_s(broker) > 0 or None
             if evidence is Evidence.NOTHING or broker in self.state.silent:
                 return None
             if not self._has_responded(broker):
-                self._unreachable.add(broker)
-                self.state.set_fault(NEVER_REACHED, broker_location(broker), str(error), kind=error.kind)
+                self._set_unreachable(broker, error)
                 return None
             return await self._is_broker_at_fault(broker, error, timeout_s) or None
         finally:
             limit.running -= 1
 
+    async def _is_alive_despite(self, broker: int, error: AdapterError, timeout_s: float) -> bool:
+        """Return whether the error is a response, or an open connection works, as it does at a connection limit."""
+        if (evidence := evidence_of(error)) not in (Evidence.CLOSED, Evidence.NO_ROUTE):
+            return evidence is Evidence.RESPONSE
+        lane = self.state.pool._idle_lane(broker)
+        return lane is not None and not await self._ping(broker, lane, timeout_s)
+
     async def _is_broker_at_fault(self, broker: int, error: AdapterError, timeout_s: float) -> bool:
-        """Rule out a connection limit, a rejected certificate and ktui's own network as the cause of an error."""
+        """Rule out ktui's own certificate and network as the cause of an error."""
         pool = self.state.pool
-        if (lane := pool._idle_lane(broker)) is not None and not await self._ping(broker, lane, timeout_s):
-            return False
-        if may_be_rejected_certificate(pool, error):
-            return False
-        if evidence_of(error) is Evidence.NO_ROUTE:
-            if not await reaches_other_broker(pool, broker, timeout_s=timeout_s):
+        may_be_rejected = may_be_rejected_certificate(pool, error)
+        if may_be_rejected or evidence_of(error) is Evidence.NO_ROUTE:
+            rejected_at = self._rejected_at.get(broker, -inf)
+            is_rejected = may_be_rejected and not self._has_responded(broker, since=rejected_at)
+            if is_rejected or not await reaches_other_broker(pool, broker, timeout_s=timeout_s):
+                # A proxy that terminates TLS for a dead broker looks the same as a rejection.
+                if may_be_rejected and self._has_no_working_connection(broker):
+                    self._set_unreachable(broker, error)
                 return False
-            if not await self._ping(broker, Lane.READ, timeout_s):
-                return False  # The network has only just come back.
+            repeated = await self._ping(broker, Lane.READ, timeout_s)
+            if repeated is None or evidence_of(repeated) is Evidence.RESPONSE:
+                return False  # The network has only just come back, or the alert has arrived this time.
+        return self._has_no_working_connection(broker)
+
+    def _has_no_working_connection(self, broker: int) -> bool:
         node = self._meter(broker)
         # A request in flight will either get its response, or time out and close its connection.
         return node is not None and not node.awaited and node.heard_at < self._limits[broker].sent_at
@@ -175,6 +192,8 @@ class LivenessPoller(Poller):
             await ping(self.state.pool.link(broker, lane, timeout_s=timeout_s, is_urgent=True))
         except AdapterError as error:
             self.state._probe_failures[broker] = error.kind
+            if error.kind is FailureKind.CLIENT_CERTIFICATE:
+                self._rejected_at[broker] = time.monotonic()
             return error
         return None
 
@@ -182,12 +201,16 @@ class LivenessPoller(Poller):
         address = self.state.pool.address_of(broker)
         return None if address is None else self.state.pool.network.node(address)
 
-    def _has_responded(self, broker: int) -> bool:
-        """Return whether a broker has ever responded at its current address."""
-        return (node := self._meter(broker)) is not None and node._has_responded
+    def _has_responded(self, broker: int, *, since: float = -inf) -> bool:
+        """Return whether a broker has responded at its current address, by default at any time."""
+        return (node := self._meter(broker)) is not None and node._has_responded and node.heard_at >= since
+
+    def _set_unreachable(self, broker: int, error: AdapterError) -> None:
+        self._unreachable[broker] = time.monotonic()
+        self.state.set_fault(NEVER_REACHED, broker_location(broker), str(error), kind=error.kind)
 
     def _clear_unreachable(self, broker: int) -> None:
-        self._unreachable.discard(broker)
+        self._unreachable.pop(broker, None)
         self.state.clear_fault(NEVER_REACHED, broker_location(broker))
 
     def _report(self, silent: Mapping[int, float]) -> None:

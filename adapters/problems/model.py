@@ -225,8 +225,9 @@ class SuggestedAction(StrEnum):
     CHECK_CONTROLLER_ACCESS = "check-controller-access"
     """Restore a ZooKeeper-mode broker's network path to ZooKeeper and the controller."""
     FIX_ADDRESS = "fix-address"
-    FIX_ROUTE = "fix-route"
     """Give each broker its own address in `advertised.listeners`."""
+    FIX_ROUTE = "fix-route"
+    """Correct the port forward, proxy route or address mapping that leads to another broker."""
     ADD_LISTENER = "add-listener"
     """Give a broker the listener that ktui uses, or connect through another one."""
 

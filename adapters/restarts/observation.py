@@ -77,7 +77,8 @@ def _unresponsive_brokers(assessment: StopAssessment | None) -> Iterator[int]:
 def _controller_liveness(snapshot: ClusterSnapshot) -> Iterator[tuple[int, bool]]:
     """Yield each KRaft controller's ID and whether it is up.
 
-    Up means that it follows the leader's log or, if there is no leader, that it responds.
+    Up means that it follows the leader's log or, if there is no leader, that it responds. Unreachable controllers
+    are left out.
     """
     if snapshot.quorum is not None:
         for voter in snapshot.quorum.voters:
@@ -85,8 +86,8 @@ def _controller_liveness(snapshot: ClusterSnapshot) -> Iterator[tuple[int, bool]
         return
     gone = confirmed_down_controllers(snapshot.controllers)
     for controller in snapshot.controllers:
-        if controller.id is not None and (controller.answers is not False or controller in gone):
-            yield controller.id, controller.answers is not False
+        if controller.id is not None and (controller.answers or controller in gone):
+            yield controller.id, bool(controller.answers)
 
 
 def _is_following(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:

@@ -294,7 +294,7 @@ def _describe_early_close(step: ConnectStep, security: Security) -> str:
         return "the connection was closed during authentication"
     return (
         f"the connection was closed without a response; perhaps {_NO_BACKEND}, the broker is at a connection "
-        f"limit, or this port is not Kafka, or it requires TLS (security.protocol is {security.protocol})"
+        f"limit, this port is not Kafka, or it requires TLS (security.protocol is {security.protocol})"
     )
 
 

@@ -131,11 +131,9 @@ def unresponsive_controllers(asked: Sequence[ControllerProbe]) -> list[Controlle
 
 
 def confirmed_down_controllers(asked: Sequence[ControllerProbe]) -> list[ControllerProbe]:
-    """Return the unresponsive controllers, or nothing if there are several controllers and none responds.
-
-    In that case a firewall between this machine and the controllers would look the same.
-    """
-    return unresponsive_controllers(asked) if len(asked) == 1 or any(probe.answers for probe in asked) else []
+    """Return the unresponsive controllers, unless a firewall in front of all controllers would look the same."""
+    is_route_open = len(asked) == 1 or any(probe.answers for probe in asked)
+    return [probe for probe in unresponsive_controllers(asked) if is_route_open or probe._is_confirmed_down]
 
 
 def _controllers_to_recover(snapshot: ClusterSnapshot) -> list[ControllerProbe]:

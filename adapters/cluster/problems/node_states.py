@@ -163,7 +163,7 @@ def voter_health(snapshot: ClusterSnapshot, voter: QuorumReplica) -> NodeHealth:
     own = NodeHealth(NodeCondition.UNKNOWN) if broker is None else broker_health(snapshot, broker)
     if is_lagging and own.condition is NodeCondition.NOT_RESPONDING:
         return own
-    if is_lagging and probe is not None and probe.answers is False and _reaches_any(snapshot.controllers):
+    if is_lagging and probe is not None and probe.answers is False and _is_route_open(snapshot, probe):
         return probed_voter_health(snapshot, probe)
     if replication.condition is NodeCondition.REPLACED:
         return replication
@@ -182,7 +182,7 @@ def probed_voter_health(snapshot: ClusterSnapshot, probe: ControllerProbe) -> No
     if broker and (health := broker_health(snapshot, broker)).condition is NodeCondition.NOT_RESPONDING:
         return health
     is_last_broker = brokers_in(snapshot, NodeCondition.UP) == {probe.id}  # Its process is running.
-    if is_last_broker or (probe.since is None and not _reaches_any(snapshot.controllers)):
+    if is_last_broker or (probe.since is None and not _is_route_open(snapshot, probe)):
         return NodeHealth(NodeCondition.NOT_RESPONDING)
     return NodeHealth(NodeCondition.DOWN, (broker.outage_since if broker else None) or probe.since)
 
@@ -246,9 +246,9 @@ def _is_zookeeper_suspected(snapshot: ClusterSnapshot) -> bool:
     )
 
 
-def _reaches_any(probes: Sequence[ControllerProbe]) -> bool:
-    """Return whether some controller responds, which rules out a firewall in front of all of them."""
-    return any(probe.answers for probe in probes)
+def _is_route_open(snapshot: ClusterSnapshot, probe: ControllerProbe) -> bool:
+    """Return whether another controller rules out that a firewall in front of all of them failed this query."""
+    return probe._is_confirmed_down or any(other.answers for other in snapshot.controllers)
 
 
 def _replication_health(snapshot: ClusterSnapshot, replica: QuorumReplica) -> NodeHealth:

@@ -90,3 +90,17 @@ def test_hung_broker_explains_a_failed_request_but_a_stopped_one_does_not(write_
     assert not check(brokers=(broker(1), broker(2, silent_since=NOW))).has_no_controller
     assert not check(fault(kind=SILENCE)).has_no_controller
     assert check(fault(kind=FailureKind.REFUSED)).has_no_controller
+
+
+@pytest.mark.parametrize(
+    ("other", "is_lost"),
+    [
+        pytest.param(ControllerProbe(102, None, None), False, id="unknown-address"),
+        pytest.param(ControllerProbe(102, "c:2", None), False, id="not-tried"),
+        pytest.param(ControllerProbe(102, "c:2", None, _is_silent=True), True, id="refused"),
+    ],
+)
+def test_controllers_are_a_second_witness_only_if_each_has_failed_a_query(other, is_lost) -> None:
+    controllers = (ControllerProbe(101, "c:1", None, _is_silent=True), other)
+
+    assert failing_to_forward(None, controllers=controllers).has_no_controller is is_lost

@@ -23,6 +23,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectionLostError
 from ktui.adapters.live.advice import with_advice
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords
 from ktui.adapters.tunnels.tunnel import TunnelError
@@ -78,8 +79,8 @@ class Proxied(Cluster):
     def swap(self, one: int, other: int) -> None:
         self.routes = {one: other, other: one}
 
-    def shown(self, broker: int) -> str:
-        snapshot = self.states[-1].snapshot
+    def shown(self, broker: int, state: ClusterState | None = None) -> str:
+        snapshot = (state or self.states[-1]).snapshot
         return str(broker_health(snapshot, snapshot.broker(broker)).condition)
 
     @property
@@ -172,6 +173,19 @@ def test_failure_of_new_connections_alone_blames_no_broker(cluster: Proxied, cau
 
     cluster.watch(scenario)
     assert all(is_shown_up(state, 2) for state in cluster.states)
+
+
+def test_response_on_an_open_connection_ends_a_silence_at_a_connection_limit(cluster: Proxied) -> None:
+    async def scenario() -> None:
+        await ping(cluster.poll_state.pool.link(2, Lane.TAIL, timeout_s=1))
+        cluster.held.update((2, key) for key in ApiKey)
+        await cluster.until(2, is_up=False)
+        cluster.closing.add(2)
+        cluster.held.clear()
+        await idle()
+        assert cluster.shown(2) == "up"
+
+    cluster.watch(scenario)
 
 
 def test_kill_is_flagged_at_once_although_idle_timeouts_have_slowed_the_probes(cluster: Proxied) -> None:
@@ -374,13 +388,18 @@ def test_closed_bootstrap_connection_mentions_a_proxy_first(
     assert message.index("proxy") < message.index("TLS")
 
 
-def test_status_of_a_healthy_cluster_contacts_no_controller_but_a_console_does(
-    cluster: Proxied, capfd: pytest.CaptureFixture[str]
+def test_topic_list_contacts_no_controller_but_status_and_a_console_check_its_address(
+    cluster: Proxied, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     nodes = [{"node_id": 9, "listeners": [{"name": "CONTROLLER", "host": HOST, "port": CONTROLLER_PORT}]}]
     cluster.overrides = {(broker, ApiKey.DESCRIBE_QUORUM): {"nodes": nodes} for broker in cluster.ids}
     cluster.dial_errors.clear()
-    cluster.closing.add(CONTROLLER_PORT)
-    assert (cluster.status(capfd)[0], cluster.dials[CONTROLLER_PORT]) == (0, 0)
+    cluster.cluster_ids[CONTROLLER_PORT] = "other"
+    cluster.run(list_topics(cluster.target, TopicListOptions(as_json=True)), monkeypatch)
+    assert json.loads(capfd.readouterr().out)["topics"]
+    assert not cluster.dials[CONTROLLER_PORT]
+    code, document = cluster.status(capfd)
+    assert (code, [fault["what"] for fault in document["faults"]]) == (0, ["controller address"])
+    cluster.dials.clear()
     cluster.watch(lambda: asyncio.sleep(0))
     assert cluster.dials[CONTROLLER_PORT]

@@ -242,7 +242,9 @@ async def test_http_server_is_identified_as_not_kafka() -> None:
 async def test_error_for_a_port_that_closes_the_connection_lists_the_likely_causes() -> None:
     async with tcp_server(respond_with(b"")) as address:
         error = await failure(address)
-    assert "not Kafka, or it requires TLS (security.protocol is PLAINTEXT)" in error.reason
+    assert (
+        "limit, this port is not Kafka, or it requires TLS (security.protocol is PLAINTEXT)" in error.reason
+    )
 
 
 async def test_connecting_times_out_if_the_server_never_answers_api_versions() -> None:
