@@ -180,6 +180,9 @@ def test_no_role_blocks_a_handler_in_any_outage_of_a_plaintext_ensemble(plain_si
                 refused = site.run(*read_configs)
                 assert (refused.returncode, OVERRIDE in refused.stderr) == (2, True)
                 assert site.newly_blocked_handlers() == 0
+                preview = site.run("quota", "set", "--user", "bob", "--producer-rate", "1M", "--dry-run")
+                assert (preview.returncode, OVERRIDE in preview.stderr) == (2, True)
+                assert site.newly_blocked_handlers() == 0
             site.run(*read_configs, OVERRIDE)
             assert site.newly_blocked_handlers() == 1, "a read that the user insists on shows the outage"
 

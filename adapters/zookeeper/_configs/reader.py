@@ -238,7 +238,8 @@ class TopicConfigReader:
     async def _check_before_read(self, link: Link) -> None:
         """Check a discovered ensemble if a broker is about to be asked. With `-z`, the guard does so."""
         policy = self._policy
-        if not (policy.is_exempt or self._target.zookeeper) and (not policy.is_restricted or policy.allows()):
+        is_wanted = not policy.is_restricted or policy.allows()
+        if is_wanted and not (policy.is_overridden or self._target.zookeeper):
             await self._locate(link)
             if self.discovered is not None:
                 await self.discovered.check(precedes_read=True)

@@ -101,7 +101,7 @@ class BlockingPolicy:
 
     @property
     def is_exempt(self) -> bool:
-        """Whether the current task's requests are sent whatever ZooKeeper's state."""
+        """Whether the current task's requests go to a broker even if ZooKeeper is readable or seems down."""
         return self.is_overridden or PURPOSE.get() is Purpose.ESSENTIAL
 
     @property
@@ -112,7 +112,7 @@ class BlockingPolicy:
     def allows(self) -> bool:
         """Return whether the current task may send a blocking request."""
         if not self.is_restricted:
-            return self.is_exempt or not self.has_no_quorum()
+            return self.is_overridden or not self.has_no_quorum()
         reach = self.reach()
         if self.role is Role.WATCH:
             return reach is not Reach.READABLE and not self.has_stopped()
@@ -130,7 +130,7 @@ class BlockingPolicy:
 
     def explain(self) -> str:
         reach = self.reach()
-        if self.role is not Role.CONSOLE:
+        if self.role is not Role.CONSOLE or self.is_exempt:
             if self.has_no_quorum():
                 return (
                     "ZooKeeper has no quorum, and the request would block a broker thread. "

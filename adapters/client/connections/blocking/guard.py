@@ -202,6 +202,7 @@ class _Admission:
         self._api = ApiKey(request.api_key).title
         self._not_sent = f"{self._api} not sent"
         self._topic = topic_created_by(request)
+        self._starts_producer = request.api_key == ApiKey.INIT_PRODUCER_ID
 
     async def run(self, *, has_alternatives: bool) -> Permit | None:
         """Wait for the broker's slot and return a permit, or None if the request turns out not to block.
@@ -233,8 +234,10 @@ class _Admission:
             queue.release()
 
     def _check_policy(self) -> None:
-        if not self._guard._policy.allows():
-            raise self._guard._policy.denial(self._api)
+        policy = self._guard._policy
+        # Producing is the one change that usually works without a quorum: the broker has spare producer IDs.
+        if not (policy.allows() or (policy.is_exempt and self._starts_producer)):
+            raise policy.denial(self._api)
 
     def _blockers(self, view: BrokerView) -> tuple[int | None, ...]:
         """Return the IDs of the slots that must be empty: this broker's, and that of the process's unanswered read.

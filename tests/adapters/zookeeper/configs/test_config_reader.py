@@ -71,10 +71,17 @@ async def test_no_role_asks_a_broker_once_a_readable_ensemble_has_failed(lab, fa
     assert lab.blocking_requests == 0
 
 
-async def test_command_reads_from_a_broker_without_a_quorum_only_if_the_user_insists(lab, monkeypatch):
+@pytest.mark.parametrize(
+    ("role", "purpose"),
+    [(Role.COMMAND, Purpose.AUTOMATIC), (Role.COMMAND, Purpose.ESSENTIAL), (Role.CONSOLE, Purpose.ESSENTIAL)],
+)
+async def test_command_or_plan_reads_from_a_broker_without_a_quorum_only_if_the_user_insists(
+    lab, monkeypatch, role, purpose
+):
     async def config_get(**options):
-        async with lab.process(Role.COMMAND, **options) as lookup:
-            await KafkaClient(lookup.pool, timeout_s=PROCESS_PATIENCE_S).topic_configs("orders")
+        async with lab.process(role, **options) as lookup:
+            with sending_as(purpose):
+                await KafkaClient(lookup.pool, timeout_s=PROCESS_PATIENCE_S).topic_configs("orders")
 
     inject("no quorum", lab, monkeypatch)
 
@@ -83,9 +90,7 @@ async def test_command_reads_from_a_broker_without_a_quorum_only_if_the_user_ins
         await config_get()
     assert lab.blocking_requests == 0
     await config_get(configs_from_brokers=True)
-    with sending_as(Purpose.ESSENTIAL):
-        await config_get()
-    assert lab.blocking_requests == 2
+    assert lab.blocking_requests == 1
 
 
 @pytest.mark.parametrize("fault", ["refused", "hung", "no quorum"])
