@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.changes._broker_availability import read_fenced
 from ktui.adapters.changes._validate_only import might_apply_validation
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.guard import GuardName
@@ -15,6 +18,7 @@ from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError, WrongClusterError
 
 if TYPE_CHECKING:
@@ -23,6 +27,7 @@ if TYPE_CHECKING:
 NO_VALIDATION: Final = "Kafka has no way to validate this kind of change"
 _NO_VERDICT: Final = frozenset({ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_CONTROLLER})
 _CLIENT_ID: Final = "ktui"
+_MAX_NEW_PARTITIONS: Final = 10_000
 ONE_PARTITION: Final = (
     "Kafka validated only one partition, because validation counts toward your controller mutation quota."
 )
@@ -84,9 +89,35 @@ def lack_of_verdict(error: AdapterError, *, is_reduced: bool) -> str | None:
 
 
 async def _within_quota(context: PlanContext, plan: ChangePlan) -> Change | None:
-    """Return a change with one partition if validating the real one is known to spend a quota."""
-    smaller = operation_for(plan.change)._with_one_partition(plan, plan.change)
-    return smaller if smaller is not None and await is_validation_charged(context) else None
+    """Return a change with one partition if validating the real one is known to spend a quota.
+
+    Raises RequestError if the real one exceeds KRaft's limit, which some releases check only after charging the quota.
+    """
+    operation: Operation[Change] = operation_for(plan.change)
+    count = operation._new_partitions(plan, plan.change)
+    if count in (0, 1) or not await is_validation_charged(context):
+        return None
+    if count is not None and count > _MAX_NEW_PARTITIONS:
+        text = (
+            f"{operation.not_done_text(plan.change)}: KRaft creates at most {_MAX_NEW_PARTITIONS:,} partitions per "
+            f"request, not {count:,}. Add the partitions in several steps."
+        )
+        raise kafka_error(ErrorCode.POLICY_VIOLATION, text)
+    factor = plan.impact.replication_factor if plan.impact else None
+    fenced = await read_fenced(context) or ()
+    doubt = partial(_doubt, factor=factor, active=context.identity.brokers, fenced=fenced)
+    return operation._with_one_partition(plan, plan.change, doubt)
+
+
+def _doubt(
+    replicas: Sequence[int], *, factor: int | None, active: Collection[int], fenced: Collection[int]
+) -> int:
+    """Rank an assigned partition by how likely Kafka is to reject it. An inactive broker may still be registered."""
+    inactive = {broker for broker in replicas if broker not in active}
+    is_malformed = len(set(replicas)) < len(replicas) or factor not in (None, len(replicas))
+    if is_malformed or len(inactive) == len(replicas):
+        return len(replicas) + 1
+    return len(inactive.difference(fenced))
 
 
 async def is_validation_charged(context: PlanContext) -> bool:

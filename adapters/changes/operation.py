@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Callable, Collection, Mapping
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import field, replace
 from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
@@ -343,9 +343,13 @@ class Operation(ABC, Generic[C]):
         """Ask the controller to validate the change without applying it. Raises `NotSupportedError` by default."""
         raise NotSupportedError(f"{self.name} does not support validation without applying the change.")
 
-    def _with_one_partition(self, plan: ChangePlan, change: C) -> C | None:
-        """Return the change with only its first new partition, or None if that would spend no less quota."""
-        return None
+    def _new_partitions(self, plan: ChangePlan, change: C) -> int | None:
+        """Return the number of partitions that the change creates, or None if that is unknown."""
+        return 0
+
+    def _with_one_partition(self, plan: ChangePlan, change: C, doubt: Callable[[Sequence[int]], int]) -> C:
+        """Return the change with one new partition. Of an assignment, keep the one with the highest `doubt`."""
+        return change
 
     def dry_run_message(self, change: C, answer: ChangeResult) -> str:
         """Return the message for a dry run that the cluster accepted."""

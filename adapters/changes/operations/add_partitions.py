@@ -5,7 +5,7 @@ This cannot be undone, and it changes which partition many keys map to.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 
@@ -207,11 +207,17 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             raise _request_error(change, result)
         return result
 
-    def _with_one_partition(self, plan: ChangePlan, change: AddPartitions) -> AddPartitions | None:
-        current = plan.impact.partitions if plan.impact else None
-        if current is None or change.count == current + 1:
-            return None
-        return replace(change, count=current + 1, assignment=change.assignment and change.assignment[:1])
+    def _new_partitions(self, plan: ChangePlan, change: AddPartitions) -> int:
+        assert plan.impact is not None
+        return change.count - (plan.impact.partitions or 0)
+
+    def _with_one_partition(
+        self, plan: ChangePlan, change: AddPartitions, doubt: Callable[[Sequence[int]], int]
+    ) -> AddPartitions:
+        count = change.count - self._new_partitions(plan, change) + 1
+        return replace(
+            change, count=count, assignment=change.assignment and (max(change.assignment, key=doubt),)
+        )
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: AddPartitions) -> ChangeEvidence:
         context.report_sent(plan)

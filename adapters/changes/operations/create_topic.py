@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -143,11 +143,14 @@ class CreateTopicOperation(Operation[CreateTopic]):
             raise _request_error(change, result)
         return result
 
-    def _with_one_partition(self, plan: ChangePlan, change: CreateTopic) -> CreateTopic | None:
-        if plan.impact is not None and plan.impact.partitions == 1:
-            return None
+    def _new_partitions(self, plan: ChangePlan, change: CreateTopic) -> int | None:
+        return plan.impact.partitions if plan.impact else None
+
+    def _with_one_partition(
+        self, plan: ChangePlan, change: CreateTopic, doubt: Callable[[Sequence[int]], int]
+    ) -> CreateTopic:
         if change.assignment is not None:
-            return replace(change, assignment=change.assignment[:1])
+            return replace(change, assignment=(max(change.assignment, key=doubt),))
         return replace(change, partitions=1)
 
     def dry_run_message(self, change: CreateTopic, answer: ChangeResult) -> str:

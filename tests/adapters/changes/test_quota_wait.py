@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import nullcontext
 from dataclasses import replace
 from unittest.mock import AsyncMock
 
@@ -197,6 +198,39 @@ async def test_reduced_dry_run_adds_one_partition_with_its_assignment(admin, ope
     await validate_if_possible(executor, await executor.plan(AddPartitions("orders", 4, ((1, 2), (2, 3)))))
     (topic,) = dict(admin.link.sent)[ApiKey.CREATE_PARTITIONS].topics
     assert (topic.count, len(topic.assignments)) == (3, 1)
+
+
+@pytest.mark.parametrize("suspect", [(1, 7), (7, 8), (2, 2), (2,)])
+async def test_reduced_dry_run_adds_the_most_doubtful_partition(admin, operator_of, suspect) -> None:
+    InMemoryQuotas(admin, {(("user", None),): RATE})
+    executor, change = operator_of(), AddPartitions("orders", 5, ((1, 2), suspect, (2, 1)))
+    await validate_if_possible(executor, await executor.plan(change))
+    (topic,) = dict(admin.link.sent)[ApiKey.CREATE_PARTITIONS].topics
+    assert [tuple(one.broker_ids) for one in topic.assignments] == [suspect]
+
+
+async def test_reduced_dry_run_creates_the_partition_on_an_unknown_broker(admin, operator_of) -> None:
+    InMemoryQuotas(admin, {(("user", None),): RATE})
+    executor, change = operator_of(), CreateTopic("new", assignment=((1,), (7,)))
+    await validate_if_possible(executor, await executor.plan(change))
+    assert [one.assignment for one in admin.dry_runs] == [((7,),)]
+
+
+@pytest.mark.parametrize(
+    ("change", "is_rejected"),
+    [
+        (CreateTopic("new", 10_001), True),
+        (AddPartitions("orders", 10_003), True),
+        (AddPartitions("orders", 10_002), False),
+    ],
+)
+async def test_reduced_dry_run_applies_the_limit_of_kraft(admin, operator_of, change, is_rejected) -> None:
+    InMemoryQuotas(admin, {(("user", None),): RATE})
+    executor = operator_of()
+    plan = await executor.plan(change)
+    with pytest.raises(RequestError, match="10,001") if is_rejected else nullcontext():
+        await validate_if_possible(executor, plan)
+    assert (admin.dry_runs, ApiKey.CREATE_PARTITIONS in dict(admin.link.sent)) == ([], not is_rejected)
 
 
 async def test_zookeeper_brokers_are_not_queried_for_quotas(admin, operator_of) -> None:
