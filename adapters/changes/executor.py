@@ -383,9 +383,11 @@ class ChangeExecutor:
         with track(title, message, None if operation._has_journal else last_attempt) as stages.work:
             try:
                 yield stages
-            except asyncio.CancelledError:
-                report(ChangeProgress(ChangeStage.INTERRUPTED, message()))
-                raise
+            except asyncio.CancelledError as cancelled:
+                report(ChangeProgress(ChangeStage.INTERRUPTED, text := message()))
+                # The cause gives callers the outcome that the audit log has.
+                is_sent = stages.stage is not ChangeStage.CHECKING
+                raise cancelled from (UnknownOutcomeError(text) if is_sent else AdapterError(text))
 
     async def _apply(self, plan: ChangePlan, typed: str | None, stages: _StageTracker) -> ChangeOutcome:
         """Check the guards, save topic definitions, log the intent and send the change."""
@@ -414,6 +416,10 @@ class ChangeExecutor:
             raise
         except AdapterError:
             await asyncio.to_thread(_delete_definitions, saved_to)
+            raise
+        except asyncio.CancelledError:
+            if stages.stage is ChangeStage.CHECKING:
+                _delete_definitions(saved_to)
             raise
         self._on_done(plan.change)
         for deleted in plan.definitions if outcome.is_done else ():

@@ -8,8 +8,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, redirect_stdout
 from typing import TYPE_CHECKING, Any
 
-from ktui.adapters.changes._observer import OBSERVER
-from ktui.adapters.common.errors import AdapterError, NothingToDoError, UnknownOutcomeError
+from ktui.adapters.changes._observer import OBSERVER, failure_of, is_unapplied
+from ktui.adapters.common.errors import NothingToDoError
 from ktui.tui.cli._ending import ON_END
 from ktui.tui.cli.exits import print_note
 from ktui.tui.cli.printing import print_change_result
@@ -116,8 +116,8 @@ def _outcome_document(plan: ChangePlan, result: ChangeOutcome | BaseException) -
     if not isinstance(result, BaseException):
         state = "unchanged" if plan._changes_nothing and result.is_done else result.state.value
         return {"state": state, "message": result.sentence, "notes": result.notes}
-    if isinstance(result, UnknownOutcomeError) or not isinstance(result, AdapterError):
+    if not is_unapplied(result):
         state = "unknown"
     else:
         state = "unchanged" if isinstance(result, NothingToDoError) else "refused"
-    return {"state": state, "message": str(result) or "Interrupted.", "notes": ()}
+    return {"state": state, "message": str(failure_of(result)) or "Interrupted.", "notes": ()}

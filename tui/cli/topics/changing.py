@@ -10,6 +10,7 @@ from typing import Any
 
 import click
 
+from ktui.adapters.changes._observer import is_unapplied
 from ktui.adapters.changes._outdated_plans import as_reviewed
 from ktui.adapters.changes._user_sources import planned_together
 from ktui.adapters.changes.executor import ChangeExecutor
@@ -109,9 +110,11 @@ async def delete_topics(
                 codes.append(report_outcome(outcome))
                 if (backup := plan.definitions[0].backup) is not None:
                     print_note(f"to plan a restore, run: {safe(format_restore_command(backup, target))}")
-        finally:
+        except BaseException as error:
             if remaining:
-                print_error(f"not deleted: {safe(', '.join(plan.name for plan in remaining))}")
+                kept = [plan, *remaining] if is_unapplied(error) else remaining
+                print_error(f"not deleted: {safe(', '.join(one.name for one in kept))}")
+            raise
     return max(codes, default=ExitCode.DONE)
 
 

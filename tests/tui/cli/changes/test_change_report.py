@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import json
+import os
+import signal
 import sys
 from contextlib import asynccontextmanager
 from dataclasses import replace
@@ -211,3 +213,28 @@ def test_duplicate_in_a_list_is_no_difference(report):
 def test_reduced_dry_run_is_not_reported_as_validated(report, admin, partitions):
     InMemoryQuotas(admin, {(("user", None),): {"controller_mutation_rate": 1.0}})
     assert report(f"topic create new --partitions {partitions} --dry-run").validated is (partitions == 1)
+
+
+@pytest.mark.parametrize(
+    ("is_sent", "state", "kept"), [(False, "refused", "others, third"), (True, "unknown", "third")]
+)
+def test_interrupted_deletion_is_reported_as_it_is_audited(admin, capsys, tmp_path, is_sent, state, kept):
+    admin.put("third", ((1,),))
+    delete = admin.delete
+
+    async def interrupt_others(spec, **options):
+        if spec.name != "others":
+            return await delete(spec, **options)
+        os.kill(os.getpid(), signal.SIGINT)
+        if is_sent:
+            await asyncio.Event().wait()
+        return ChangeResult(ErrorCode.THROTTLING_QUOTA_EXCEEDED, throttled_s=30)
+
+    admin.delete = interrupt_others
+    run("topic delete orders others third --confirm orders --confirm others --confirm third --json")
+    output = capsys.readouterr()
+    done, interrupted, skipped = (one["outcome"] for one in json.loads(output.out)["changes"])
+    assert (done["state"], interrupted["state"], skipped) == ("done", state, None)
+    assert "others" in interrupted["message"]
+    assert f"not deleted: {kept}\n" in output.err
+    assert len(list(tmp_path.rglob("*others*.json"))) == is_sent

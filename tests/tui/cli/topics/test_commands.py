@@ -306,7 +306,7 @@ async def test_multi_topic_delete_stops_at_the_first_failure_and_lists_the_remai
         await delete_topics(two.target, ["a", "b", "c"], ["a", "b", "c"])
     captured = capsys.readouterr()
     assert captured.out == "Deleted a.\n"
-    assert captured.err.splitlines()[-1] == "ktui: not deleted: c"
+    assert captured.err.splitlines()[-1] == "ktui: not deleted: b, c"
 
 
 @pytest.mark.parametrize(("confirmed", "kept"), [(["a", "b"], []), (["a"], ["b"])])
