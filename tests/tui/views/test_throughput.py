@@ -12,6 +12,7 @@ from textual.widget import Widget
 from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ReadFailure
 from ktui.adapters.rates._change_rule import TrafficChange
 from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.past.model import PastTraffic
 from ktui.lower_bound import LowerBound
 from ktui.tui.application import heartbeat as watchman
 from tests.tui.builders import NOW, kraft, small
@@ -121,6 +122,9 @@ async def test_topic_list_can_be_limited_to_topics_whose_traffic_recently_stoppe
         assert ui.lines[2].startswith("Topics  1 stopped in the last 24 hours, newest first")
         assert "sort:" not in ui.lines[2]
         assert names(ui) == ["invoices"]
+        assert "not all were read" not in ui.lines[2]
+        await ui.move(replace(view, past=PastTraffic(end_ms=int(1000 * NOW), missing=frozenset({"orders"}))))
+        await ui.until(lambda: "not all were read" in ui.lines[2])
         await ui.press("s")
         await ui.until(lambda: len(names(ui)) == 4)
         await ui.press("colon")

@@ -505,7 +505,8 @@ class TopicsView(DetailedTableView):
             activity = TextRun(
                 f"  {number(shown)} {ACTIVITY_FILTERS[self._activity_filter]}, newest first", Tone.ACCENT
             )
-            return (name, activity)
+            is_partial = (past := self.state.rates.past) is not None and past.missing
+            return (name, activity, *((TextRun("  not all were read", Tone.MUTED),) if is_partial else ()))
         runs = [*rows.title(shown, len(topics))]
         if shown == LIMIT and self.sort[0] != "name":
             text = f"  the first {number(LIMIT)} of {number(len(topics))} in this order"
