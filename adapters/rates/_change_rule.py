@@ -27,6 +27,10 @@ _LASTING_FACTOR: Final = 1.25
 """A change is over once the rate is back within this factor of the earlier one."""
 _MIN_EARLIER_CELLS: Final = 5
 _MIN_EARLIER_S: Final = 75
+_PROVEN_S: Final = 150
+"""A change that follows a shorter history must last this long, since that history may have been one burst or lull."""
+_MAX_NEW_S: Final = 720
+"""A silence that ended longer ago may be a pause whose start has left the history."""
 _UNBROKEN_CELLS: Final = 10
 """Traffic that follows only a short silence is new once it has filled this many cells."""
 _WANDER_S: Final = 30
@@ -193,6 +197,8 @@ def _first_traffic(cells: Sequence[Period], cell_s: float) -> TrafficChange | No
     run = busy[0]
     if len(run) < (RUN if run.start >= _MIN_EARLIER_CELLS else _UNBROKEN_CELLS):
         return None
+    if cells[-1].end - cells[run.start - 1].end > _MAX_NEW_S:
+        return None
     after = median(cell.rate for cell in cells[-RUN:])
     if surprise(after * RUN * cell_s, 0) < BEYOND_CHANCE_RECORDS:
         return None
@@ -215,7 +221,8 @@ def _change_of_level(cells: Sequence[Period], cell_s: float) -> TrafficChange | 
     *others, run = strays(rates, before, after)
     if run.stop < len(rates) or len(run) < RUN or not any(rates[run.start + 1 :]):
         return None
-    if run.start < RUN or run.start * cell_s < _MIN_EARLIER_S:
+    has_lasted = run.start >= _MIN_EARLIER_CELLS and len(run) * cell_s >= _PROVEN_S
+    if run.start < RUN or (run.start * cell_s < _MIN_EARLIER_S and not has_lasted):
         return None
     earlier = rates[: run.start]
     began, may_be_earlier = _beginning(cells[run.start - 1], cells[run.start], before, after)
@@ -223,6 +230,9 @@ def _change_of_level(cells: Sequence[Period], cell_s: float) -> TrafficChange | 
     # Is it a return to the usual or the oldest level?
     if not (are_apart(median(earlier), after) and are_apart(median(earlier[:block]), after)):
         return None
+
+    if len(earlier) < block and median(earlier[-RUN:]) == 0 and not are_apart(max(earlier), after):
+        return None  # A pause that fills much of a short history has lowered the medians.
 
     # Has it happened before?
     other_strays = [_Stray(cells[other[-1]].end, len(other) * cell_s) for other in others]

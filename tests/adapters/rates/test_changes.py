@@ -214,3 +214,16 @@ def test_batch_job_with_a_late_last_write_has_not_stopped_between_runs(busy_s: i
     seen = list(watch({"t": job * 3}))
     for end in (2 * len(job), 3 * len(job)):
         assert not any(rates.stopped for rates in seen[end - 170 : end])
+
+
+@pytest.mark.parametrize("after_s", [12, 25, 45])
+def test_early_pause_is_no_surge_and_no_start_when_it_leaves_the_history(after_s: int) -> None:
+    seen = watch({"t": arrivals(Random(1), [20] * after_s + [0] * 65 + [20] * 950)})
+    assert {kind for rates in seen for kind in kinds(rates).values()} <= {"stop", "pause"}
+
+
+@pytest.mark.parametrize("after_s", [55, 70])
+def test_surge_soon_after_the_history_begins_is_marked_once_it_has_lasted(after_s: int) -> None:
+    seen = list(watch({"t": arrivals(Random(1), [5] * after_s + [50] * 300)}))
+    for rates in (seen[after_s + 185], seen[-1]):
+        assert rates.changes["t"][:2] == ("surge", pytest.approx(EPOCH + after_s, abs=8))

@@ -219,6 +219,9 @@ SHAPES: Final = [
         looks=[("dip", 0, 9)],
         unmeasured=(0, 8),
     ),
+    Shape(
+        "pause as the console opens", steps(20, (-815, 0), (-750, 20)), looks=[], tolerated=["stop", "pause"]
+    ),
     heartbeat(5),
     heartbeat(15),
     heartbeat(45),

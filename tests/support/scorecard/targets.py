@@ -44,6 +44,7 @@ TARGETS: Final = {
     "clumps": Target(31, drawn=25, false=0.7, new_drawn=5),
     "wandering": Target(19, drawn=55, false=0.7, new_drawn=40),
     "on 5 s, off 20 s": Target(75, false=1.5),
+    "pause as the console opens": Target(3),
     "daily drift": Target(3),
     "stop of 20": Target(5, 37),
     "stop of 2": Target(10, 37),
