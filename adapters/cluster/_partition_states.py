@@ -17,7 +17,7 @@ from ktui.adapters.cluster.model import REASSIGNMENTS, ClusterSnapshot
 from ktui.adapters.cluster.partitions import NO_LEADER, Column, Partition, column, partitions
 from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
 from ktui.adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
-from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.problems.stalls import Stalls, count_stalled
 from ktui.adapters.cluster.topics import Topic, _table_to_classify
 
 
@@ -164,15 +164,24 @@ def under_replicated_flags(topic: Topic) -> list[int]:
 
 
 class Unjudged(NamedTuple):
-    """The partitions whose leaders ktui cannot reach, so that only Kafka's metadata says whether they work."""
+    """The partitions that depend on brokers that ktui cannot reach, so that it cannot tell whether they work."""
 
     partitions: int
-    leaders: tuple[int, ...]
+    brokers: tuple[int, ...]
 
 
 def unjudged_partitions(snapshot: ClusterSnapshot) -> Unjudged:
-    """Count the partitions that are led by a broker that is unreachable or not responding."""
-    out = brokers_in(snapshot, NodeCondition.UNREACHABLE) | brokers_in(snapshot, NodeCondition.NOT_RESPONDING)
+    """Count the partitions whose writes depend on a broker that ktui cannot reach.
+
+    A controller removes a dead follower from the ISR, so only leaders count. Without one, every ISR member counts,
+    and the partitions that wait for a broker that is not responding are stalled instead.
+    """
+    unreachable = brokers_in(snapshot, NodeCondition.UNREACHABLE)
+    if snapshot.is_metadata_frozen:
+        stalls = Stalls.from_snapshot(snapshot)
+        count = (stalls._possible or stalls).total() - count_stalled(snapshot) if stalls else 0
+        return Unjudged(count, tuple(sorted(unreachable)))
+    out = unreachable | brokers_in(snapshot, NodeCondition.NOT_RESPONDING)
     led = {
         broker: share.leaders for broker, share in snapshot.shares.items() if broker in out and share.leaders
     }

@@ -13,6 +13,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.reasons import CLOSED_WITH_PROVEN_SETTINGS
 from ktui.adapters.client.requests.describe_cluster import controllers_by_id
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.client.requests.metadata_log import known_leader
@@ -135,7 +136,9 @@ class EachControllerPoller(Poller):
             return replace(probe, _is_confirmed_down=True)
         is_missed = probe.id in self._absent or (len(probes) == 1 and not self._has_leader)
         if is_missed or self._is_route_open(probe, probes):
-            return probe
+            # The controller is gone, so guesses about the security settings would mislead.
+            is_closed = isinstance(error, ConnectError) and error.kind is FailureKind.CLOSED
+            return replace(probe, reason=CLOSED_WITH_PROVEN_SETTINGS) if is_closed else probe
         return replace(probe, answers=None, _is_silent=evidence_of(error) is Evidence.SILENCE)
 
     def _is_route_open(self, probe: ControllerProbe, probes: Sequence[ControllerProbe]) -> bool:

@@ -15,6 +15,7 @@ from ktui.tui.problems._partition_counts import impact_counts
 from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
+    _describe_reason,
     describe_effect,
     next_step,
     problem_title,
@@ -144,11 +145,13 @@ def next_step_line(
         TextRun(f" to elect {counted(non_preferred, 'preferred leader')}"),
     )
     recovers = TextRun(". Recovery is automatic.")
-    longer = (
+    longer: tuple[Line, ...] = (
         ((*base, *election_hint, TextRun(". Replicas catch up automatically.")), (*base, *election_hint))
         if non_preferred and elect
         else ((*base, recovers),)
     )
+    if any("check " in run.text for run in base):  # A check alone brings no node back.
+        longer = longer[1:]
     return next((line for line in longer if cell_width(line) <= width), base)
 
 
@@ -199,7 +202,7 @@ def impact_lines(
     if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE and problem.reason:
         yield (TextRun("Error    ", Tone.TITLE), TextRun(safe(zookeeper_error(problem.reason)), Tone.MUTED))
     elif problem.reason:
-        yield (TextRun(safe(problem.reason), Tone.MUTED),)
+        yield (TextRun(_describe_reason(problem), Tone.MUTED),)
     for position, step in enumerate(map(safe, voter_steps(problem)), 1):
         yield (TextRun(f"{position}. {step}"),)
     if problem.kind is ProblemKind.UNCLEAN_ELECTION:

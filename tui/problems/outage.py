@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.cluster._partition_states import unjudged_partitions
+from ktui.adapters.cluster._partition_states import Unjudged, unjudged_partitions
 from ktui.adapters.cluster.model import NO_ZOOKEEPER, ClusterSnapshot, ControllerProbe, Mode
 from ktui.adapters.cluster.problems.brokers import check_cluster_unreachable
 from ktui.adapters.cluster.problems.controllers import (
@@ -14,9 +14,8 @@ from ktui.adapters.cluster.problems.controllers import (
     quorum_majority,
     unresponsive_controllers,
 )
-from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
 from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
-from ktui.adapters.cluster.problems.stalls import Stalls, count_stalled
+from ktui.adapters.cluster.problems.stalls import count_stalled
 from ktui.adapters.common.address_advice import VIA_ADVICE
 from ktui.adapters.common.formats import counted, name_brokers
 from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
@@ -120,8 +119,8 @@ def _controller_outage(
         "stalled": count_stalled(snapshot),
     }
     blocked = ", ".join(f"{count:,} {state}" for state, count in counts.items() if count)
-    stalls = Stalls.from_snapshot(snapshot)
-    doubtful = (stalls._possible or stalls).total() - counts["stalled"] if stalls else 0
+    unjudged = unjudged_partitions(snapshot)
+    doubtful = unjudged.partitions if snapshot.is_metadata_frozen else 0
     if not blocked and not doubtful and not health.unjudged:
         working = f"producing and consuming, with {leaders}" if snapshot.is_loaded else "unknown"
         return OutageSummary(headline, (working,), _BLOCKED_WITHOUT_CONTROLLER, advice)
@@ -132,20 +131,19 @@ def _controller_outage(
     wordings = (f"{working}, with {leaders}" if writable else working, working)
     return OutageSummary(
         headline,
-        _with_unjudged(snapshot, working if writable else "unknown", doubtful) if doubtful else wordings,
+        _with_unjudged(working if writable else "unknown", unjudged) if doubtful else wordings,
         tuple("; ".join(filter(None, (blocked, text))) for text in changes),
         advice,
     )
 
 
-def _with_unjudged(snapshot: ClusterSnapshot, working: str, doubtful: int) -> tuple[str, ...]:
+def _with_unjudged(working: str, unjudged: Unjudged) -> tuple[str, ...]:
     """Return the wordings of the Working line if some partitions work only if the unreachable brokers do."""
-    brokers = name_brokers(sorted(brokers_in(snapshot, NodeCondition.UNREACHABLE)))
-    led, count = unjudged_partitions(snapshot).partitions, counted(doubtful, "partition")
+    brokers, count = name_brokers(unjudged.brokers), counted(unjudged.partitions, "partition")
     return (
-        f"{working}; {count} unjudged ({led:,} without a reachable leader): ktui cannot reach {brokers}",
+        f"{working}; {count} unjudged (writes may be stalled): ktui cannot reach {brokers}",
         f"{working}; {count} unjudged: cannot reach {brokers}",
-        f"{working}; {doubtful:,} unjudged ({brokers})",
+        f"{working}; {unjudged.partitions:,} unjudged ({brokers})",
     )
 
 

@@ -42,7 +42,11 @@ from ktui.adapters.client.connections.reasons import (
     describe_sasl_error,
 )
 from ktui.adapters.client.connections.request_frames import RawRequest
-from ktui.adapters.client.connections.socket_opener import SocketAttempt, SocketOpener
+from ktui.adapters.client.connections.socket_opener import (
+    SocketAttempt,
+    SocketOpener,
+    apply_address_overrides,
+)
 from ktui.adapters.client.connections.transport import (
     MAX_RESPONSE_BYTES,
     TRANSPORT_ERRORS,
@@ -405,7 +409,11 @@ class ConnectionOpener:
         if is_proven and isinstance(cause, _CLOSED_ERRORS) and not is_certificate:
             reason = "the connection was closed" if step is ConnectStep.SASL else CLOSED_WITH_PROVEN_SETTINGS
             return ConnectError(str(address), step, reason, kind)
-        return ConnectError(str(address), *describe_connect_error(cause, step, self.security), kind)
+        step, reason = describe_connect_error(cause, step, self.security)
+        destination = apply_address_overrides(address, self.security.places)
+        if kind is FailureKind.REFUSED and destination != address:
+            reason += f" (mapped to {destination})"
+        return ConnectError(str(address), step, reason, kind)
 
     def _has_working_peer(self, address: Address) -> bool:
         """Return whether this is a broker's address, and another broker has accepted the same settings."""

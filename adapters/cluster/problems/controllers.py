@@ -21,7 +21,7 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.cluster.problems._quorum_replicas import controllers_to_add, replacement_of
 from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down_broker_keys
-from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, brokers_in
+from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, brokers_in, voter_health
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
 from ktui.adapters.cluster.problems.stalls import count_stalled
 from ktui.adapters.common._text_only_failures import reports_refusal
@@ -260,9 +260,13 @@ def _lagging_voter_problem(
     if (replacement := replacement_of(quorum, voter)) is not None:
         return _replaced_voter_problem(snapshot, voter, replacement, effect)
     about, causes = ProblemSubject(controller=voter.id), _combined_node_keys(snapshot, voter.id)
-    return Problem(
+    problem = Problem(
         ProblemKind.CONTROLLER_MISSING, about, Severity.AMBER, effect=effect, may_follow_from=causes
     )
+    if (health := voter_health(snapshot, voter)).condition is not NodeCondition.DOWN:
+        return problem
+    is_hung = voter.id in hung_brokers(snapshot.faults)
+    return replace(problem, since=health.since, next=SuggestedAction.START, may_be_running=is_hung)
 
 
 def _awaits_broker_check(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:

@@ -8,6 +8,7 @@ import socket
 import time
 import tomllib
 from collections import Counter
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -31,6 +32,7 @@ from ktui.tui.cli.cluster.doctor import _check_brokers
 from ktui.tui.cli.cluster.status import _run_status
 from ktui.tui.cli.records.tail_runner import tail_topic
 from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
+from ktui.tui.problems.lines import impact_lines, next_step_line
 from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.times import TimeFormatter
 from tests.adapters.live.failing_brokers import Cluster
@@ -223,6 +225,9 @@ def test_outage_panel_does_not_say_that_writes_work_without_a_quorum_and_two_bro
     if was_reached:
         assert summary.working[-1] == "0 of 4 partitions"
         assert "brokers 2 and 3" in summary.next[0]
+        problems = state.problems.problems
+        line = next_step_line(problems[0], state.snapshot, lambda _: None, 200, problems)
+        assert "".join(run.text for run in line).endswith("check brokers 2 and 3")
     else:
         assert all(text.startswith("unknown; 4 ") and "brokers 2 and 3" in text for text in summary.working)
 
@@ -235,7 +240,8 @@ def test_commands_call_no_partition_ok_or_online_without_a_quorum_and_two_broker
     cluster.lose_quorum()
     code, document = cluster.status(capfd)
     assert (code, document["counts"]["offline"]) == (1, None)
-    assert document["unjudged"] == {"partitions": 2, "leaders": [2, 3]}
+    assert document["unjudged"] == {"partitions": 4, "leaders": [2, 3]}
+    assert "unjudged 4: writes may be stalled by brokers 2 and 3" in cluster.status(capfd, as_json=False)[1]
     cluster.run(list_topics(cluster.target, TopicListOptions(as_json=True)), monkeypatch)
     assert {each["state"] for each in json.loads(capfd.readouterr().out)["topics"]} == {"not-responding"}
 
@@ -327,6 +333,10 @@ def test_console_names_swapped_addresses_until_they_are_corrected(cluster: Proxi
             "broker 2's address leads to broker 3",
             "broker 3's address leads to broker 2",
         }
+        state = cluster.states[-1]
+        for problem in state.problems.counted_problems:
+            ((impact,),) = impact_lines(problem, state.snapshot, TimeFormatter(), 80)
+            assert f"broker {problem.about.broker}'s partitions fail" in impact.text
         cluster.routes.clear()
         cluster.disconnect(2)
         cluster.disconnect(3)
@@ -363,10 +373,22 @@ def test_doctor_prints_one_valid_profile_for_all_unreachable_brokers(cluster: Pr
     cluster.nameless = {2, 3}
     _, lines = cluster.doctor()
     (profile,) = tomllib.loads("\n".join(lines[lines.index("") :]))["profiles"].values()
-    assert profile["bootstrap_servers"] == f"{HOST}:1"
+    assert profile["bootstrap_servers"] == [f"{HOST}:{broker}" for broker in (1, 2, 3)]
     assert profile["addresses"].keys() == {f"{HOST}:2", f"{HOST}:3"}
     assert len(set(profile["addresses"].values())) == 2
     assert sum("kubectl exec" in line for line in lines) == 1
+
+
+def test_closed_forward_is_named_by_its_local_address(
+    cluster: Proxied, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    target = replace(cluster.target, places={f"{HOST}:2": (HOST, 12)})
+    cluster.dial_errors[12] = ConnectionRefusedError()
+    lines: list[str] = []
+    cluster.run(_check_brokers(target, lines.append, retry_zookeeper=False), monkeypatch)
+    cluster.run(_run_status(target, as_json=False, limit=None, watch_s=None), monkeypatch)
+    for text in ("\n".join(lines), capfd.readouterr().out):
+        assert f"connection refused (mapped to {HOST}:12)" in text
 
 
 def test_doctor_suspects_a_proxy_and_not_the_settings_that_other_brokers_accept(cluster: Proxied) -> None:

@@ -270,6 +270,21 @@ async def test_controller_is_unreachable_unless_it_would_respond_if_it_were_runn
     assert [each.answers for each in last_probes(events).values()] == expected
 
 
+@pytest.mark.parametrize("other", [CANDIDATE, CLOSED], ids=["down", "unreachable"])
+async def test_closed_connection_suggests_tls_only_if_no_controller_responds(
+    controllers: Controllers, other: Leader | AdapterError
+) -> None:
+    shared, events = state()
+    poller = EachControllerPoller(shared)
+    poller.learn(quorum_response())
+    closed = ConnectError("c:1", ConnectStep.PROTOCOL, "closed; perhaps it requires TLS", FailureKind.CLOSED)
+    controllers.responses = dict(zip(ADDRESSES.values(), (other, closed, closed), strict=True))
+    poller.learn(None)
+    await poller.poll()
+    reason = last_probes(events)[102].reason or ""
+    assert ("proxy" in reason, "TLS" in reason) == (other is CANDIDATE, other is CLOSED)
+
+
 @pytest.mark.parametrize("seconds", ["1", "0.618"])
 def test_controller_probe_timeout_is_summarized_as_no_response(seconds: str) -> None:
     assert (

@@ -31,7 +31,8 @@ def needs_mapping(check: ConnectionCheck) -> bool:
 
 def mapping_lines(target: ConnectionConfig, findings: Sequence[DiagnosticResult]) -> Iterator[str]:
     """Yield a hint and a profile for the unreachable brokers, or nothing if there are none."""
-    failed = [each for each in findings if isinstance(each, ConnectionCheck) and needs_mapping(each)]
+    brokers = [each for each in findings if isinstance(each, ConnectionCheck) and each.is_advertised]
+    failed = [each for each in brokers if needs_mapping(each)]
     if not failed:
         return
     yield (
@@ -44,14 +45,18 @@ def mapping_lines(target: ConnectionConfig, findings: Sequence[DiagnosticResult]
     action = "add this profile to" if target.name is None else "use these as the profile's addresses in"
     yield f"  {'':<10} hint: or forward a port to each broker, and {action} {config_path()}"
     yield ""
-    yield from map(safe, _profile_lines(target, failed))
+    yield from map(safe, _profile_lines(target, failed, [each for each in brokers if each.is_ok]))
     yield ""
 
 
-def _profile_lines(target: ConnectionConfig, failed: Sequence[ConnectionCheck]) -> Iterator[str]:
+def _profile_lines(
+    target: ConnectionConfig, failed: Sequence[ConnectionCheck], working: Sequence[ConnectionCheck]
+) -> Iterator[str]:
     if target.name is None:
         yield f"[profiles.{_NEW_PROFILE}]"
-        yield f"bootstrap_servers = {json.dumps(','.join(map(str, target.bootstrap_servers)))}"
+        # With the advertised addresses, the profile needs no forward of its own and survives the loss of any one.
+        servers = dict.fromkeys(str(each.address) for each in (*working, *failed))
+        yield f"bootstrap_servers = {json.dumps(list(servers))}"
         if target.command_config:
             yield f"command_config = {json.dumps(str(Path(target.command_config).expanduser().absolute()))}"
     yield f"[profiles.{_NEW_PROFILE if target.name is None else json.dumps(target.name)}.addresses]"

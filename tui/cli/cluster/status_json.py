@@ -170,9 +170,10 @@ def _quorum_document(snapshot: ClusterSnapshot) -> Json | None:
 
 
 def _unjudged_fields(snapshot: ClusterSnapshot) -> Json:
-    """Return the `unjudged` field, or an empty dict if ktui reaches every leader."""
-    partitions, leaders = unjudged_partitions(snapshot)
-    return {"unjudged": {"partitions": partitions, "leaders": list(leaders)}} if partitions else {}
+    """Return the `unjudged` field, or an empty dict if no partition is unjudged."""
+    partitions, brokers = unjudged_partitions(snapshot)
+    leaders = [broker for broker in brokers if (share := snapshot.shares.get(broker)) and share.leaders]
+    return {"unjudged": {"partitions": partitions, "leaders": leaders}} if partitions else {}
 
 
 def _migration_fields(snapshot: ClusterSnapshot) -> Json:

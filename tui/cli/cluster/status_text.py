@@ -227,7 +227,8 @@ def _partition_count_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
         "  reassigning {moving}" + ("  stalled {stalled}" if counts["stalled"] else "")
     ).format_map({name: _format_count(count) for name, count in counts.items()})
     if (unjudged := unjudged_partitions(snapshot)).partitions:
-        yield f"  unjudged {unjudged.partitions}: led by {name_brokers(unjudged.leaders)}, which ktui cannot reach"
+        relation = "writes may be stalled by" if snapshot.is_metadata_frozen else "led by"
+        yield f"  unjudged {unjudged.partitions}: {relation} {name_brokers(unjudged.brokers)}, which ktui cannot reach"
 
 
 def _unhealthy_partition_lines(snapshot: ClusterSnapshot, limit: int | None) -> Iterator[str]:

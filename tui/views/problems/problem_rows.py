@@ -12,10 +12,15 @@ from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.values import time_cell
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.problems._fitted_title import fit_problem_title
-from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, problem_title, subject_names
+from ktui.tui.problems.descriptions import (
+    SEVERITY_SIGN,
+    SEVERITY_TONE,
+    _describe_reason,
+    problem_title,
+    subject_names,
+)
 from ktui.tui.problems.lines import HintLookup, next_step_runs, short_effect
 from ktui.tui.text.formats import UNKNOWN, age
-from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables.columns import GAP, lay_out
@@ -214,7 +219,7 @@ class ProblemListRows(NamedRows):
 
 def _impact_text(problem: Problem, width: int | None = None) -> str:
     """Return a problem's effect, shortened to `width`, or its reason if it has no measurable effect."""
-    return short_effect(problem.effect, width) or safe(problem.reason or "")
+    return short_effect(problem.effect, width) or _describe_reason(problem)
 
 
 def _is_plain_note(problem: Problem) -> bool:

@@ -4,6 +4,7 @@ from dataclasses import replace
 
 from ktui.adapters.cluster.model import (
     NO_BROKER,
+    BrokerState,
     ClusterSnapshot,
     ControllerProbe,
     Migration,
@@ -120,6 +121,17 @@ def test_quorum_summary_advises_starting_a_voter_that_is_unreachable() -> None:
     assert [plain(row.cells[2]) for row in quorum.rows(seen, UTC, NOW)][2] == "down for 24s"
     message = "▲ controller 103 is down (24s): one more failure loses the quorum.  Next: start controller 103"
     assert message in texts(quorum.summary_lines(seen, UTC, NOW))
+
+
+def test_summary_and_row_agree_that_a_dead_combined_node_is_down_if_controllers_are_unreachable() -> None:
+    seen = cluster(states={3: BrokerState.MISSING}, voters=[replica(3, age_s=33)])
+    (state,) = (
+        plain(row.cells[2])
+        for row in quorum.rows(seen, UTC, NOW)
+        if (plain(row.cells[0]), plain(row.cells[1])) == ("3", "voter")
+    )
+    assert state.startswith("down")
+    assert any("controller 3 is down" in text for text in texts(quorum.summary_lines(seen, UTC, NOW)))
 
 
 def with_silent_voter(snapshot: ClusterSnapshot) -> ClusterSnapshot:
