@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.connections._gate.activity import automatic
-from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live.state_publisher import ClusterState
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 MAX_BACKFILLED_PARTITIONS: Final = 1_500
 """The size up to which a cluster is read whole, if few of its partitions are active."""
 _REST_MS: Final = 700
-"""How long the same topics must be in sight before their past is read, so that scrolling costs nothing."""
+"""How long the same topics must be visible before their past is read, so that scrolling costs nothing."""
 _RESERVED_FOR_PAGES: Final = 0.1
 """The share of the budget that lists leave for single topics, which the user opens or searches for."""
 
@@ -50,14 +50,17 @@ class PastTrafficSource:
         self._request: Future[PastTraffic] | None = None
         self._results: dict[int, QueryResult] = {}
         """The result of each backfill query, by the time at which it ends."""
-        self._in_sight: tuple[str, ...] = ()
-        self._in_sight_since_ms = 0
+        self._visible: tuple[str, ...] = ()
+        self._visible_since_ms = 0
         self._wanted: tuple[str, ...] = ()
-        """The topics in sight, once the view has come to rest."""
+        """The visible topics, once the view has come to rest."""
         self._read: frozenset[str] = frozenset()
-        self._skipped: frozenset[str] = frozenset()
-        """The topics that were in sight when they could not be read."""
-        self._sources: object = ([], self._skipped)
+        self._retried: frozenset[str] = frozenset()
+        """The topics that were given a second query after an error. They get no third."""
+        self._missing: frozenset[str] = frozenset()
+        """The topics that a query did not read well enough to draw, or that were visible when none could run."""
+        self._sources: tuple[list[PastTraffic], frozenset[str]] = ([], self._missing)
+        """The results and the missing topics that `_past` was last joined from."""
         self._past: PastTraffic | None = None
         self._changes = DisplayedChanges()
         self._cluster_id: str | None = None
@@ -87,19 +90,19 @@ class PastTrafficSource:
                 snapshot.topics,
             )
             if snapshot.topics.partition_count <= MAX_BACKFILLED_PARTITIONS:
-                self._read_all_if_affordable(now_ms)
+                self._read_all(now_ms)
         if self._opened_ms is None:
             return
         if now_ms < self._opened_ms + BACKFILL_MS:
-            self._read_topics_in_sight(now_ms)
+            self._read_visible_topics(now_ms)
         else:  # The live samples now fill the sparklines.
             self._backfills, self._first_topics = False, TopicMap()
 
     def _look_at(self, topics: Collection[str], now_ms: int) -> None:
-        """Note the topics whose sparklines are in sight, from top to bottom."""
-        if set(topics) != set(self._in_sight):
-            self._in_sight_since_ms, self._wanted = now_ms, ()
-        self._in_sight = tuple(topics)
+        """Note the topics whose sparklines are visible, from top to bottom."""
+        if set(topics) != set(self._visible):
+            self._visible_since_ms, self._wanted = now_ms, ()
+        self._visible = tuple(topics)
         self.backfill_if_due(self._state, now_ms)
 
     def stop(self) -> None:
@@ -122,9 +125,9 @@ class PastTrafficSource:
     def _displayed_past(self, live: RatesSnapshot) -> PastTraffic | None:
         """Return all results as one. It is the same object until one changes, because drawings are cached by it."""
         results = [result.unrefuted(live) for result in self._results.values()]
-        if (sources := (results, self._skipped)) != self._sources:
+        if (sources := (results, self._missing)) != self._sources:
             self._sources = sources
-            self._past = joined(results, self._skipped, self._opened_ms or 0) if any(sources) else None
+            self._past = joined(results, self._missing, self._opened_ms or 0) if any(sources) else None
         return self._past
 
     async def _run(
@@ -137,23 +140,22 @@ class PastTrafficSource:
         with automatic() if query.is_automatic else nullcontext():
             return await self._history.read(replace(query, active_topics=active), report)
 
-    def _read_all_if_affordable(self, now_ms: int) -> None:
-        from ktui.adapters.rates.past._topic_backfill import can_read_all
+    def _read_all(self, now_ms: int) -> None:
+        """Try to read the whole cluster. The query gives up early if too many partitions are active."""
         from ktui.adapters.rates.past.backfill import backfill_query
 
-        snapshot, live = self._state.snapshot, self._state.rates
-        if can_read_all(snapshot.topics, live.with_lower_bounds.per_s, self._affordable_lookups(0.0)):
-            self._request = self.read(lambda: backfill_query(snapshot, now_ms), live, self._store)
-            self._request.add_done_callback(_log_unexpected_error)
+        snapshot = self._state.snapshot
+        self._request = self.read(lambda: backfill_query(snapshot, now_ms), self._state.rates, self._store)
+        self._request.add_done_callback(_log_unexpected_error)
 
-    def _read_topics_in_sight(self, now_ms: int) -> None:
-        if now_ms < self._in_sight_since_ms + _REST_MS:
+    def _read_visible_topics(self, now_ms: int) -> None:
+        if now_ms < self._visible_since_ms + _REST_MS:
             return
-        self._wanted = self._in_sight
+        self._wanted = self._visible
         if (self._request is not None and not self._request.done()) or not self._unread_topics():
             return
         if not self._next_topics():
-            self._skipped = self._skipped.union(topic.name for topic in self._unread_topics())
+            self._missing = self._missing.union(topic.name for topic in self._unread_topics())
             return
         began = time.monotonic()
 
@@ -162,28 +164,25 @@ class PastTrafficSource:
 
             result = PastTraffic()
             while topics := self._next_topics():
-                at_ms = max(
-                    now_ms + round(1000 * (time.monotonic() - began)),
-                    *(end + 1 for end in (0, *self._results)),
-                )
-                self._read = self._read.union(topic.name for topic in topics)  # A failure is not retried.
-                self._store(
-                    result := await self._run(cluster, topics_query(topics, at_ms), self._state.rates)
-                )
+                at_ms = now_ms + round(1000 * (time.monotonic() - began))
+                # Results are stored by their end, so two queries must not end in the same millisecond.
+                at_ms = max(at_ms, max(self._results, default=0) + 1)
+                self._read = self._read.union(topic.name for topic in topics)
+                result = await self._run(cluster, topics_query(topics, at_ms), self._state.rates)
+                self._store(result)
+                failed = {topic.name for topic in topics if result.series[topic.name].errors} - self._retried
+                self._read, self._retried = self._read - failed, self._retried | failed
             return result
 
         self._request = self._feed.submit(run)
         self._request.add_done_callback(_log_unexpected_error)
 
     def _next_topics(self) -> list[Topic]:
-        """Return the topics in sight to read next. There are none while a broker has a problem."""
+        """Return the visible topics to read next. There are none while a broker has a problem."""
         from ktui.adapters.rates.past._topic_backfill import next_topics
 
         snapshot, live = self._state.snapshot, self._state.rates.with_lower_bounds
-        if snapshot.cluster_id != self._cluster_id or any(
-            broker.state is not BrokerState.UP or broker.silent_since is not None or self._is_slow(broker.id)
-            for broker in snapshot.brokers
-        ):
+        if snapshot.cluster_id != self._cluster_id or any(map(self._has_problem, snapshot.brokers)):
             return []
         lookups = self._affordable_lookups(0.0 if len(self._wanted) == 1 else _RESERVED_FOR_PAGES)
         return next_topics(self._unread_topics(), live.per_s, lookups)
@@ -200,6 +199,11 @@ class PastTrafficSource:
 
         return AUTOMATIC_LOOKUPS if self._history is None else self._history._affordable_lookups(reserve)
 
+    def _has_problem(self, broker: Broker) -> bool:
+        if broker.state is not BrokerState.UP or broker.silent_since is not None:
+            return True
+        return self._is_slow(broker.id) or (self._history is not None and self._history._is_slow(broker.id))
+
     def _is_slow(self, broker: int) -> bool:
         """Return the latest verdict on a broker. The first one usually arrives after the backfill has started."""
         measured = self._state.latency.brokers.get(broker)
@@ -208,10 +212,14 @@ class PastTrafficSource:
     def _store(self, past: PastTraffic) -> None:
         trusted = trusted_past(past)
         if past.progress == 1:
-            done = set(filter(is_topic, past.series)) - (trusted.missing if trusted else set())
-            self._read, self._skipped = self._read | done, self._skipped - done
+            missing = trusted.missing if trusted else frozenset()
+            done = set(filter(is_topic, past.series)) - missing
+            self._read, self._missing = self._read | done, (self._missing | missing) - done
         results = {end_ms: result for end_ms, result in self._results.items() if end_ms != past.end_ms}
-        self._results = results if trusted is None else {**results, past.end_ms: QueryResult(trusted)}
+        if trusted is not None:
+            # `_missing` has its missing topics, because a later query may still read them.
+            results[past.end_ms] = QueryResult(replace(trusted, missing=frozenset()))
+        self._results = results
 
 
 def _log_unexpected_error(request: Future[PastTraffic]) -> None:

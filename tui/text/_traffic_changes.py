@@ -52,9 +52,8 @@ def change_symbol(change: TrafficChange) -> str:
 def change_mark(change: TrafficChange, now: float, width: int) -> TextRun:
     """Return as much of ` ▼ stop 6m ago, was 12` or ` paused 40s, 6m ago` as fits."""
     seconds = round(now - change.at)
-    ago = (
-        age(seconds) if seconds >= 60 else "<1m"
-    )  # Rounded down like other ages, so that events keep their order.
+    # Rounded down like other ages, so that events keep their order.
+    ago = age(seconds) if seconds >= 60 else "<1m"
     if change.may_be_earlier:
         ago = f"≥{ago}" if seconds >= 60 else "?m"
     if change.kind == "pause":

@@ -303,7 +303,7 @@ class View(Vertical):
         return ()
 
     def _sparkline_topics(self) -> Collection[str]:
-        """Return the topics whose sparklines are in sight, from top to bottom."""
+        """Return the topics whose sparklines are visible, from top to bottom."""
         return ()
 
     def wanted_groups(self) -> GroupInterest:

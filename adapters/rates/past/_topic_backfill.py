@@ -1,4 +1,4 @@
-"""The backfill of a cluster that is too large to read whole: a few topics at a time, those in sight first."""
+"""The backfill of a cluster that is too large to read whole: a few topics at a time, the visible ones first."""
 
 from __future__ import annotations
 
@@ -22,12 +22,6 @@ _MARGIN: Final = 1.05
 
 def backfill_boundaries(now_ms: int) -> tuple[int, ...]:
     return step_boundaries(now_ms - now_ms % 60_000 - BACKFILL_MS, now_ms, _STEP_MS)
-
-
-def can_read_all(topics: Iterable[Topic], per_s: LiveRate, lookups: int) -> bool:
-    """Return whether the lookups are likely to be enough to draw every topic. An idle partition costs one."""
-    needed = sum(topic.partition_count * (COARSE_LOOKUPS if per_s(topic.name) else 1) for topic in topics)
-    return _MARGIN * needed <= lookups
 
 
 def next_topics(wanted: Iterable[Topic], per_s: LiveRate, lookups: int) -> list[Topic]:
@@ -62,5 +56,5 @@ def topics_query(topics: Sequence[Topic], now_ms: int) -> TrafficQuery:
         backfill_boundaries(now_ms),
         is_automatic=True,
         is_for_sparklines=True,
-        is_sparing=True,
+        stops_when_drawable=True,
     )

@@ -60,7 +60,7 @@ class TrafficQuery:
     """The topics that live samples show to be receiving records now."""
     is_for_sparklines: bool = field(default=False, kw_only=True)
     """Whether an automatic query gives up if the budget allows only steps that are too long to draw."""
-    is_sparing: bool = field(default=False, kw_only=True)
+    stops_when_drawable: bool = field(default=False, kw_only=True)
     """Whether an automatic query ends once its steps are fine enough to draw, and leaves the rest of the budget."""
 
 
@@ -87,9 +87,14 @@ class TrafficHistory:
 
     def _affordable_lookups(self, reserve: float = 0.0) -> int:
         """Return how many automatic lookups are left, without a share of the budgets that is held in reserve."""
-        if any(broker._automatic_share_left <= reserve for broker in tuple(self._brokers.values())):
-            return 0
-        return max(0, self._automatic_left - round(reserve * AUTOMATIC_LOOKUPS))
+        brokers = tuple(self._brokers.values())
+        # A query's partitions are spread over the brokers, so the first to run out of time limits it.
+        in_time = (len(brokers) * broker._affordable_lookups(reserve) for broker in brokers)
+        return max(0, int(min([self._automatic_left - reserve * AUTOMATIC_LOOKUPS, *in_time])))
+
+    def _is_slow(self, broker: int) -> bool:
+        """Return whether an automatic query would skip a broker because of earlier responses."""
+        return broker in self._brokers and self._brokers[broker].is_slow
 
     async def read(self, query: TrafficQuery, report: Report | None = None) -> PastTraffic:
         """Run a query, passing ever finer results to `report`. What cannot be read is unknown, not an exception."""
@@ -179,7 +184,7 @@ class TrafficHistory:
                         worker.run(
                             query.boundaries,
                             is_for_sparklines=query.is_for_sparklines,
-                            is_sparing=query.is_sparing,
+                            stops_when_drawable=query.stops_when_drawable,
                         )
                     )
         finally:

@@ -8,6 +8,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import pairwise
+from random import Random
 from typing import Final
 
 from ktui.adapters.client._time_lookup.lookup import TimeLookup
@@ -23,6 +24,11 @@ from ktui.adapters.rates.past.time_index import TimeIndex
 
 COARSE_LOOKUPS: Final = 10
 """The lookups that give an active partition steps of two minutes, which are the longest that are drawn."""
+_UNEVEN_LOOKUPS: Final = 18
+"""The lookups that give an active partition steps of one minute."""
+_SAMPLE_SIZE: Final = 30
+_SAMPLE_MARGIN: Final = 1.25
+"""A sample of partitions can overstate the lookups that all of them need by this factor."""
 _WATCH_S: Final = 0.5
 """How long logs that seem idle are watched for records that arrive with old timestamps."""
 _RESERVED_SHARE: Final = 0.05
@@ -81,17 +87,17 @@ class LeaderSearch:
         """The partitions that have not failed."""
 
     async def run(
-        self, boundaries: Sequence[int], *, is_for_sparklines: bool = False, is_sparing: bool = False
+        self, boundaries: Sequence[int], *, is_for_sparklines: bool = False, stops_when_drawable: bool = False
     ) -> None:
         """Look up each boundary in the partitions where it does not follow from earlier lookups."""
         try:
             await self._read_ranges()
             watched_until = time.monotonic() + _WATCH_S
             lookup = self._new_lookup(self._fetcher)
+            if is_for_sparklines and await self._has_too_many_active(lookup, boundaries[0]):
+                return
             is_spent = False
-            for at_ms, keys in self._rounds(
-                boundaries, is_for_sparklines=is_for_sparklines, is_sparing=is_sparing
-            ):
+            for at_ms, keys in self._rounds(boundaries, stops_when_drawable=stops_when_drawable):
                 wanted = [key for key in keys if self._indexes[key].offset_at(at_ms) is None]
                 if self._allowance is not None:
                     free = [key for key in wanted if lookup.is_settled(key, at_ms)]
@@ -111,22 +117,47 @@ class LeaderSearch:
             for search in self._searches.values():
                 search.error = search.error or f"broker {self._broker.id}: {error}"
 
+    async def _has_too_many_active(self, lookup: TimeLookup, since_ms: int) -> bool:
+        """Return whether the allowance cannot give each active partition steps that are short enough to draw."""
+        indexes, keys = self._indexes, list(self._indexes)
+        if self._allowance is None or COARSE_LOOKUPS * len(keys) <= self._allowance:
+            return False
+        # A sample settles a clear case, and leaves the budget for reading fewer topics.
+        sample = Random(0).sample(keys, min(len(keys), _SAMPLE_SIZE))
+        for tested, margin in ((sample, _SAMPLE_MARGIN), (keys, 1)):
+            wanted = [key for key in tested if key in indexes and indexes[key].offset_at(since_ms) is None]
+            for key, result in (await lookup.find(wanted, since_ms)).items():
+                self._store(key, since_ms, result)
+            known = [indexes[key] for key in tested if key in indexes]
+            active = sum(index.offset_at(since_ms) != index.end for index in known)
+            needed = self.lookups + (COARSE_LOOKUPS - 1) * active
+            if needed * len(keys) > margin * self._allowance * len(tested):
+                return True
+        return False
+
     def _rounds(
-        self, boundaries: Sequence[int], *, is_for_sparklines: bool, is_sparing: bool
+        self, boundaries: Sequence[int], *, stops_when_drawable: bool
     ) -> Iterator[tuple[int, list[TopicPartition]]]:
-        """Yield each time with its partitions. On a budget, cheap ones get 8 steps first, and uneven ones then 16."""
+        """Yield each time with its partitions.
+
+        On a budget, partitions get 8 steps first, and those of uneven topics then 16, which a mark needs.
+        The cheap partitions get both before the others get any.
+        """
         times, indexes = search_order(boundaries), self._indexes
         if self._allowance is not None:
             yield times[0], list(indexes)
             many = LARGE_BATCHES_FROM_PER_S * (boundaries[-1] - times[0]) / 1000
-            cheap = [key for key, own in indexes.items() if own.end - (own.offset_at(times[0]) or 0) <= many]
-            active = sum(indexes[key].offset_at(times[0]) != indexes[key].end for key in cheap)
-            if is_for_sparklines and self.lookups + (COARSE_LOOKUPS - 1) * active > self._allowance:
-                return  # The steps would be too long to draw, so the lookups are better spent on fewer topics.
-            yield from ((at_ms, [key for key in cheap if key in indexes]) for at_ms in times[:COARSE_LOOKUPS])
-            uneven = {key[0] for key in cheap if key in indexes and _is_uneven(indexes[key], boundaries[::8])}
-            yield from ((at_ms, [key for key in indexes if key[0] in uneven]) for at_ms in times[:18])
-            times = times[:COARSE_LOOKUPS] if is_sparing else times
+            cheap = {key for key, own in indexes.items() if own.end - (own.offset_at(times[0]) or 0) <= many}
+            for group in (cheap, indexes.keys() - cheap):
+                for at_ms in times[:COARSE_LOOKUPS]:
+                    yield at_ms, [key for key in indexes if key in group]
+                uneven = {
+                    key[0] for key in group & indexes.keys() if _is_uneven(indexes[key], boundaries[::8])
+                }
+                for at_ms in times[:_UNEVEN_LOOKUPS]:
+                    yield at_ms, [key for key in indexes if key[0] in uneven]
+            if stops_when_drawable:
+                return
         yield from ((at_ms, list(indexes)) for at_ms in times)
 
     async def _read_ranges(self) -> None:
@@ -195,7 +226,7 @@ class LeaderSearch:
             self.lookups += 0 if is_free else len(batch)
             found, errors = await self._broker.search(batch, at)
             if self._allowance is not None and not is_free:
-                self._broker._automatic_left_s -= self._broker._lookup_s * len(batch)
+                self._broker._charge(len(batch))
             # Never sent.
             self.lookups -= sum(isinstance(error, NotSupportedError) for error in errors.values())
             search.errors.update(errors)

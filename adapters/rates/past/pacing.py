@@ -49,6 +49,7 @@ class PacedBroker:
         self._lookup_s = 1e-6
         """The response time per partition of the last search by timestamp, without the network's share."""
         self._automatic_left_s = _AUTOMATIC_BUDGET_S
+        self._automatic_lookups = 0
         self._may_be_busy, self._waits_left = True, 40
         self._pool = pool
         self._timeout_s = timeout_s
@@ -65,10 +66,16 @@ class PacedBroker:
             or self._is_diagnosed_slow(self.id)
         )
 
-    @property
-    def _automatic_share_left(self) -> float:
-        """The share of the budget of time that is left after one more automatic lookup."""
-        return (self._automatic_left_s - self._lookup_s) / _AUTOMATIC_BUDGET_S
+    def _charge(self, lookups: int) -> None:
+        """Take the time of the last search, which had this many automatic lookups, from the budget."""
+        self._automatic_left_s -= self._lookup_s * lookups
+        self._automatic_lookups += lookups
+
+    def _affordable_lookups(self, reserve: float) -> float:
+        """Return how many automatic lookups of the mean cost so far fit into the budget, less a reserved share."""
+        spent_s = _AUTOMATIC_BUDGET_S - self._automatic_left_s
+        left_s = self._automatic_left_s - reserve * _AUTOMATIC_BUDGET_S
+        return self._automatic_lookups * left_s / spent_s if spent_s else inf
 
     async def search(self, partitions: Sequence[TopicPartition], at: Timestamps) -> OffsetSearch:
         """Look up a timestamp or an `OffsetSpec`, after any pause. Raises AdapterError."""

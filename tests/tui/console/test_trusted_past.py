@@ -11,6 +11,7 @@ import pytest
 
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates.past._topic_backfill import topics_query
 from ktui.adapters.rates.past.backfill import backfill_query
 from ktui.adapters.rates.past.history import TrafficHistory
 from ktui.adapters.rates.snapshot import RatesSnapshot
@@ -42,15 +43,17 @@ def log(counts: Sequence[int], skew_s: Callable[[int], int] = lambda _: 0) -> li
     return [[at for age, count in ages for at in [round(1000 * (NOW - age + skew_s(age)))] * count]]
 
 
-def opened(logs: FakeLogs, live: Mapping[str, Sequence[int]]) -> list[RatesSnapshot]:
+def opened(
+    logs: FakeLogs, live: Mapping[str, Sequence[int]], *, is_large: bool = False
+) -> list[RatesSnapshot]:
     """Return the displayed rates of each second."""
     snapshot = kraft([topic(name, 1) for name in logs.logs])
+    now_ms = round(1000 * NOW)
+    query = topics_query(list(snapshot.topics), now_ms) if is_large else backfill_query(snapshot, now_ms)
     source = PastTrafficSource(None, backfills=False)
     source._cluster_id = snapshot.cluster_id
     with pytest.MonkeyPatch.context() as patch:
-        source._store(
-            run_virtual(TrafficHistory(logs).read(backfill_query(snapshot, round(1000 * NOW))), patch)
-        )
+        source._store(run_virtual(TrafficHistory(logs).read(query), patch))
     return [source.displayed_rates(ClusterState(snapshot, rates=rates)) for rates in watch(live, NOW)]
 
 
@@ -80,6 +83,13 @@ def test_changes_before_the_console_opened_are_marked_at_once(lookup_s: float, a
             kind: (kind, pytest.approx(NOW - ago_s, abs=15), pytest.approx(before, rel=0.1))
             for kind, (before, _) in levels.items()
         }
+
+
+@pytest.mark.parametrize(("after", "kind"), [(0, "stop"), (40, "drop")])
+def test_past_change_of_a_busy_topic_is_marked_on_a_large_cluster(after: int, kind: str) -> None:
+    logs = FakeLogs(t=log([400] * 690 + [after] * 270))
+    (rates,) = opened(logs, {"t": [after]}, is_large=True)
+    assert rates.changes["t"][:3] == (kind, pytest.approx(NOW - 270, abs=15), pytest.approx(400))
 
 
 def test_real_pause_is_drawn_and_the_past_of_a_compacted_topic_is_not() -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
@@ -12,10 +13,17 @@ from typing import Any, Final
 import pytest
 
 from ktui.adapters.cluster.model import BrokerState
-from ktui.adapters.rates.past.history import AUTOMATIC_LOOKUPS
+from ktui.adapters.common.errors import ConnectionLostError
+from ktui.adapters.rates._change_rule import TrafficChange
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.past import pacing
+from ktui.adapters.rates.past._topic_backfill import next_topics, topics_query
+from ktui.adapters.rates.past.history import AUTOMATIC_LOOKUPS, TrafficHistory
+from ktui.adapters.rates.past.leader_search import _SAMPLE_SIZE
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from tests.adapters.rates import samples
 from tests.adapters.rates.past.logs import FakeLogs
+from tests.support.virtual_time import run_virtual
 from tests.tui.builders import NOW, broker, kraft, topic
 from tests.tui.harness import Console, console
 
@@ -44,7 +52,9 @@ def lookups(logs: FakeLogs) -> list[str]:
 
 
 def read(logs: FakeLogs) -> set[str]:
-    return set(lookups(logs))
+    """Return the topics that were searched further than the attempt to read all, which looks up only one time."""
+    times = Counter(name for name, _ in {(name, at_ms) for name, _, at_ms in logs.lookups if at_ms >= 0})
+    return {name for name, count in times.items() if count > 1}
 
 
 @asynccontextmanager
@@ -65,13 +75,13 @@ async def rest(ui: Console) -> None:
     await ui.move(replace(rates, revision=ui.app.state.rates.revision + 1), 1)
 
 
-async def test_only_the_rows_in_sight_are_read_and_no_total_is_drawn() -> None:
+async def test_only_the_visible_rows_are_read_and_no_total_is_drawn() -> None:
     async with opened(logs := brokers()) as ui:
-        assert not lookups(logs)
+        assert not read(logs)
         await rest(ui)
         visible = ui.app.pages.view.visible_topics()
         assert read(logs) == visible == ui.app.state.rates.past.series.keys()
-        assert len(lookups(logs)) <= 10 * PARTITIONS * len(visible)
+        assert len(lookups(logs)) <= 10 * PARTITIONS * len(visible) + 3 * _SAMPLE_SIZE
         assert all("▅" * 13 in ui.line_with(name) for name in visible)
 
 
@@ -94,9 +104,78 @@ async def test_busy_brokers_give_fewer_topics_a_past_within_their_budget_of_time
     logs.lookup_s = dict.fromkeys(NAMES, 0.001)
     async with opened(logs, size=(160, 75)) as ui:
         await rest(ui)
-        assert "▅" * 13 in ui.line_with(NAMES[9])
+        assert "▅" * 13 in ui.line_with(NAMES[4])
         assert "no past" in ui.line_with(NAMES[20])
         assert 0.001 * len(lookups(logs)) <= 3 * 0.5
+
+
+def test_lists_leave_enough_of_the_brokers_time_for_a_page(monkeypatch: pytest.MonkeyPatch) -> None:
+    logs = brokers()
+    logs.lookup_s = dict.fromkeys(NAMES, 0.001)
+    history, unread = TrafficHistory(logs), list(SNAPSHOT.topics)
+
+    async def read_list() -> None:
+        while topics := next_topics(unread, live(True).per_s, history._affordable_lookups(0.1)):
+            await history.read(topics_query(topics, NOW_MS))
+            del unread[: len(topics)]
+
+    run_virtual(read_list(), monkeypatch)
+    assert 0.4 <= max(logs.busy_s.values()) <= 0.45
+    assert next_topics(unread, live(True).per_s, history._affordable_lookups()) == unread[:1]
+
+
+async def test_cluster_with_few_active_partitions_in_each_topic_is_read_whole() -> None:
+    logs = brokers()
+    logs.logs = {name: own[:3] + [[]] * (PARTITIONS - 3) for name, own in logs.logs.items()}
+    async with opened(logs) as ui:
+        await rest(ui)
+        assert ui.app.state.rates.past.periods.keys() >= {CLUSTER, 1, 2, 3, *NAMES}
+
+
+@pytest.mark.parametrize("losses", [1, 2])
+async def test_lost_request_pauses_the_backfill_and_its_topics_are_retried_once(
+    losses: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    search_offsets, is_losing = pacing.search_offsets, False
+
+    async def lose(link: Any, partitions: Any, *args: Any) -> None:
+        if is_losing and NAMES[0] in partitions:
+            raise ConnectionLostError("closed")
+        await search_offsets(link, partitions, *args)
+
+    monkeypatch.setattr(pacing, "search_offsets", lose)
+    async with opened(logs := brokers()) as ui:
+        source = ui.app.state.past_traffic
+        await ui.until(source._request.done)
+        for _ in range(losses):
+            is_losing = True
+            await rest(ui)
+            assert not read(logs)
+            is_losing = False
+            for paced in source._history._brokers.values():
+                paced._slow_until = 0
+        await rest(ui)
+        assert ("▅" * 13 if losses == 1 else "no past") in ui.line_with(NAMES[0])
+        assert "▅" * 13 in ui.line_with(NAMES[5])
+
+
+async def test_overview_reads_the_changed_topics_that_it_lists() -> None:
+    async with opened(logs := brokers(), first_screen="overview", size=(160, 45)) as ui:
+        changed = live(True)._with_changes({NAMES[-1]: TrafficChange("drop", NOW - 2, 400, 41)})
+        await ui.move(replace(changed, revision=changed.revision + 1), 1)
+        await ui.until(lambda: "▼ drop" in ui.text)
+        await rest(ui)
+        assert read(logs) >= {NAMES[0], NAMES[-1]}
+
+
+async def test_page_of_a_topic_that_cannot_be_read_says_so() -> None:
+    logs = brokers()
+    logs.configs[NAMES[0]] = {"remote.storage.enable": "true"}
+    async with opened(logs) as ui:
+        await rest(ui)
+        await ui.command(NAMES[0])
+        await rest(ui)
+        assert "no past" in ui.line_with("100 msg/s")
 
 
 async def test_rows_that_only_scroll_by_are_not_read() -> None:
@@ -113,14 +192,14 @@ async def test_backfill_pauses_while_a_broker_has_a_problem() -> None:
     async with opened(logs := brokers()) as ui:
         await ui.publish(replace(SNAPSHOT, brokers=(*SNAPSHOT.brokers[:2], broker(3, BrokerState.FENCED))))
         await rest(ui)
-        assert not lookups(logs)
+        assert not read(logs)
         await ui.publish(SNAPSHOT)
         await rest(ui)
         assert NAMES[0] in read(logs)
         assert "no past" not in ui.text
 
 
-async def test_cluster_that_only_seemed_idle_leaves_the_budget_to_the_rows_in_sight() -> None:
+async def test_cluster_that_only_seemed_idle_leaves_the_budget_to_the_visible_rows() -> None:
     async with opened(brokers(), is_active=False) as ui:
         await rest(ui)
         assert "▅" * 13 in ui.line_with(NAMES[0])

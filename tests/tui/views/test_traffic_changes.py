@@ -21,7 +21,7 @@ LEVELS = {"refunds": (12, 0), "scans": (60, 20), "checkins": (8, 24)} | {
 
 
 @pytest.mark.parametrize("is_recorded", [False, True], ids=["live", "recorded"])
-async def test_changed_topics_stay_in_sight_beside_the_busiest(is_recorded: bool) -> None:
+async def test_changed_topics_stay_visible_beside_the_busiest(is_recorded: bool) -> None:
     *_, rates = watch({name: [a] * 100 + [b] * 120 for name, (a, b) in LEVELS.items()}, NOW - 220)
     async with console(kraft([topic(name, 1) for name in LEVELS]), size=(80, 24)) as ui:
         await ui.move(replace(rates, changes=None) if is_recorded else rates, 0)

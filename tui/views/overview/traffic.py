@@ -168,9 +168,8 @@ def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     rates, topics = facts.rates.with_lower_bounds, facts.snapshot.topics
     offline = {change.topic: change.before for change in find_interrupted_topics(topics, facts.rates)}
     changes, leading = marked_changes(rates, topics), leading_changes(rates, topics)
-    changed = changed_topics(facts)[
-        : rows - max(1, 2 * rows // 5)
-    ]  # The other rows are for the busiest topics.
+    rows_for_busiest = max(1, 2 * rows // 5)
+    changed = changed_topics(facts)[: rows - rows_for_busiest]
     listed = tuple(dict.fromkeys((*offline, *changed, *(busy.name for busy in facts.busiest), *leading)))
     if not listed:
         return largest_topics_panel(facts, width, rows)

@@ -30,7 +30,7 @@ from ktui.tui.views.messages import Navigate
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
 from ktui.tui.views.overview.group_panel import groups_to_poll
 from ktui.tui.views.overview.health_panel import MAX_OTHER_PROBLEMS
-from ktui.tui.views.overview.layout import PREFERRED_LIST_ROWS, lay_out_panels
+from ktui.tui.views.overview.layout import lay_out_panels
 from ktui.tui.views.overview.traffic import message_rate_history
 from ktui.tui.views.view import View
 from ktui.widgets.charts.area_chart import Points
@@ -242,7 +242,9 @@ class OverviewView(View):
         return [busy.name for busy in self._busiest]
 
     def _sparkline_topics(self) -> Collection[str]:
-        return self.visible_topics()[:PREFERRED_LIST_ROWS]
+        # The panels without sparklines set `row` on their links to topics.
+        places = (link.place for link in self._board.keys if isinstance(link, RowLink) and link.row is None)
+        return [str(place.subject) for place in places if place.screen is ScreenName.TOPIC]
 
     def wanted_groups(self) -> GroupInterest:
         """Return the group data to poll for the Consumer groups panel."""

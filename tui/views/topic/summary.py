@@ -12,7 +12,7 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import counted
 from ktui.adapters.rates.snapshot import EMPTY_RATES
-from ktui.tui.cells._rate_sparklines import draw, span_label
+from ktui.tui.cells._rate_sparklines import span_label, sparkline
 from ktui.tui.cells.byte_rates import format_byte_rate
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size_with_unit, spaced_rate, topic_id
@@ -22,7 +22,6 @@ from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
 from ktui.tui.views.topic.deletion_status import describe_deletion
-from ktui.widgets.charts.sparklines import colour_sparkline
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 NO_RATES: Final = RateRenderer()
@@ -74,14 +73,13 @@ def _throughput_line(topic: Topic, renderer: RateRenderer) -> Line:
     record_bytes = rates.record_bytes(topic.name)
     if record_bytes is not None:
         parts.append(f"{size_with_unit(round(record_bytes))} per record")
-    sparkline = draw(rates, topic.name, width)
+    drawn = sparkline(rates, topic.name, width)
+    span = span_label(rates, width).removeprefix("last ")
     tone = Tone.NORMAL if per_s else Tone.MUTED
     return line(
         TextRun(f"{spaced_rate(per_s)} msg/s ", tone),
-        *colour_sparkline(sparkline),
-        TextRun(
-            f" {span_label(rates, width).removeprefix('last ')}" if sparkline.strip() else "", Tone.MUTED
-        ),
+        *drawn,
+        TextRun(f" {span}" if any(run.text.strip() for run in drawn) else "", Tone.MUTED),
         TextRun("   " + "   ".join(filter(None, parts))),
     )
 
