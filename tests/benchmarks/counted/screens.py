@@ -16,7 +16,7 @@ GROUP_WITH_LAG: Final = r"service-\d+ +keeping up +2s +\d\d\d "
 
 
 def _with_total_traffic(ktui: Process, counts: Counts) -> Counts:
-    """Count the traffic since the console started, because a rare, large poll falls into a scenario by chance."""
+    """Count the traffic since the console settled, because a rare, large poll falls into a scenario by chance."""
     return counts | {name: total for name, total in ktui.network.totals.items() if name in counts}
 
 
@@ -32,6 +32,8 @@ def settle(ktui: Process) -> Counts:
     with ktui.measure(memory=True) as counts:
         ktui.wait(SETTLING_S)
     ktui.expect(TOPIC_WITH_RATE)
+    # One-off reads such as the backfill would hide a change in the polling of later scenarios.
+    ktui.network.totals = dict.fromkeys(ktui.network.totals, 0)
     return counts
 
 
