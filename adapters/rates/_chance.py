@@ -55,8 +55,8 @@ def dispersion(rates: Sequence[float], cell_s: float, apart: int) -> float:
     """
     roots = list(map(sqrt, rates))
     steps = sorted([abs(one - other) for one, other in zip(roots, roots[apart:], strict=False)])
-    left_out = max(2, len(steps) // 5)
-    if len(steps) <= left_out:
+    if len(steps) < 2:
         return 1.0
+    left_out = min(max(2, len(steps) // 5), len(steps) - 1)
     step = steps[-1 - left_out]
     return max(1.0, cell_s * step * step / _SQUARED_STEP_BY_CHANCE)

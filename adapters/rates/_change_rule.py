@@ -37,8 +37,8 @@ _WANDER_S: Final = 30
 """Cells this far apart show how much real traffic wanders. Closer ones are too much alike."""
 _FEW_CELLS: Final = 10
 """A history of this many cells may understate the dispersion by half."""
-_RISE_NOISE: Final = 2
-"""Uneven traffic strays further up than down, so for a rise its unevenness counts this many times more."""
+_RISE_EXCESS_FACTOR: Final = 4
+"""Uneven traffic strays further up than down, so for a rise the noise beyond chance is multiplied by this."""
 _UNSEEN_PAUSE_S: Final = 25
 """A topic with a short history may well pause for this long, although it has not yet done so."""
 _EVEN_SHARE: Final = 0.8
@@ -244,7 +244,7 @@ def _change_of_level(cells: Sequence[Period], cell_s: float) -> TrafficChange | 
     evidence = surprise(least_changed * RUN * cell_s, before * RUN * cell_s)
     noise = dispersion(earlier, cell_s, apart=max(1, round(_WANDER_S / cell_s)))
     if after > before:
-        noise += _RISE_NOISE * (noise - 1)
+        noise = 1 + _RISE_EXCESS_FACTOR * (noise - 1)
     if evidence < BEYOND_CHANCE_RECORDS * noise * (1 + _FEW_CELLS / len(earlier)):
         return None
 

@@ -133,14 +133,14 @@ def test_deleted_topic_loses_its_mark() -> None:
 
 
 @pytest.mark.thorough
-def test_sixty_mixed_topics_get_under_two_false_marks_per_hour() -> None:
+def test_sixty_mixed_topics_get_under_one_false_mark_per_hour() -> None:
     marked = {
         (seed, name)
         for seed in range(2)
         for rates in watch(mixed_topics(seed, 3_600))
         for name in rates.changes
     }
-    assert len(marked) < 4
+    assert len(marked) < 2
 
 
 @pytest.mark.parametrize(
