@@ -19,15 +19,20 @@ class Target(NamedTuple):
     dating: float = 5
     new_drawn: float = 90
     new_marked: float = 95
+    new_false: float = 0
 
 
 _BATCHED_PAST: Final = 0
 """A step of the backfill holds a varying number of batches, and its few steps do not show their size."""
 _HIDDEN_IN_PAST: Final = 0
 """A step of the backfill can hide a short outage, and the backfill ends 15 minutes ago."""
+_TWO_IN_TWENTY: Final = 2.5
+"""A new console is watched for 150 seconds, so one false mark in twenty runs is 1.2 per hour."""
+_JOB_IN_COARSE_PAST: Final = 12.5
+"""Half of the runs have a backfill with steps of a minute, after which a job's next run or pause is marked."""
 
 TARGETS: Final = {
-    "steady 0.3": Target(22, drawn=85, false=0.5, new_drawn=70),
+    "steady 0.3": Target(22, drawn=85, false=0.5, new_drawn=70, new_false=_TWO_IN_TWENTY),
     "steady 2": Target(10),
     "steady 20": Target(3),
     "steady 1,000": Target(3),
@@ -39,18 +44,18 @@ TARGETS: Final = {
     "flush every 120 s": Target(105),
     "5 s burst every 30 s": Target(3, new_drawn=_BATCHED_PAST),
     "batch and trickle": Target(3, new_drawn=_BATCHED_PAST),
-    "cron, 50 s in 180": Target(12, false=4),
-    "cron on a trickle": Target(10, false=4),
-    "clumps": Target(31, drawn=25, false=0.7, new_drawn=5),
-    "wandering": Target(19, drawn=55, false=0.7, new_drawn=40),
-    "on 5 s, off 20 s": Target(75, false=1.5),
+    "cron, 50 s in 180": Target(12, false=4, new_false=_JOB_IN_COARSE_PAST),
+    "cron on a trickle": Target(10, false=4, new_false=_JOB_IN_COARSE_PAST),
+    "clumps": Target(31, drawn=25, false=0.7, new_drawn=5, new_false=_TWO_IN_TWENTY),
+    "wandering": Target(19, drawn=55, false=0.7, new_drawn=40, new_false=_TWO_IN_TWENTY),
+    "on 5 s, off 20 s": Target(75, false=1.5, new_false=_TWO_IN_TWENTY),
     "pause as the console opens": Target(3),
     "daily drift": Target(3),
     "stop of 20": Target(5, 37),
     "stop of 2": Target(10, 37),
     "stop of 5 s flushes": Target(12, 37),
     "stop of 60 s flushes": Target(45, 180),
-    "stop of clumps": Target(28, 75, false=0.7, new_marked=85),
+    "stop of clumps": Target(28, 75, false=0.7, new_marked=85, new_false=_TWO_IN_TWENTY),
     "stop 16 min ago": Target(5, new_marked=_HIDDEN_IN_PAST),
     "start at 2": Target(6, 32),
     "start at 100": Target(5, 32),
@@ -61,7 +66,7 @@ TARGETS: Final = {
     "100 to 50": Target(6, 32),
     "20 to 200": Target(5, 32),
     "60 to 6": Target(11, 32),
-    "wandering 200 to 20": Target(8, 40, false=1),
+    "wandering 200 to 20": Target(8, 40, false=1, new_false=_TWO_IN_TWENTY),
     "trickle ends, batches stay": Target(45),
     "ramp 40 to 2": Target(7, 320),
     "ramp 5 to 40": Target(8, 95),
@@ -100,6 +105,12 @@ def for_one_seed(target: Target) -> Target:
         if name.replace("_", " ") in _PERCENTAGES and getattr(target, name) < 90
     }
     false = target.false and 4 * max(1, target.false)
+    new_false = target.new_false and 10 * _TWO_IN_TWENTY
     return target._replace(
-        figure=2.5 * target.figure, delay=1.5 * target.delay, dating=15, false=false, **shares
+        figure=2.5 * target.figure,
+        delay=1.5 * target.delay,
+        dating=15,
+        false=false,
+        new_false=new_false,
+        **shares,
     )

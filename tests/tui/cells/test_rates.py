@@ -55,10 +55,11 @@ def test_an_idle_topic_has_no_sparkline() -> None:
 
 
 def test_sparklines_on_a_shared_scale_are_drawn_relative_to_the_busiest_topic() -> None:
-    top = shared_scale_max(busy(), ("payments", "orders", "nobody"), 8)
+    unequal = rates({"payments": (8_100.0,) * 4, "orders": (900.0,) * 4})
+    top = shared_scale_max(unequal, ("payments", "orders", "nobody"), 8)
     assert top == 8_100
-    assert plain(RateRenderer(busy(), 8, top).cell("orders")) == "  3.9k     ▅▅▅▅"
-    assert plain(RENDERER.cell("orders")) == "  3.9k     ▅▅▅▅"
+    assert plain(RateRenderer(unequal, 8, top).cell("orders")) == "   900     ▂▂▂▂"
+    assert plain(RateRenderer(unequal, 8).cell("orders")) == "   900     ▅▅▅▅"
     assert shared_scale_max(busy(), ("invoices",), 8) is None
 
 

@@ -152,10 +152,10 @@ async def test_overview_lists_the_busiest_instead_of_the_largest_topics_when_the
 async def test_equals_key_toggles_a_shared_sparkline_scale() -> None:
     async with console(small()) as ui:
         await ui.press("3")
-        await ui.move(busy())
+        await ui.move(rates({"payments": (8_100.0,) * 4, "orders": (900.0,) * 4}))
         assert ui.line_with("orders").split()[5] == "▅▅▅▅"
         await ui.press("=")
-        assert ui.line_with("orders").split()[5] == "▅▅▅▅"
+        assert ui.line_with("orders").split()[5] == "▂▂▂▂"
         await ui.press("=")
         assert ui.line_with("orders").split()[5] == "▅▅▅▅"
 
