@@ -31,6 +31,7 @@ if TYPE_CHECKING:
 RESPONSE_TIMEOUT_S: Final = 4.0
 _CONNECT_S: Final = 1.0
 _LOCK_POLL_S: Final = 0.02
+_QUORUM_KNOWN_S: Final = 15.0
 _FRESH_S: Final = 5.0
 """For this long, a rejection shows that the servers are running. The batches of one read then share a dial."""
 _RETRY_S: Final = {
@@ -126,6 +127,11 @@ class DiscoveredAccess:
         if self._route.state.lacks_access and not self._expects_access:
             return Reach.OUT_OF_REACH
         return Reach.DOWN if self._has_had_session or self.has_no_quorum else Reach.DOUBTFUL
+
+    @property
+    def has_no_quorum_now(self) -> bool:
+        """Whether a recent dial found no quorum. Only a read dials again, so an old result must not refuse a write."""
+        return self.has_no_quorum and time.monotonic() - self._attempted_at < _QUORUM_KNOWN_S
 
     @property
     def has_no_quorum(self) -> bool:

@@ -97,7 +97,7 @@ class TopicConfigReader:
         self.outdated_before = -inf
         """The time before which a last value is read again, if the policy allows."""
         self._policy.reach = lambda: self.reach
-        self._policy.has_no_quorum = lambda: self.discovered is not None and self.discovered.has_no_quorum
+        self._policy.has_no_quorum = lambda: self.discovered is not None and self.discovered.has_no_quorum_now
         self._policy.has_stopped = lambda: self.discovered is not None and self.discovered.has_stopped
         if self._policy.role is Role.CONSOLE and not self._policy.is_overridden:
             self.last_values = LastValues(StoredDocument(cluster_id, "configs"), topic_ids)

@@ -24,6 +24,7 @@ from ktui.adapters.changes.reassignments.batched.outcome import (
 from ktui.adapters.changes.reassignments.batched.scheduler import MoveScheduler
 from ktui.adapters.changes.reassignments.batched.strays import with_strays
 from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
+from ktui.adapters.client.connections.blocking._policy import DeniedByPolicyError
 from ktui.adapters.client.protocol.error_codes import ErrorCode, is_retriable
 from ktui.adapters.common.errors import AdapterError, RequestError
 
@@ -174,4 +175,5 @@ def _is_permanent(error: AdapterError) -> bool:
     """Return whether an error will recur until someone changes a permission, a policy or a file."""
     if isinstance(error, RequestError):
         return not is_retriable(error.code) and error.code != ErrorCode.UNKNOWN_SERVER_ERROR
-    return not error.is_retriable
+    # A lost ZooKeeper quorum, which withholds requests, ends by itself.
+    return not (error.is_retriable or isinstance(error, DeniedByPolicyError))
