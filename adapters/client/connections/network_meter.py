@@ -57,7 +57,8 @@ class NodeMeter:
 
     def _is_current(self, connection: Connection) -> bool:
         """Return whether a connection is usable, and not from before the broker last rejoined the cluster."""
-        return connection.is_usable and connection._opened_at >= self._outdated_before
+        has_rejoined = self._outdated_before > -inf
+        return connection.is_usable and not (has_rejoined and connection._opened_at < self._outdated_before)
 
     def record_response(self, round_trip_s: float | None = None) -> None:
         """Record that the node responded. Pass the round trip only for a request that it serves from memory."""

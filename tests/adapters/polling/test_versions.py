@@ -26,7 +26,7 @@ async def test_using_cached_api_versions_does_not_count_as_a_broker_response(
         return ApiVersions({})
 
     monkeypatch.setattr(mode_and_log_dirs, "api_versions", respond)
-    monkeypatch.setattr(mode_and_log_dirs, "infer_release", lambda _: "4.4")
+    monkeypatch.setattr(mode_and_log_dirs, "infer_broker_release", lambda _: "4.4")
     monkeypatch.setattr(mode_and_log_dirs, "detect_mode", lambda _: Mode.KRAFT)
     shared, _ = state()
     poller = ModePoller(shared)
