@@ -40,13 +40,6 @@ def problem_title(problem: Problem) -> str:
     return (_TITLES_BY_ACTION.get(problem.next) or _TITLES[problem.kind])(problem)
 
 
-def _describe_reason(problem: Problem) -> str:
-    """Return the text that follows a problem's title. A wrong address has its reason as the title."""
-    if problem.kind is ProblemKind.WRONG_ADDRESS:
-        return f"requests for broker {problem.about.broker}'s partitions fail at this address"
-    return safe(problem.reason or "")
-
-
 def subject_names(problems: Iterable[Problem]) -> tuple[str, ...]:
     """Return the names of the topics, groups and connectors that the problems are about."""
     subjects = (problem.about for problem in problems)

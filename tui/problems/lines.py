@@ -12,10 +12,10 @@ from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.problems._commands import voter_steps
 from ktui.tui.problems._fitted_title import MIN_NAME_WIDTH, fit_problem_title
 from ktui.tui.problems._partition_counts import impact_counts
+from ktui.tui.problems._reason import describe_reason
 from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
-    _describe_reason,
     describe_effect,
     next_step,
     problem_title,
@@ -202,7 +202,7 @@ def impact_lines(
     if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE and problem.reason:
         yield (TextRun("Error    ", Tone.TITLE), TextRun(safe(zookeeper_error(problem.reason)), Tone.MUTED))
     elif problem.reason:
-        yield (TextRun(_describe_reason(problem), Tone.MUTED),)
+        yield (TextRun(describe_reason(problem), Tone.MUTED),)
     for position, step in enumerate(map(safe, voter_steps(problem)), 1):
         yield (TextRun(f"{position}. {step}"),)
     if problem.kind is ProblemKind.UNCLEAN_ELECTION:

@@ -53,10 +53,8 @@ class Stalls:
         is_lasting = snapshot.is_metadata_frozen
         silent = brokers_in(snapshot, NodeCondition.NOT_RESPONDING)
         missing = brokers_in(snapshot, NodeCondition.MISSING)
-        awaited, topics = (
-            silent | missing if is_lasting else silent,
-            snapshot.reported_topics or snapshot.topics,
-        )
+        awaited = silent | missing if is_lasting else silent
+        topics = snapshot.reported_topics or snapshot.topics
         # A working controller would have fenced an unreachable broker that is dead.
         unreachable = brokers_in(snapshot, NodeCondition.UNREACHABLE) if is_lasting else frozenset[int]()
         possible = Stalls(_Blockers(awaited | unreachable, missing), topics, False) if unreachable else None

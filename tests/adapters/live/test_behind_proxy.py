@@ -4,30 +4,24 @@ from __future__ import annotations
 
 import asyncio
 import json
-import socket
 import time
 import tomllib
-from collections import Counter
 from dataclasses import replace
 from typing import Any
 
 import pytest
 
-from ktui.adapters.client.connections import resolve
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.api_versions import ping
 from ktui.adapters.cluster._stale_sizes import brokers_with_stale_sizes
-from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectionLostError
 from ktui.adapters.live.advice import with_advice
-from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords
-from ktui.adapters.tunnels.tunnel import TunnelError
 from ktui.tui.cli.cluster.doctor import _check_brokers
 from ktui.tui.cli.cluster.status import _run_status
 from ktui.tui.cli.records.tail_runner import tail_topic
@@ -35,87 +29,16 @@ from ktui.tui.cli.topics.reading import TopicListOptions, list_topics
 from ktui.tui.problems.lines import impact_lines, next_step_line
 from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.times import TimeFormatter
-from tests.adapters.live.failing_brokers import Cluster
+from tests.adapters.live.proxied_cluster import CONTROLLER_PORT, Proxied, idle
 from tests.support.network import simulated_cluster
 from tests.support.network.simulated_cluster import HOST, Values
 from tests.support.outages.incident import is_shown_up
 from tests.support.virtual_time import seconds_until
 
-CONTROLLER_PORT = 9
-
-
-class Proxied(Cluster):
-    """Brokers whose addresses can close connections, lose their names, or lead to another broker."""
-
-    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        super().__init__(monkeypatch)
-        self.closing: set[int] = set()
-        self.nameless: set[int] = set()
-        self.routes: dict[int, int] = {}
-        self.dials: Counter[int] = Counter()
-        self.dial_errors[CONTROLLER_PORT] = ConnectionRefusedError()
-        look_up = resolve._getaddrinfo
-
-        async def resolve_unless_nameless(_: object, address: Address) -> Any:
-            if address.port in self.nameless:
-                raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
-            return look_up(address, socket.AI_NUMERICHOST)
-
-        monkeypatch.setattr(resolve.Resolver, "resolve", resolve_unless_nameless)
-
-    def kill(self, broker: int, symptom: str) -> None:
-        if symptom == "tunnel":
-            self.dial_errors[broker] = TunnelError("cannot reach the pod")
-        else:
-            (self.closing if symptom == "closes" else self.nameless).add(broker)
-        self.disconnect(broker)
-
-    def revive(self, broker: int) -> None:
-        self.dial_errors.pop(broker, None)
-        self.closing.discard(broker)
-        self.nameless.discard(broker)
-
-    def lose_quorum(self) -> None:
-        self.held.update((broker, ApiKey.DESCRIBE_QUORUM) for broker in self.ids)
-
-    def swap(self, one: int, other: int) -> None:
-        self.routes = {one: other, other: one}
-
-    def shown(self, broker: int, state: ClusterState | None = None) -> str:
-        snapshot = (state or self.states[-1]).snapshot
-        return str(broker_health(snapshot, snapshot.broker(broker)).condition)
-
-    @property
-    def problems(self) -> set[str]:
-        """The keys of all warnings and critical problems so far."""
-        return {each.key for state in self.states for each in state.problems.counted_problems}
-
-    def status(self, capfd: pytest.CaptureFixture[str], *, as_json: bool = True) -> tuple[int, Any]:
-        work = _run_status(self.target, as_json=as_json, limit=None, watch_s=None)
-        code, output = self.run(work, self._monkeypatch)[0], capfd.readouterr().out
-        return code, json.loads(output) if as_json else output
-
-    def doctor(self) -> tuple[int, list[str]]:
-        lines: list[str] = []
-        code, _ = self.run(
-            _check_brokers(self.target, lines.append, retry_zookeeper=False), self._monkeypatch
-        )
-        return code, lines
-
-    async def _serve(self, sock: socket.socket, broker: int, connection: int) -> None:
-        self.dials[broker] += 1
-        if broker in self.closing:
-            return sock.close()
-        return await super()._serve(sock, self.routes.get(broker, broker), connection)
-
 
 @pytest.fixture
 def cluster(monkeypatch: pytest.MonkeyPatch) -> Proxied:
     return Proxied(monkeypatch)
-
-
-async def idle() -> None:
-    await asyncio.sleep(12)
 
 
 @pytest.mark.parametrize("symptom", ["closes", "name", "tunnel"])

@@ -12,7 +12,7 @@ from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from ktui.adapters.polling import liveness
 from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.times import TimeFormatter
-from tests.adapters.live.test_behind_proxy import Proxied, idle
+from tests.adapters.live.proxied_cluster import Proxied, idle
 
 
 @pytest.fixture

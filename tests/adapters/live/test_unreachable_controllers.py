@@ -10,7 +10,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.problems.node_states import NodeCondition, voter_health
 from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.restarts.observation import node_statuses
-from tests.adapters.live.test_behind_proxy import Proxied
+from tests.adapters.live.proxied_cluster import Proxied
 from tests.support.network.simulated_cluster import HOST, Values
 
 VOTERS = (7, 8, 9)

@@ -204,10 +204,10 @@ async def test_watcher_restores_alerts_and_health_history_saved_by_the_first_ktu
     with ScriptedWatcher(pager, now=NOW + 200) as watcher:
         async with watcher.delivering():
             await pager.wait_for(2)
-    assert rows(pager.alerts) == ["resolved red under-min-isr:test-1", "firing red broker-missing:3"]
+    assert rows(pager.alerts) == ["firing red broker-missing:3", "resolved red under-min-isr:test-1"]
     stored = json.loads((RELEASED_STATE / "alerts.json").read_text())["ended"][0]
     assert all(
-        stored[name] == getattr(pager.alerts[0], name) for name in ("starts_at", "ends_at", "annotations")
+        stored[name] == getattr(pager.alerts[1], name) for name in ("starts_at", "ends_at", "annotations")
     )
     slow = topic("slow", [partition(0, (1, 2), (1,))], settings=replace(SETTINGS, min_isr=1))
     with ScriptedWatcher(pager, now=NOW + 200) as watcher:

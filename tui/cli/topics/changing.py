@@ -111,11 +111,16 @@ async def delete_topics(
                 if (backup := plan.definitions[0].backup) is not None:
                     print_note(f"to plan a restore, run: {safe(format_restore_command(backup, target))}")
         except BaseException as error:
-            if remaining:
-                kept = [plan, *remaining] if is_unapplied(error) else remaining
-                print_error(f"not deleted: {safe(', '.join(one.name for one in kept))}")
+            _report_kept(plan, remaining, error)
             raise
     return max(codes, default=ExitCode.DONE)
+
+
+def _report_kept(failed: ChangePlan, remaining: Sequence[ChangePlan], error: BaseException) -> None:
+    """Name the topics that survive a run which ended early. A topic with an unknown outcome is not among them."""
+    if remaining:
+        kept = [failed, *remaining] if is_unapplied(error) else remaining
+        print_error(f"not deleted: {safe(', '.join(one.name for one in kept))}")
 
 
 async def _plan_deletions(

@@ -12,10 +12,10 @@ from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.values import time_cell
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.problems._fitted_title import fit_problem_title
+from ktui.tui.problems._reason import describe_reason
 from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
-    _describe_reason,
     problem_title,
     subject_names,
 )
@@ -219,7 +219,7 @@ class ProblemListRows(NamedRows):
 
 def _impact_text(problem: Problem, width: int | None = None) -> str:
     """Return a problem's effect, shortened to `width`, or its reason if it has no measurable effect."""
-    return short_effect(problem.effect, width) or _describe_reason(problem)
+    return short_effect(problem.effect, width) or describe_reason(problem)
 
 
 def _is_plain_note(problem: Problem) -> bool:
