@@ -39,7 +39,7 @@ def starting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Starti
     def start(*words: str, keys: tuple[object, ...] = ()) -> tuple[ClusterSwitcher, dict[str, Any]]:
         """`keys` holds the result of the cluster list for each time that it is shown."""
         context = command_line().make_context("ktui", list(words))
-        monkeypatch.setattr(click, "get_current_context", lambda: context)
+        monkeypatch.setattr(click, "get_current_context", lambda **_: context)
         wanted = list(keys)
         monkeypatch.setattr(ClusterSwitcher, "_run_list_app", lambda *_, **__: wanted.pop(0))
         made.append(ClusterSwitcher(context.params, lambda current: BY_NAME))
