@@ -18,6 +18,7 @@ class _Tip(NamedTuple):
     screen: str
     purpose: str
     details: str
+    details_command: str = "open"
 
 
 _OFFLINE: Final = _Tip("Partitions are offline.", ScreenName.PROBLEMS, "to see the impact", "for details")
@@ -31,7 +32,7 @@ _TIPS: Final = {
         "A connector has failed.", ScreenName.CONNECTORS, "to see why", "for its stack trace"
     ),
     ProblemKind.GROUP_STUCK: _Tip(
-        "A consumer group is stuck.", ScreenName.GROUPS, "to see its lag", "for its partitions"
+        "A consumer group is stuck.", ScreenName.GROUPS, "to see its lag", "to see why", "why-here"
     ),
     ProblemKind.BROKER_MISSING: _BROKER_DOWN,
     ProblemKind.BROKER_FENCED: _BROKER_DOWN,
@@ -74,9 +75,9 @@ def _advice(state: ConsoleState, pages: PageStack) -> Line:
         return line("A broker has stopped responding. Kafka will soon notice.")
     if tip is None:
         return line("A recorded incident is about to begin. Press ", *_press(state.key("help"), "for help."))
-    key, purpose = (
-        ("enter", tip.details) if pages.here.screen == tip.screen else (state.key(tip.screen), tip.purpose)
-    )
+    is_there = pages.here.screen == tip.screen
+    key = state.key(tip.details_command if is_there else tip.screen)
+    purpose = tip.details if is_there else tip.purpose
     return line(f"{tip.headline} Press ", *_press(key, f"{purpose}."))
 
 
@@ -94,7 +95,7 @@ def _records_advice(state: ConsoleState, subject: str) -> Line:
     return line(
         "Press ",
         *_press(state.key("filter"), "and type "),
-        *_press("key=customer-7", "or "),
+        *_press("key=c42", "or "),
         TextRun(_FIELD_FILTERS.get(subject, ".order > 12000"), Tone.KEY),
     )
 

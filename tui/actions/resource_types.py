@@ -22,7 +22,13 @@ KINDS: Final[tuple[ResourceType, ...]] = tuple(
     import_module(f"ktui.tui.resources.{name}").RESOURCE_TYPE for name in FILES
 )
 _BY_NAME: Final = {kind.name: kind for kind in KINDS}
-SAMPLE_COMMANDS: Final = frozenset(
+DEMO_DIALOGS: Final = {
+    "create": "views.topics._demo_dialogs.create",
+    "delete": "views.topics._demo_dialogs.delete",
+}
+"""The changes that the demo shows up to their last step, each with the function that replaces its `opens`."""
+NOT_IN_DEMO: Final = "The demo is a recording. To try this, connect to a cluster: ktui -b HOST:PORT"
+SAMPLE_COMMANDS: Final = frozenset({"why", "why-here", *DEMO_DIALOGS}) | frozenset(
     command.name
     for kind in KINDS
     if kind.has_demo_samples

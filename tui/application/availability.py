@@ -7,7 +7,7 @@ from typing import Final, Protocol
 
 from ktui.tui.actions.commands import COMMANDS, Command, how_to_run
 from ktui.tui.actions.page_stack import Location, PageStack
-from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
+from ktui.tui.actions.resource_types import NOT_IN_DEMO, SAMPLE_COMMANDS
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.screen_names import ScreenName
@@ -73,14 +73,12 @@ def disabled_reason(shown: ConsoleContext, command: Command) -> str | None:
 def _unsupported_reason(shown: ConsoleContext, command: Command) -> str | None:
     """Return the reason that this kind of console (live, replay or web) cannot run the command, or None if it can."""
     settings, is_replay = shown.state.settings, shown.state.player is not None
-    if (
-        is_replay
-        and command.needs_cluster
-        and not (shown.state.has_records and command.name in SAMPLE_COMMANDS)
-    ):
-        if settings.is_demo:
-            return "The demo is a recording. To try this on a real cluster, run: ktui sandbox up"
-        return "Not available in a replay. This command needs a live cluster."
+    if is_replay and command.needs_cluster and not _works_in_demo(shown, command):
+        return (
+            NOT_IN_DEMO
+            if settings.is_demo
+            else "Not available in a replay. This command needs a live cluster."
+        )
     if is_replay and command.name in SCREENS and not SCREENS[command.name].is_recorded(shown.state.picture):
         return "This recording has no data for that screen."
     if command.name == "earlier" and terminal.is_served():
@@ -98,12 +96,20 @@ def _unsupported_reason(shown: ConsoleContext, command: Command) -> str | None:
     return None
 
 
+def _works_in_demo(shown: ConsoleContext, command: Command) -> bool:
+    """Return whether this is the demo, and it has samples for the command and for the screen that it would open."""
+    if not shown.state.settings.is_demo or command.name not in SAMPLE_COMMANDS:
+        return False
+    place = target_location(shown, command) if command.name == "why-here" else None
+    return place is None or place.screen == ScreenName.WHY
+
+
 def _forbidden_reason(shown: ConsoleContext, command: Command) -> str | None:
     """Return the reason that a change is blocked by read-only mode, the lock or stale data, or else None."""
     settings = shown.state.settings
     if command.needs_leaders and shown.state.snapshot.authentication_fault is not None:
         return "ktui cannot authenticate, so the current leaders are unknown."
-    if not command.changes_cluster or settings.may_change:
+    if not command.changes_cluster or settings.may_change or _works_in_demo(shown, command):
         return None
     locked = f"Changes are locked. Press {shown.state.key('lock')} to unlock them."
     reason = READ_ONLY if settings.is_read_only else locked

@@ -128,7 +128,11 @@ def _completable_words(
     commands = (
         c for c in dict.fromkeys(BY_WORD.values()) if c.in_replay in (None, is_replay) or c.name in offered
     )
-    return (c.aliases for c in commands if may_change or not c.changes_cluster)
+    return (
+        c.aliases
+        for c in commands
+        if may_change or not c.changes_cluster or (is_replay and c.name in offered)
+    )
 
 
 def _complete_theme(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:

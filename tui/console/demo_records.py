@@ -12,6 +12,8 @@ from ktui.adapters.recordings.samples.brokers import SampleBrokers
 from ktui.tui.console.feed import PlayerPort
 
 if TYPE_CHECKING:
+    from ktui.adapters.groups.causes.facts import GroupFacts
+    from ktui.adapters.groups.model import GroupDetail
     from ktui.adapters.records.reading.start import TailedCluster
 
 T = TypeVar("T")
@@ -28,3 +30,9 @@ class DemoRecords:
             return await work(self._brokers)
 
         return asyncio.run_coroutine_threadsafe(run(), asyncio.get_running_loop())
+
+    def _lag_facts(self, group: GroupDetail, snapshot: ClusterSnapshot, now: float) -> GroupFacts:
+        """Return the facts about a recorded group, with the keys of the sample records that it has not read."""
+        from ktui.adapters.recordings.samples._lag_facts import recorded_facts
+
+        return recorded_facts(group, snapshot, now, self._brokers._key_at)

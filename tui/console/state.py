@@ -22,6 +22,7 @@ from ktui.adapters.timeline.event_group import TimelineSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui._subject import Kind
 from ktui.tui.actions.commands import BY_NAME, key_text
+from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
 from ktui.tui.cells.rates import RateRenderer, shared_scale_max
 from ktui.tui.console._saved.memory import ConsoleMemory
 from ktui.tui.console.feed import FeedPort, PlayerPort, RecordSource
@@ -217,7 +218,9 @@ class ConsoleState:
 
     def hint(self, command: str) -> str | None:
         """Return the key to suggest for a command, or None if this is a replay and the command needs a live cluster."""
-        return None if self.player is not None and BY_NAME[command].needs_cluster else self.key(command)
+        is_sample = self.settings.is_demo and command in SAMPLE_COMMANDS
+        is_missing = self.player is not None and BY_NAME[command].needs_cluster and not is_sample
+        return None if is_missing else self.key(command)
 
     def clock_ms(self) -> int:
         """Return the current time in milliseconds since the epoch, even while paused. Typed relative times

@@ -16,7 +16,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.parsing.fields import Field, FieldTimeContext, Values
 from ktui.tui.actions.command import Command
 from ktui.tui.actions.commands import COMMANDS
-from ktui.tui.actions.resource_types import resource_type_of
+from ktui.tui.actions.resource_types import DEMO_DIALOGS, NOT_IN_DEMO, resource_type_of
 from ktui.tui.actions.selection import Selection
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.change_form import NOTHING_OFFERED, ChangeForm, form_fields, parse_form
@@ -53,8 +53,12 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
             f"{app.state.key(editor.name)} to change them, or {app.state.key('unmark')} to clear the marks."
         )
         return
-    if command.opens:
-        module, _, name = command.opens.rpartition(".")
+    opens = DEMO_DIALOGS.get(command.name) if app.state.settings.is_demo else command.opens
+    if opens is None:  # The key that deletes a topic deletes other resources too.
+        app.refuse(NOT_IN_DEMO)
+        return
+    if opens:
+        module, _, name = opens.rpartition(".")
         try:
             await getattr(import_module(f"ktui.tui.{module}"), name)(app, chosen)
         except AdapterError as error:

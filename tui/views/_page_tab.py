@@ -7,6 +7,7 @@ from functools import cached_property
 from textual.app import ComposeResult
 
 from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
 from ktui.tui.resources._page_tabs import PageTab, page_at
 from ktui.tui.views._tab_names import tab_names
 from ktui.tui.views.messages import Navigate
@@ -32,7 +33,12 @@ class PageTabView(View):
         if (page := page_at(place)) is None:
             return []
         is_live = self.state.player is None
-        return [tab for tab in page.tabs if is_live or tab.in_replay or tab == page.tab_at(place)]
+        samples = SAMPLE_COMMANDS if self.state.settings.is_demo else ()
+        return [
+            tab
+            for tab in page.tabs
+            if is_live or tab.in_replay or tab.command in samples or tab == page.tab_at(place)
+        ]
 
     def show_location(self, place: Location) -> None:
         labels = [tab.label for tab in self._available_tabs(place)]

@@ -13,7 +13,7 @@ from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.protocol.primitive_types import WireReader
-from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.client.types import OffsetSpec, TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.addresses import Address
@@ -103,6 +103,16 @@ class SampleBrokers:
         log, end = self._log_and_end(topic, partition)
         batch, aborted = log.batch(offset, end, max_bytes), _array(())
         return struct.pack(">ihqq", partition, 0, end, end) + aborted + _int32(len(batch)) + batch
+
+    def _key_at(self, partition: TopicPartition, at: float) -> bytes | None:
+        """Return the key of a partition's first record at or after a time, or None if there is no such record."""
+        name, index = partition
+        if (topic := self._snapshot().topics.get(name)) is None:
+            return None
+        self._partition_counts[name] = topic.partition_count
+        log, _ = self._log_and_end(name, index)
+        offset = log.offset_at(round(at * 1000))
+        return log.records[offset].key if offset < len(log.records) else None
 
     def _log_and_end(self, topic: str, partition: int) -> tuple[SampleLog, int]:
         """Return a partition's log, and its end offset at the playback time."""

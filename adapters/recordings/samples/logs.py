@@ -56,7 +56,7 @@ def generate_logs(topic: str, partitions: int, start_ms: int, end_ms: int) -> li
     random = Random(0)
     for order, at in enumerate(range(start_ms, end_ms, _ORDER_INTERVAL_MS), 10_000):
         at_ms = at + random.randrange(_ORDER_INTERVAL_MS) + _DELAYS_MS[topic]
-        key = f"customer-{random.randint(1, _CUSTOMERS)}".encode()
+        key = f"c{random.randint(1, _CUSTOMERS)}".encode()
         headers = (("trace-id", random.randbytes(8).hex().encode()),)
         if (fields := _order_fields(random).get(topic)) is not None:
             sample = _Sample(at_ms, key, json.dumps({"order": order, **fields}).encode(), headers)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
+from datetime import UTC
 from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
 
 from textual import on
@@ -13,6 +14,7 @@ from ktui.adapters._mirror.inspection import StandbyAwareInspection
 from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups.causes.facts import GroupFacts
@@ -21,6 +23,7 @@ from ktui.adapters.groups.causes.inconclusive import is_inconclusive, with_known
 from ktui.adapters.groups.causes.inspection import GroupInspection
 from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.tui._subject import Kind, Subject, partition_subject
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
@@ -165,9 +168,22 @@ class CausesView(PageTabView, DetailedTableView):
 
     def update_view(self) -> None:
         """Inspect the group again if that is due, and refresh the view."""
-        if self.is_shown:
+        if self.is_shown and self.state.settings.is_demo:
+            self._diagnose_recording()
+        elif self.is_shown:
             self._reader.refresh_if_due()
         super().update_view()
+
+    def _diagnose_recording(self) -> None:
+        """Diagnose the group from what the demo has recorded, which takes no time for its few partitions."""
+        from ktui.tui.console.demo_records import DemoRecords
+
+        state, samples = self.state, self.state.records
+        assert isinstance(samples, DemoRecords)
+        if (group := state.groups.details.get(self._group)) is None:
+            self._reader.value, self._reader.error = None, AdapterError("the recording has no such group")
+        else:
+            self._reader.value = self._diagnose(samples._lag_facts(group, state.snapshot, state.now()), group)
 
     @property
     def _diagnosis(self) -> LagDiagnosis | None:
@@ -291,7 +307,7 @@ class CausesView(PageTabView, DetailedTableView):
     def location_for_command(self, command: str) -> Location | None:
         """Return the records that the selected cause points to for `tail-here`."""
         if command == "tail-here" and (finding := self._selected_finding) is not None:
-            location = rows.finding_location(finding, self._group)
+            location = self._location_of(finding)
             if location is not None and location.screen == ScreenName.TAIL:
                 return location
         return super().location_for_command(command)
@@ -301,7 +317,14 @@ class CausesView(PageTabView, DetailedTableView):
         """Navigate to the record, topic, group or events that the selected finding refers to."""
         event.stop()
         if self._selected_finding is not None:
-            self.post_message(Navigate(rows.finding_location(self._selected_finding, self._group)))
+            self.post_message(Navigate(self._location_of(self._selected_finding)))
+
+    def _location_of(self, finding: Finding) -> Location:
+        location = rows.finding_location(finding, self._group)
+        if self.state.settings.is_demo and location.start and finding.since is not None:
+            # The sample records have the recording's times, but offsets of their own.
+            return replace(location, start=format_timestamp_ms(round(finding.since * 1000), UTC))
+        return location
 
 
 def _describe_record(finding: Finding) -> str:

@@ -40,7 +40,7 @@ async def test_demo_hint_names_the_key_to_press_at_each_stage_of_the_incident() 
         await hint_at(55, "A broker is down. Press 2")
         await hint_at(75, "A consumer group is stuck. Press 6")
         await ui.press("6")
-        await ui.until(lambda: "Press enter for its partitions" in ui.lines[-2])
+        await ui.until(lambda: "Press W to see why" in ui.lines[-2])
         assert "billing" in ui.line_with("STUCK")
         await hint_at(95, "A connector has failed. Press 0")
         await ui.press("0", "enter")
@@ -55,11 +55,11 @@ async def test_tail_by_key_in_the_demo_shows_sample_records_up_to_the_playback_p
         assert player is not None
         begins_at = player.playing.begins_at
         player.seek(begins_at + 30)
-        await ui.command("tail payments customer-7")
+        await ui.command("tail payments c42")
         await ui.until(
             lambda: "1 of 6 partitions" in ui.text and "following" in ui.text and "paid" in ui.text
         )
-        assert set(re.findall(r"customer-\d+", ui.text)) == {"customer-7"}
+        assert set(re.findall(r"\bc\d+", ui.text)) == {"c42"}
         assert "sample data" in ui.text
 
         def newest() -> str:
@@ -102,3 +102,31 @@ async def test_copied_table_row_includes_its_rate_but_no_sparkline() -> None:
         assert ui.app.clipboard.isascii()
         assert ui.app.clipboard.count("\t") > 4
         assert int(ui.app.clipboard.split("\t")[5]) > 0  # messages per second
+
+
+async def test_diagnosis_in_the_demo_blames_only_the_stuck_group_and_opens_its_record() -> None:
+    async with replay(DEMO, is_demo=True) as ui:
+        player = ui.app.state.player
+        player.seek(player.playing.begins_at + 75)
+        await ui.command("why shipping")
+        await ui.until(lambda: "shipping" in ui.text and "No cause" in ui.text)
+        await ui.command("why unknown")
+        await ui.until(lambda: "no such group" in ui.text)
+        await ui.command("why billing")
+        await ui.until(lambda: "payments-3 @" in ui.text)
+        assert "commit rarely" not in ui.text
+        (key,) = set(re.findall(r"\bc\d+\b", ui.text))
+        await ui.press("enter")
+        await ui.until(lambda: "amount" in ui.text and key in ui.line_with("▌").split())
+
+
+async def test_keys_that_work_for_topics_and_groups_in_the_demo_explain_themselves_elsewhere() -> None:
+    for screen, key in ("6", "ctrl+d"), ("2", "W"):
+        async with replay(DEMO, is_demo=True) as ui:
+            player = ui.app.state.player
+            player.seek(player.playing.begins_at + 75)
+            await ui.press(screen)
+            await ui.until(lambda: "▌" in ui.text)
+            await ui.press(key)
+            await ui.until(lambda: "The demo is a recording" in ui.text)
+            assert not ui.app.has_dialog
