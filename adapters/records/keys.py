@@ -59,7 +59,7 @@ def is_text_key(key: bytes) -> bool:
 
 
 def _parse_hex_key(text: str) -> bytes:
-    digits = text.removeprefix("0x").replace(":", "").replace(" ", "")
+    digits = text.strip().lower().removeprefix("0x").replace(":", "").replace("-", "").replace(" ", "")
     try:
         return bytes.fromhex(digits)
     except ValueError:

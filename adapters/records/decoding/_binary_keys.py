@@ -25,12 +25,15 @@ _NEEDS_CARE: Final = re.compile(r"[^ -\[\]-~]|\A | \Z")
 _ESCAPE: Final = re.compile(rb"\\x([0-9a-f]{2})")
 
 
-def is_mostly_printable(key: bytes) -> bool:
-    """Return whether a binary key holds text. A key that could be a number or a UUID needs stronger evidence."""
+def is_mostly_printable(key: bytes, *, is_among_text: bool = False) -> bool:
+    """Return whether a binary key holds text.
+
+    A key that could be a number or a UUID needs stronger evidence, unless the topic's other keys hold text.
+    """
     if len(key) in (4, 8) and not key[0]:
         return False
     is_framed = key.startswith(b"\0\0") and has_schema_prefix(key)
-    could_be_scalar = len(key) in SCALAR_SIZES and not is_framed
+    could_be_scalar = len(key) in SCALAR_SIZES and not (is_framed or is_among_text)
     payload = key[PREFIX * is_framed : _EXAMINED_BYTES]
     text = payload.decode("utf-8", "replace")
     words = list(map(len, _WORD.findall(text)))
@@ -42,6 +45,12 @@ def is_mostly_printable(key: bytes) -> bool:
     if "\ufffd" not in text:  # Random bytes are rarely valid UTF-8.
         return longest >= _MIN_WORD or 2 * sum(map(str.isprintable, text)) > max(len(text), 2)
     return longest >= _MIN_WORD and 3 * sum(words) >= 2 * len(text)
+
+
+def has_certain_word(key: bytes) -> bool:
+    """Return whether a key has a word that is too long to be there by chance."""
+    words = _WORD.findall(key[:_EXAMINED_BYTES].decode("utf-8", "replace"))
+    return any(len(word) >= _CERTAIN_WORD for word in words)
 
 
 def _starts_with_string(data: bytes) -> bool:
@@ -59,7 +68,12 @@ def _is_word(data: bytes, size: int) -> bool:
 
 def read_binary(key: bytes) -> DecodedText:
     """Return an undecoded key as it is displayed. Both notations have the form `HEX`, because neither is a value."""
-    if not is_mostly_printable(key):
+    return read_in_notation(key, is_escaped=is_mostly_printable(key))
+
+
+def read_in_notation(key: bytes, *, is_escaped: bool) -> DecodedText:
+    """Return an undecoded key as escaped text, or else in hexadecimal."""
+    if not is_escaped:
         return _read_hex(key)
     text = _NEEDS_CARE.sub(_escape, key.decode("utf-8", "surrogateescape"))
     return DecodedText(text, TextForm.HEX, _is_escaped=True)

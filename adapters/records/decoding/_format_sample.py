@@ -14,6 +14,7 @@ from typing import Final, Protocol
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.schema_ids import schema_id
 from ktui.adapters.records.decoding._binary_keys import is_mostly_printable
+from ktui.adapters.records.decoding._notation_sample import NO_NOTATION, NotationSample
 from ktui.adapters.records.decoding._windows import split_window
 from ktui.adapters.records.decoding.formats import is_text, read_scalar
 from ktui.frozen import frozen
@@ -52,6 +53,7 @@ class FormatSample:
     runs: Mapping[_Kind, tuple[bytes, ...]] = field(default_factory=dict)
     hashes: tuple[bytes, ...] = ()
     """Examples of keys that have the size of a hash and no structure."""
+    notation: NotationSample = NO_NOTATION
 
     def is_hash(self, key: bytes) -> bool:
         """Return whether a key is random bytes like its neighbors, even if it starts like a schema ID."""
@@ -164,6 +166,12 @@ class FormatSampler:
         for data in examples:
             if data and part is RecordPart.KEY and _is_new_hash(sample, data):
                 self.samples[self._topic, part] = sample = replace(sample, hashes=(*sample.hashes, data))
+            if (
+                data
+                and part is RecordPart.KEY
+                and (seen := sample.notation.with_key(data)) is not sample.notation
+            ):
+                self.samples[self._topic, part] = sample = replace(sample, notation=seen)
             if not data or (kind := _kind(data)) is None:
                 continue
             previous, run = self._runs.get(part, (kind, ()))

@@ -168,6 +168,16 @@ class Decoder:
 
         Returns None if the data is displayed as it is stored. Raises ValueError if it cannot be decoded.
         """
+        reading = self._decode_alone(data, topic, part, headers)
+        if reading is None or part is not RecordPart.KEY or self.formats.key is not DataFormat.AUTO:
+            return reading
+        sample = self._samples.get((topic, part), NO_SAMPLE)
+        return sample.notation.apply(reading, data, sample.is_hash) if sample.notation.is_decided else reading
+
+    def _decode_alone(
+        self, data: bytes, topic: str, part: RecordPart, headers: Headers
+    ) -> DecodedText | None:
+        """Decode data, and let an undecoded key choose its own notation."""
         form = self.formats.of(part)
         if process := self._process(topic, part):
             return self._read_by_command(process, data) if data else None

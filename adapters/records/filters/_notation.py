@@ -9,7 +9,6 @@ from typing import Final, Protocol
 _BYTE_NOTATION: Final = re.compile(rb"\A0x|\\x[0-9a-f]{2}")
 _BYTE_NOTATION_IN_REGEX: Final = re.compile(r"(?<!\w)0x|\\\\x")
 _HASH: Final = re.compile(rb"(?=.*[a-f])[0-9a-f]{8,}|\d{16,}")
-"""Hexadecimal digits that are too many to occur by chance."""
 
 
 class _Search(Protocol):
@@ -17,9 +16,14 @@ class _Search(Protocol):
     def needles(self) -> tuple[bytes, ...]: ...
 
 
+def is_hash(text: bytes) -> bool:
+    """Return whether text consists of lowercase hexadecimal digits that are too many to occur by chance."""
+    return _HASH.fullmatch(text) is not None
+
+
 def uses_byte_notation(search: _Search) -> bool:
     r"""Return whether a search is written as ktui prints bytes: with `0x`, with `\x00`, or as a long hash."""
-    if any(map(_HASH.fullmatch, search.needles)):
+    if any(map(is_hash, search.needles)):
         return True
     if (pattern := getattr(search, "pattern", None)) is not None:
         return _BYTE_NOTATION_IN_REGEX.search(pattern.pattern) is not None

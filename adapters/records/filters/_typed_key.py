@@ -114,8 +114,8 @@ class TypedKey:
             match self._value:
                 case {"base64": str(encoded)}:
                     data = b64decode(encoded, validate=True)
-                case str() if text.startswith("0x") and not self._has_escapes:
-                    data = bytes.fromhex(text[2:])
+                case str() if text.startswith(("0x", "0X")) and not self._has_escapes:
+                    data = key_bytes(text, KeyFormat.HEX)
                 case _:
                     return key_bytes(text) if self._has_escapes else None
             return data if data and is_binary_key(data) else None

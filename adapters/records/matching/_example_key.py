@@ -36,18 +36,25 @@ def describe_example(test: KeyTest, topic: str, decoder: Decoder) -> str:
             f"{test.typed.typed.decode()} is only a placeholder. To find such keys, use the filter {wanted}."
         )
     is_hex = is_undecoded(reading) and text.startswith("0x")
-    if (
-        is_hex
-        and isinstance(test.condition, KeyContains | KeyStarts | KeyMatches)
-        and not test._uses_notation
-    ):
-        return f"To search the hexadecimal digits of keys, start with 0x or use --key-format hex. {EXAMPLE}{text}"
+    is_asked = test._uses_notation or (test.hex is not None and test.hex.is_asked)
+    if is_hex and isinstance(test.condition, KeyContains | KeyStarts | KeyMatches) and not is_asked:
+        return f"To search the hexadecimal digits of keys, put 0x before them. {EXAMPLE}{text}"
     if not test.is_impossible:
         return EXAMPLE + text
     advice = _field_advice(test, reading, has_type_of)
     if test._size is not None and not reading.is_masked:
         advice = f" Yours has {test._size} bytes, and the following one has {len(test.example.key or b'')}."
     return f"No stored key has this type.{advice} {EXAMPLE}{text}"
+
+
+def describe_digits(test: KeyTest, topic: str, decoder: Decoder) -> str:
+    """Return a hint with the key that displays the typed digits, and the filter that finds it."""
+    assert test.with_digits is not None
+    assert test.hex is not None
+    text = _shorten(_read(test.with_digits, topic, decoder).text)
+    return (
+        f"Nothing matches, but the key {text} has these digits. To find it, use the filter {test.hex.search}"
+    )
 
 
 def describe_suspect(test: KeyTest, topic: str, decoder: Decoder) -> str:

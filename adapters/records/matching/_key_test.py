@@ -19,6 +19,7 @@ from ktui.adapters.records.filters._notation import uses_byte_notation, whole_nu
 from ktui.adapters.records.filters._typed_key import Closeness
 from ktui.adapters.records.filters.needles import find_last
 from ktui.adapters.records.keys import KeyFormat
+from ktui.adapters.records.matching._hex_digits import MIN_RARE_DIGITS, HexDigits
 from ktui.adapters.records.matching._key_field import KeyFieldTest
 from ktui.adapters.records.matching._key_shortcuts import KeyShortcuts
 from ktui.adapters.records.matching._matched_keys import MatchedKeys
@@ -33,8 +34,6 @@ _DISPLAYED_INTEGER: Final = re.compile(rb"[-+.0-9e]*")
 _DISPLAYED_BINARY: Final = re.compile(rb"(?:.*@)?[-+.:/0-9a-finxTZ]*")
 """Part of a number, a UUID, hexadecimal bytes or a window."""
 _STRUCTURED_STARTS: Final = (b'{"', b"Struct{")
-_MIN_HASH_DIGITS: Final = 6
-"""A hash of 16 bytes is displayed like a UUID, in which fewer characters than this occur by chance."""
 _MAX_SCHEMAS: Final = 1_000
 _ID_HEADER: Final = ID_HEADERS[RecordPart.KEY]
 
@@ -59,9 +58,13 @@ class KeyTest:
         """The first key that has the typed one inside a wrapper that ktui does not understand."""
         self._wrapped = WrappedKey(self.typed) if self.typed else None
         self._uses_notation = self.typed is None and uses_byte_notation(condition)
+        self.hex = HexDigits.of(condition, keys.form)
+        self.with_digits: c.PartialRecord | None = None
+        """The first key that displays the typed digits, although hexadecimal was not asked for."""
+        # A hash of 16 bytes is displayed like a UUID.
         self._skips_hashes = (
             type(condition) in (c.AnyContains, c.KeyContains)
-            and len(b"".join(condition.needles)) < _MIN_HASH_DIGITS
+            and len(b"".join(condition.needles)) < MIN_RARE_DIGITS
         )
         self.has_matched = self.is_negated = False
         self._fits = not isinstance(condition, c.KeyIs | c.KeyField)
@@ -111,6 +114,8 @@ class KeyTest:
             return self.holds_when_decoded(record) or (
                 self.condition.holds(record) and not self._is_avro_by_file(record)
             )
+        if self.hex is not None:
+            self._has_digits(self.hex, record, key)
         if self._fits and self._cannot_match(key) and not _has_id_header(record):
             return False
         if self._shortcuts.is_undecoded(key) and not (
@@ -133,6 +138,25 @@ class KeyTest:
         if not self.has_matched and (reading is not None or may_be_wrapper(key)):
             self._look_inside(record, key, reading)
         return False
+
+    def _has_digits(self, typed: HexDigits, record: c.RecordContents, key: bytes) -> bool:
+        """Return whether the typed digits select the key. If they are only displayed in it, remember the key."""
+        if not (typed.is_asked or self._seeks_digits) or not typed.occur_in(key):
+            return False
+        if not typed.apply_to(key, self._keys.read(record)):
+            return False
+        if not typed.is_asked:
+            self.with_digits = c.PartialRecord(key, headers=tuple(record.headers))
+        return typed.is_asked
+
+    @property
+    def _seeks_digits(self) -> bool:
+        return not (self.has_matched or self.is_negated) and self.with_digits is None
+
+    @property
+    def has_missed_digits(self) -> bool:
+        """Return whether nothing has matched, although a key displays the typed digits."""
+        return self.with_digits is not None and not self.has_matched
 
     def _learn_shortcut(self, record: c.RecordContents, key: bytes, reading: DecodedText) -> None:
         if key[0] < 0x20 and self._learns and not _has_id_header(record):
@@ -183,6 +207,8 @@ class KeyTest:
     def holds_when_decoded(self, record: c.RecordContents) -> bool:
         """Return whether a search for text matches the decoded key. Raises `EvaluationPendingError`."""
         key = record.key or b""
+        if self.hex is not None and self._has_digits(self.hex, record, key):
+            return True
         if self._words and self._keys.forms and not _has_id_header(record):
             if self._keys._is_another_integer(key):
                 return self.condition.holds(c.PartialRecord(b"%d" % int.from_bytes(key)))
@@ -229,6 +255,8 @@ class KeyTest:
         """Return whether one search of all these keys, which have no schema, proves that decoding adds no match."""
         if not (self._words and self._fits and keys):
             return False
+        if self.hex is not None and self.hex.is_asked and any(map(self.hex.occur_in, keys)):
+            return False
         if all(map(bytes.startswith, keys, repeat(_STRUCTURED_STARTS))):
             joined = b"\n".join(keys)
             is_stored_text = b"\0" not in joined and not LOGICAL_NAME.search(joined)
@@ -239,6 +267,12 @@ class KeyTest:
 
     def needles(self, forms: Collection[TextForm]) -> list[bytes]:
         """Return byte strings of which keys in these forms contain one if they match only once they are decoded."""
+        needles = self._decoded_needles(forms)
+        if self.hex is None or _TEXT_FORMS.issuperset(forms) or not (self.hex.is_asked or self._seeks_digits):
+            return needles
+        return [*needles, *self.hex.needles]
+
+    def _decoded_needles(self, forms: Collection[TextForm]) -> list[bytes]:
         opaque = set(forms) - SEARCHABLE_FORMS
         # Connect's logical types hide numbers and times, but no words.
         if opaque - {TextForm.CONNECT} or (opaque and self.typed):

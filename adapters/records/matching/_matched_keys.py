@@ -17,7 +17,8 @@ class MatchedKeys:
         self.examples: list[PartialRecord] = []
         """The first two keys, with the headers that may name their schemas."""
         self._hashes: set[int] = set()
-        self._levels: set[Closeness] = set()
+        self._levels: dict[Closeness, int] = {}
+        """The newest timestamp of the matches at each level."""
         self._required = Closeness.SAME_VALUE
 
     @property
@@ -25,9 +26,14 @@ class MatchedKeys:
         """Return the number of different keys, up to `MAX_COUNTED`."""
         return len(self._hashes)
 
+    @property
+    def has_newer_similar(self) -> bool:
+        """Return whether a looser match was written after all the closest ones."""
+        return bool(self._levels) and max(self._levels.values()) > self._levels[max(self._levels)]
+
     def accept(self, record: RecordContents, closeness: Closeness) -> bool:
         """Note a matching key, and return whether it is close enough to be selected."""
-        self._levels.add(closeness)
+        self._levels[closeness] = max(self._levels.get(closeness, -1), record.timestamp or -1)
         if len(self._hashes) < MAX_COUNTED and (digest := hash(record.key)) not in self._hashes:
             self._hashes.add(digest)
             if len(self.examples) < 2:

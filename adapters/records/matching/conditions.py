@@ -113,6 +113,7 @@ class ConditionRewriter:
 
     def _test_anywhere(self, raw: c.AnyContains, keys: KeyTest, record: c.RecordContents) -> bool:
         if self._test_value(raw, record) or keys.holds_when_decoded(record):
+            keys.has_matched = True
             return True
         if not (self._detects_headers and record.headers):
             return False

@@ -30,7 +30,12 @@ from ktui.adapters.records.filters.conditions import KeyIs, RecordContents, unwr
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.needles import find_last
 from ktui.adapters.records.keys import KeyFormat
-from ktui.adapters.records.matching._example_key import describe_example, describe_matches, describe_suspect
+from ktui.adapters.records.matching._example_key import (
+    describe_digits,
+    describe_example,
+    describe_matches,
+    describe_suspect,
+)
 from ktui.adapters.records.matching._key_test import KeyTest, key_shape
 from ktui.adapters.records.matching.conditions import ConditionRewriter
 from ktui.adapters.records.matching.key_spellings import TypedKey
@@ -289,6 +294,11 @@ class DisplayMatcher:
         return any(narrowed)
 
     @property
+    def _has_newer_similar_key(self) -> bool:
+        """Return whether a key that only resembles a typed key was written after the closest match."""
+        return any(test.matched.has_newer_similar for test in self._key_tests if not test.is_negated)
+
+    @property
     def _decodes_keys(self) -> bool:
         return self._keys.is_interpreting or self._has_key_schema or bool(self._keys.forms)
 
@@ -309,6 +319,8 @@ class DisplayMatcher:
         ):
             return False
         if any(test.is_impossible or test.suspect for test in self._sought):
+            return False
+        if any(test.has_missed_digits for test in tests):
             return False
         if self._decodes_keys or not self._survey.has_encoded_keys:
             return True
@@ -334,6 +346,11 @@ class DisplayMatcher:
     def _explain_keys(self, *, has_matches: bool) -> Iterator[str]:
         merged = [each for each in self._key_tests if each.matched.count > 1 and not each.is_negated]
         yield from (describe_matches(each, self._topic, self._decoder) for each in merged[:_MAX_KEY_HINTS])
+        if with_digits := [each for each in self._key_tests if each.has_missed_digits]:
+            yield from (
+                describe_digits(each, self._topic, self._decoder) for each in with_digits[:_MAX_KEY_HINTS]
+            )
+            return
         if doubted := [each for each in self._sought if each.suspect]:
             yield from (
                 describe_suspect(each, self._topic, self._decoder) for each in doubted[:_MAX_KEY_HINTS]

@@ -168,17 +168,19 @@ class QueryRunner:
 
     async def _prefer_exact_keys(self, latest: LatestRecords) -> None:
         """Drop the keys that only resemble a typed key, in each topic where that key exists exactly as typed."""
-        before = sum(latest.matches.values())
+        before, has_newer = sum(latest.matches.values()), False
         for topic, rest in self._filters.items():
             for wanted in self.topic_context(topic).filter, rest:
                 if isinstance(matcher := wanted.interpreter, DisplayMatcher) and matcher._prefer_exact_keys():
+                    has_newer |= matcher._has_newer_similar_key
                     for batch in in_batches(latest._matches_in(topic)):
                         await self._retain(latest, batch, wanted)
                         await asyncio.sleep(0)
         if dropped := before - sum(latest.matches.values()):
+            newer = " A similar key was written more recently. To see it, omit --latest-per-key." * has_newer
             self._hints += (
                 "The key exactly as typed wins, even if it was deleted. "
-                f"{counted(dropped, 'similar key')} still {plural(dropped, 'has', 'have')} a value.",
+                f"{counted(dropped, 'similar key')} still {plural(dropped, 'has', 'have')} a value.{newer}",
             )
 
     async def _emit_latest(self, latest: LatestRecords) -> None:

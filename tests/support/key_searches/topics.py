@@ -15,6 +15,8 @@ VALUE = b"v"
 """The value of every record. No search matches it."""
 RUN = 16
 """The number of consecutive records that one producer wrote. A batch must not span two runs."""
+_BINARY = re.compile("[\0-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f\ufffd]")
+"""A character that is not in text. A Protobuf tag and a length can pass for white space."""
 
 
 class Stored(NamedTuple):
@@ -31,6 +33,8 @@ class Search(NamedTuple):
     is_complete: bool
     doubtful: frozenset[bytes] = frozenset()
     """The keys that put a miss in doubt. One of them must be shown."""
+    hinted: list[int] | None = None
+    """The offsets that the filter in the hint must find, if there has to be one."""
 
 
 class Topic(NamedTuple):
@@ -58,6 +62,7 @@ def generate(seed: int) -> Iterator[Topic]:
         ]
         searches = [_exact(records, each) for each in chance.sample(pool, 6)]
         searches += [_partial(records, _fragment(records, chance), prefix) for prefix in ("key*=", "") * 2]
+        searches += _hexadecimal(records, chance)
         yield Topic(f"keys-{seed}-{number}-{family}-{name}", records, wrapper.needs_registry, searches)
 
 
@@ -84,6 +89,36 @@ def _fragment(records: list[Stored], chance: Random) -> str:
     if chance.random() < 0.5 and (numbers := re.findall(r"\d{3,4}", stored.key.hex())):
         return chance.choice(numbers)
     return stored.identifier[-chance.randint(3, 6) :].lstrip(".-")
+
+
+def _hexadecimal(records: list[Stored], chance: Random) -> Iterator[Search]:
+    """Yield searches for digits of an undecoded key, in the ways in which people copy them."""
+    binary = {
+        offset: each.key.hex()
+        for offset, each in enumerate(records)
+        if each.kind in (Kind.BINARY, Kind.RANDOM) and _BINARY.search(each.key.decode("utf-8", "replace"))
+    }
+    if not (long_enough := [offset for offset, digits in binary.items() if len(digits) >= 12]):
+        return
+    source = chance.choice(long_enough)
+    start = chance.randrange(len(binary[source]) - 6)
+    part = binary[source][start : start + chance.randint(6, 7)]
+    having = [offset for offset, digits in binary.items() if part in digits]
+    yield Search("--where", f'key*="{_retyped(part, chance)}"', having, True)
+    prefix = binary[source][: chance.randint(2, 11)]
+    starting = [offset for offset, digits in binary.items() if digits.startswith(prefix)]
+    yield Search("--where", f'key^="{_retyped(prefix, chance)}"', starting, True)
+    # Capitals are in no key as it is displayed, so without 0x this is a miss.
+    if records[source].kind is Kind.RANDOM and not part.isdigit():
+        doubtful = frozenset(records[offset].key for offset in having)
+        yield Search(
+            "--where", f'{chance.choice(["key*=", ""])}"{part.upper()}"', [], False, doubtful, having
+        )
+
+
+def _retyped(digits: str, chance: Random) -> str:
+    pairs = chance.choice(["", " ", "-"]).join(digits[at : at + 2] for at in range(0, len(digits), 2))
+    return chance.choice([str.lower, str.upper])(f"0x{pairs}")
 
 
 def _partial(records: list[Stored], text: str, prefix: str) -> Search:

@@ -82,6 +82,7 @@ WRAPPERS = {
     "protobuf-without-registry": Wrapper(Kind.FRAMED, _framed_protobuf),
     "md5": Wrapper(Kind.RANDOM, lambda text: hashlib.md5(text.encode()).digest()),
     "sha1": Wrapper(Kind.RANDOM, lambda text: hashlib.sha1(text.encode()).digest()),
+    "sha256": Wrapper(Kind.RANDOM, lambda text: hashlib.sha256(text.encode()).digest()),
 }
 
 

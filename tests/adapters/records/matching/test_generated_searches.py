@@ -23,7 +23,7 @@ from tests.tui.scripted_tail import record
 
 SEED = int(os.environ.get("KTUI_TEST_SEED", "1"))
 SIZES = [2 * len(WRAPPERS), pytest.param(500, marks=pytest.mark.thorough)]
-"""The numbers of topics. Each has ten searches."""
+"""The numbers of topics. Each has ten searches, and up to three more if its keys are binary."""
 
 
 @pytest.fixture(scope="module")
@@ -68,6 +68,11 @@ async def test_search_has_the_right_matches_completeness_and_notes(size, registr
                 "several keys": ("different stored keys" in hints)
                 == (search.option == "--key" and len(keys) > 1),
             }
+            if search.hinted is not None:
+                advice = hints.partition("use the filter ")[2]
+                checks["advice"] = (
+                    offsets(await run_search(topic, registry, advice, "--where")) == search.hinted
+                )
             faults += [
                 (name, topic.name, search, offsets(run), hints) for name, holds in checks.items() if not holds
             ]

@@ -129,7 +129,8 @@ async def test_field_of_a_mongodb_key_is_found_by_its_value(text):
 async def test_hash_is_found_by_eight_characters_and_fewer_get_advice():
     records = [record(0, bytes.fromhex("1966e694bad9") + Random(1).randbytes(14))]
     assert offsets(await search("key~1966e694", records)) == [0]
-    assert "--key-format hex" in (await search("key*=1966", records)).view().hints[0]
+    assert "put 0x before" in (await search("key*=1966", records)).view().hints[0]
+    assert offsets(await search("key*=0x1966", records)) == [0]
 
 
 async def test_short_protobuf_key_is_not_searched_as_the_long_of_its_bytes():

@@ -61,6 +61,16 @@ async def test_latest_per_key_prefers_the_key_that_exists_as_typed(typed, histor
     assert any("2 different" in hint for hint in listed.view.hints) == (len(history) > 1)
 
 
+@pytest.mark.parametrize(
+    ("keys", "is_newer"), [((b"1007", b'{"id":1007}'), True), ((b'{"id":1007}', b"1007"), False)]
+)
+async def test_latest_per_key_says_when_the_similar_key_is_newer(keys, is_newer, monkeypatch):
+    serve_records(monkeypatch, [record(n, key, at=1_000 + n) for n, key in enumerate(keys)])
+    runner, offsets = await run(RecordQuery(latest_per_key=True), "1007")
+    assert offsets == [keys.index(b"1007")]
+    assert any("more recently" in hint for hint in runner.view.hints) == is_newer
+
+
 @pytest.mark.parametrize("formats", [TEXT_FORMATS, AUTO_FORMATS])
 async def test_each_stored_key_has_its_own_row_which_opens_its_records(formats, monkeypatch):
     keys = [b"cust-7", b'"cust-7"', b'{"id":7}', b'{"id": 7}', (7).to_bytes(4), (7).to_bytes(8), b'{"id":8}']

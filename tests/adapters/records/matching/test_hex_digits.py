@@ -1,0 +1,105 @@
+"""Hexadecimal digits find the key that displays them, or put the miss in doubt and lead to a filter that does."""
+
+from __future__ import annotations
+
+import hashlib
+from uuid import UUID
+
+import pytest
+
+from ktui.adapters.common.data_formats import DataFormat, RecordFormats
+from ktui.adapters.records.matching import matcher
+from tests.support.searches import key_option, offsets, search, search_with
+from tests.tui.scripted_tail import record
+
+KEYS = {
+    "ids": [bytes.fromhex(f"{0x65A1F0C2 + 7 * n:08x}e4b0a1d2c3{0x345480 + n:06x}") for n in range(100)],
+    "sha": [hashlib.sha256(b"%d" % n).digest() for n in range(100)],
+    "md5": [hashlib.md5(b"%d" % n).digest() for n in range(100)],
+    "longs": [(0x123400 + n).to_bytes(8) for n in range(100)],
+    "windows": [hashlib.sha1(b"%d" % n).digest() + (1_790_000_040_000).to_bytes(8) for n in range(100)],
+}
+IDS, SHA, MD5, WINDOWED = (KEYS[name][77].hex() for name in ("ids", "sha", "md5", "windows"))
+
+
+@pytest.fixture(autouse=True)
+def _skip_batches(monkeypatch):
+    monkeypatch.setattr(matcher, "_DECODED_FIRST", 1)
+
+
+def records(name):
+    return [record(n, key, b"v") for n, key in enumerate(KEYS[name])]
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "form"),
+    [
+        ("ids", f"key*={IDS[-6:]}", "hex"),
+        ("ids", f"key*={IDS[-5:].upper()}", "hex"),
+        ("ids", f"key*=0x{IDS[-6:]}", "auto"),
+        ("ids", f"0x{IDS[-6:]}", "auto"),
+        ("ids", f'key*="0x{KEYS["ids"][77][-3:].hex(" ")}"', "auto"),
+        ("sha", f"key^={SHA[:10]}", "auto"),
+        ("sha", SHA[11:23].upper(), "auto"),
+        ("md5", f"key^=0x{MD5[:10]}", "auto"),
+        ("md5", MD5, "auto"),
+        ("md5", str(UUID(MD5)).upper(), "auto"),
+        ("md5", f"key*={UUID(MD5)}", "hex"),
+        ("longs", "key*=0x12344d", "auto"),
+        ("windows", f"key*=0x{WINDOWED[7:14]}", "auto"),
+    ],
+)
+async def test_hexadecimal_that_is_asked_for_ignores_the_notation(name, text, form):
+    run = await search(text, records(name), RecordFormats(DataFormat(form)))
+    assert (offsets(run), run.view().has_undecoded) == ([77], False)
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("ids", f"key*={IDS[-6:]}"),
+        ("sha", SHA[:7]),
+        ("sha", f"key^={SHA[:7]}"),
+        ("sha", f"key={SHA[:7]}"),
+        ("md5", MD5[5:12]),  # The key is displayed with a dash among these.
+    ],
+)
+async def test_miss_is_incomplete_if_a_key_displays_the_digits_and_the_hint_finds_it(name, text):
+    view = (run := await search(text, records(name))).view()
+    assert (offsets(run), view.has_undecoded) == ([], True)
+    (hint,) = view.hints
+    assert offsets(await search(hint.partition("use the filter ")[2], records(name))) == [77]
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("ids", f"key*={IDS[-5:]}"),
+        ("ids", "key*=abcdef"),
+        ("ids", f"key^={IDS[-6:]}"),
+        ("ids", f"0x{IDS[-4:]}"),
+        ("longs", "key*=12344d"),
+        ("windows", f"key*=0x{WINDOWED[-10:]}"),
+    ],
+)
+async def test_digits_that_are_few_absent_or_not_displayed_leave_a_miss_complete(name, text):
+    run = await search(text, records(name))
+    assert (offsets(run), run.view().has_undecoded) == ([], False)
+
+
+async def test_digits_in_a_key_cast_no_doubt_on_a_match_or_a_negation():
+    found = await search(SHA[:7], [*records("sha"), record(100, b"k", SHA[:7].encode())])
+    assert (offsets(found), found.view().has_undecoded) == ([100], False)
+    negated = await search(f"not key*={SHA[:7]}", records("sha"))
+    assert (len(offsets(negated)), negated.view().has_undecoded) == (100, False)
+
+
+@pytest.mark.parametrize("form", [None, "hex"])
+async def test_whole_key_ignores_the_notation(form):
+    spec = key_option("orders", f"0X{KEYS['ids'][77].hex('-', 4).upper()}", form)
+    assert offsets(await search_with(spec, records("ids"), None, None)) == [77]
+
+
+async def test_hint_does_not_suggest_the_format_that_is_already_set():
+    run = await search("key*=ffeedd", records("ids"), RecordFormats(DataFormat.HEX))
+    assert not [hint for hint in run.view().hints if "To search" in hint]
