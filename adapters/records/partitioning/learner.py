@@ -178,9 +178,7 @@ class PartitionerLearner:
             return self._inconclusive(base, "librdkafka sends empty keys to any partition")
         if not self._has_enough_keys():
             key_count = f"{self.keys} distinct keys" if self.keys != 1 else "1 distinct key"
-            return self._inconclusive(
-                base, f"too few keys to identify the partitioner ({key_count} in {self.samples} samples)"
-            )
+            return self._inconclusive(base, f"too few keys to identify the partitioner ({key_count})")
         partitions = {partition_for_key(name, key, self.count) for name in self._viable}
         if len(partitions) > 1:
             names = " and ".join(self._viable[:2])

@@ -110,7 +110,8 @@ def _format_answer(verdict: StopVerdict) -> str:
     if verdict.may_stop and verdict.is_away:
         return "yes, it is already down"
     remarks = [label] if (label := outage_label(verdict)) else []
-    if verdict.is_active:
+    is_only_voter = verdict.controllers_left is not None and verdict.controllers_left[1] == 1
+    if verdict.is_active and not is_only_voter:
         order = "last" if verdict.role is NodeRole.BROKER else "after the other controllers"
         remarks.append(f"stop it {order} because it is the active controller")
     return f"yes, but {'; '.join(remarks)}" if verdict.may_stop and remarks else str(verdict.answer)

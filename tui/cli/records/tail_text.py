@@ -115,8 +115,8 @@ def _describe_partitions_read(view: TailSnapshot) -> str:
     text = f"{len(read):,} of {counted(len(view.places), 'partition')}"
     if evidence.partition is not None:
         return (
-            f"{text}: {evidence.partition} ({evidence.partitioner} inferred from {evidence.samples:,} "
-            "samples; use --all-partitions to be certain)"
+            f"{text}: {evidence.partition} ({evidence.partitioner} inferred from {evidence.keys:,} "
+            "sampled keys; use --all-partitions to be certain)"
         )
     return f"{text} ({evidence.why_all})" if evidence.why_all else text
 

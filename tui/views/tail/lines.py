@@ -344,7 +344,7 @@ def _describe_partitions(snapshot: TailSnapshot) -> Sequence[TextRun]:
     if not total:
         return ()
     if evidence.partition is not None:
-        basis = f"({evidence.partitioner}, {counted(evidence.samples, 'sample')})"
+        basis = f"({evidence.partitioner}, {counted(evidence.keys, 'key')})"
         return (TextRun(f"1 of {total} partitions: {evidence.partition} {basis}", Tone.NORMAL),)
     if len(read) < total:
         listed = ",".join(map(str, read[:6])) + ("…" if len(read) > 6 else "")

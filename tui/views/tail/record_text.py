@@ -259,7 +259,7 @@ def explain_partition(record: Record, view: TailSnapshot | None) -> str:
         return f"{record.partition}: chosen by the producer"
     return (
         f"{record.partition}: probably the {evidence.partitioner} hash of the key "
-        f"(based on {counted(evidence.samples, 'sample')})"
+        f"(based on {counted(evidence.keys, 'sampled key')})"
     )
 
 

@@ -94,7 +94,7 @@ def test_partitioner_stays_unknown_if_the_sample_has_too_few_distinct_keys() -> 
         learner.observe(partition_for_key("murmur2", key, 12), key)
     found = learner.evidence(b"x")
     assert found.partition is None
-    assert found.why_all == "too few keys to identify the partitioner (5 distinct keys in 500 samples)"
+    assert found.why_all == "too few keys to identify the partitioner (5 distinct keys)"
     learner.observe(3, None)
     assert learner.samples == 500
 

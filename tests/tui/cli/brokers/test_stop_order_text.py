@@ -17,3 +17,10 @@ def test_unavoidable_outage_does_not_change_the_stop_order(role: NodeRole) -> No
     order = safe_to_stop_text._format_answer(verdict).removeprefix("yes, but ")
     answer = safe_to_stop_text._format_answer(replace(verdict, warnings=(Mock(),)))
     assert answer == f"yes, but causes outage; {order}"
+
+
+def test_only_controller_gets_no_stop_order() -> None:
+    verdict = StopVerdict(
+        1, NodeRole.BOTH, is_active=True, controllers_left=(0, 1), checked=frozenset(Precondition)
+    )
+    assert safe_to_stop_text._format_answer(verdict) == "yes"

@@ -185,7 +185,7 @@ def test_tail_summary_uses_the_singular_for_one_partition() -> None:
 
 def test_text_summary_of_a_tail_says_how_much_was_read_and_why_reading_stopped() -> None:
     assert tail_text.tail_summary(view(), StopReason.END) == (
-        "scanned 1,000, matched 3, 1 of 6 partitions: 4 (murmur2 inferred from 600 samples; use "
+        "scanned 1,000, matched 3, 1 of 6 partitions: 4 (murmur2 inferred from 550 sampled keys; use "
         "--all-partitions to be certain), 4.9 KiB. All records were read."
     )
     other = view(

@@ -37,7 +37,7 @@ async def test_record_page_cycles_through_formatted_raw_and_hex_views(tails: Tai
         assert ui.lines[2] == "orders  partition 4  offset 17"
         text = ui.text
         assert f"2026-11-23 14:00:00.000 UTC, CreateTime ({AT_MS})" in text
-        assert "4: probably the murmur2 hash of the key (based on 600 samples)" in text
+        assert "4: probably the murmur2 hash of the key (based on 97 sampled keys)" in text
         assert [line.strip() for line in ui.lines[:-1] if "trace" in line or "bytes " in line][1:] == [
             "trace  abc", "trace  null", "bytes  \\xff",
         ]  # fmt: skip

@@ -46,7 +46,7 @@ async def test_results_of_a_search_by_key_fit_in_an_80_column_terminal(tails: Ta
         counts = TailCounts(1_204_551, 38, 3, 35, 12, bytes_per_s=2.1e6)
         await publish_tail(ui, tails.last, records, counts=counts, evidence=EVIDENCE)
         assert (
-            ui.lines[2] == "orders  key = c42   1 of 6 partitions: 4 (murmur2, 600 samples)        following"
+            ui.lines[2] == "orders  key = c42   1 of 6 partitions: 4 (murmur2, 97 keys)            following"
         )
         assert ui.lines[3:7] == [
             "  TIME          P   OFFSET  KEY     VALUE",
