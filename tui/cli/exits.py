@@ -62,6 +62,8 @@ def exit_code_for(error: BaseException) -> int:
             return ExitCode.GUARDED
         case WrongClusterError():
             return ExitCode.GUARDED
+        case RequestError(name="MISMATCHED_ENDPOINT_TYPE"):  # A controller's port was given as a broker's.
+            return ExitCode.NO_CONNECTION
         case RequestError() | NotSupportedError():
             return ExitCode.REFUSED
         case _:
