@@ -63,6 +63,15 @@ def partition_state(topic: Topic, partition: Partition, stalls: Stalls | None) -
     return State.REASSIGNING if partition.index in topic.moving else State.OK
 
 
+def states_of(topic: Topic, partition: Partition, stalls: Stalls | None) -> list[State]:
+    """Return the states that a filter finds a partition by: its own, then the milder ones that this state hides."""
+    also = {
+        State.UNDER_REPLICATED: is_under_replicated(topic, partition),
+        State.REASSIGNING: partition.index in topic.moving,
+    }
+    return [partition_state(topic, partition, stalls), *filter(also.get, also)]
+
+
 def certain_first(stalls: Stalls | None) -> tuple[Stalls, ...]:
     """Return the stalls, followed by those that unreachable brokers may be causing."""
     if stalls is None:

@@ -116,6 +116,9 @@ def test_exit_code_and_json_differ_only_as_expected(live_brokers, command, pair,
     if words[:2] == ["topic", "traffic"]:
         wait_until(lambda: time.time() % 60 < 50, 60, "both runs can end in the same one-minute step")
     old, new = pair.run(words, env)
+    if "No such command" in old.stderr:  # It is newer than the release.
+        assert new.code == 0, new.stderr
+        return
     if re.search(r"No such option\W+--json", old.stderr):
         code_with_json, words = new.code, with_profile(command)
         old, new = pair.run(words, env)

@@ -49,7 +49,7 @@ SHARDS: Final = {
     # The three metadata sources, events, rates and recordings.
     "metadata": integration(
         "config_passes controller_failover events connect_form metadata_log* migration quorum_loss polling_requests"
-        " rates placement_map recording request_counts snapshot_accuracy zookeeper_source"
+        " lists rates placement_map recording request_counts snapshot_accuracy zookeeper_source"
     ),
     # Every kind of problem, and several clusters at once.
     "problems": integration(

@@ -118,6 +118,11 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui group delete test-1 test-2 --confirm test-1 --confirm test-2 -p dev",
     ),
     "group delete-offsets": ("ktui group delete-offsets billing --topic old-orders -p dev",),
+    "partition list": (
+        "ktui partition list orders -p prod",
+        "ktui partition list --state under-replicated --broker 2 -p prod",
+        "ktui partition list --leader 2 --csv -p prod",
+    ),
     "partition elect": (
         "ktui partition elect --all-topic-partitions -p dev",
         "ktui partition elect orders:0,3 -p dev",
@@ -155,6 +160,8 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     ),
     "transaction abort": ("ktui transaction abort orders --partition 3 --start-offset 5001 -p dev",),
     "transaction fence": ("ktui transaction fence payments-1 -p dev",),
+    "broker list": ("ktui broker list -p prod", "ktui broker list --json -b broker1:9092"),
+    "broker describe": ("ktui broker describe 2 -p prod",),
     "broker safe-to-stop": (
         "ktui broker safe-to-stop 2 -p prod",
         "# In a rolling restart, wait until the next broker is safe to stop",
@@ -312,6 +319,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui sandbox fault kill broker-2",
         "ktui sandbox fault restart broker-2",
     ),
+    "profile list": ("ktui profile list",),
     "doctor": (
         "ktui doctor -b broker1:9093 -c client.properties",
         "ktui doctor --bundle report.zip -p prod",

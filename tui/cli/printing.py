@@ -16,10 +16,10 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import unsupported_names, unsupported_note
 
 
-def print_lines(lines: Iterable[str]) -> None:
+def print_lines(lines: Iterable[str], *, _end: str = "\n") -> None:
     """Print and flush the lines. A closed pipe is ignored, so that it does not change the exit code."""
     with contextlib.suppress(BrokenPipeError), _interruptible_by_signals():
-        sys.stdout.writelines(f"{line}\n" for line in lines)
+        sys.stdout.writelines(f"{line}{_end}" for line in lines)
         sys.stdout.flush()
 
 

@@ -58,9 +58,9 @@ _SECTIONS: Final = {
     "Manage": {
         "topic": ("topics.commands", "List, describe, create, alter and delete topics"),
         "group": ("groups.commands", "Inspect consumer groups, diagnose lag and reset offsets"),
-        "partition": ("partitions.commands", "Reassign partitions, balance disks and elect leaders"),
+        "partition": ("partitions.commands", "List and reassign partitions, balance disks and elect leaders"),
         "transaction": ("transactions.commands", "Find and abort hanging transactions, and fence producers"),
-        "broker": ("brokers.commands", "Find slow brokers, check safe stops and set log levels"),
+        "broker": ("brokers.commands", "List and diagnose brokers, check safe stops and set log levels"),
         "quorum": ("_quorum.commands", "Describe the KRaft quorum, and add or remove voters"),
         "upgrade": ("upgrades.commands", "Check a migration to KRaft or an upgrade, and finalize features"),
         "config": ("settings.commands", "Get, set and delete topic, broker and group configs"),
@@ -80,6 +80,7 @@ _SECTIONS: Final = {
     "Set up": {
         "demo": ("recordings.demo", "Replay a sample incident (no cluster needed)"),
         "sandbox": ("sandboxes.commands", "Run a local Kafka cluster"),
+        "profile": ("_profiles", "List the clusters in config.toml"),
         "doctor": ("cluster.doctor", "Diagnose installation, connection and permission problems"),
         "completion": ("completion", "Print a shell completion script"),
     },

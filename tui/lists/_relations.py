@@ -11,9 +11,8 @@ from typing import Final
 from ktui.adapters.cluster._partition_states import (
     State,
     has_problem,
-    is_under_replicated,
     lasting_stalls,
-    partition_state,
+    states_of,
     summarize_topic,
 )
 from ktui.adapters.cluster.health import PartitionClass
@@ -110,11 +109,7 @@ class Relations:
         if index >= topic.partition_count:
             return ()
         partition = partition_at(topic.table, index)
-        also = {
-            State.UNDER_REPLICATED: is_under_replicated(topic, partition),
-            State.REASSIGNING: index in topic.moving,
-        }
-        states = state_words(partition_state(topic, partition, self.stalls), *filter(also.get, also))
+        states = state_words(*states_of(topic, partition, self.stalls))
         return (*states, SINGLE_REPLICA) if len(partition.replicas) == 1 else states
 
     @cached_property

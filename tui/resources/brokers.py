@@ -102,7 +102,8 @@ def _read_access() -> tuple[DataAccess, ...]:
     )
 
     return (
-        DataAccess("brokers and their state", (), "brokers", ("status", "doctor", "broker why"),
+        DataAccess("brokers and their state", (), "brokers",
+             ("status", "doctor", "broker list", "broker describe", "broker why"),
              without="no permission is required"),
         DataAccess("the controller and the quorum (KRaft)", (DESCRIBE_CLUSTER,), "controller",
              ("status", "quorum describe", "broker safe-to-stop"), without="shown as unknown, with the reason"),

@@ -43,6 +43,7 @@ READS: Final = f"""
     status --groups 1s
     status --all-profiles
     doctor
+    profile list
     topic list
     topic list --rates 1
     topic describe {ORDERS.name} {_TOPIC}
@@ -56,8 +57,11 @@ READS: Final = f"""
     group describe {LIVE_GROUP}
     group why {_IDLE_GROUP}
     group history {LIVE_GROUP}
+    partition list
     partition reassignments
     transaction list
+    broker list
+    broker describe 1
     broker safe-to-stop 2
     broker why
     broker log-level 1

@@ -23,7 +23,7 @@ from tests.adapters.changes.examples import EXAMPLES
 
 ROOT = Path(__file__).parents[3]
 WIDTH = 78
-WITHOUT_CLUSTER = {"serve", "completion", "replay", "demo", "sandbox"}
+WITHOUT_CLUSTER = {"serve", "completion", "profile", "help", "replay", "demo", "sandbox"}
 NEEDED = re.compile(r'needs[ =]+f?"?((?:\w+) on (?:Cluster|topic|group|the topic))')
 
 

@@ -1,4 +1,4 @@
-"""The `ktui broker` commands, which find slow brokers, check for safe stops, set log levels and unregister brokers."""
+"""The `ktui broker` commands, which list, diagnose and unregister brokers, check for safe stops and set log levels."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
-from ktui.tui.cli.csv_output import require_one_format
+from ktui.tui.cli.csv_output import csv_option, require_one_format
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.metrics_option import metrics_option, with_metrics
@@ -17,7 +17,35 @@ from ktui.tui.cli.repeated_options import StrictCommand
 
 @click.group(cls=CommandGroup)
 def broker() -> None:
-    """Find slow brokers, check safe stops and set log levels."""
+    """List and diagnose brokers, check safe stops and set log levels."""
+
+
+@broker.command("list")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
+@connection_options
+def _list_brokers(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> None:
+    """List brokers with their state, leaders, replicas and disk usage.
+
+    Includes brokers that are down but have replicas, and exits 0 even then. For a health check, use 'ktui status'.
+    For KRaft controllers, use 'ktui quorum describe'.
+    """
+    from ktui.tui.cli.brokers._listing import list_brokers
+
+    require_address(target)
+    run_command(lambda: list_brokers(target, as_json=as_json, as_csv=as_csv))
+
+
+@broker.command("describe")
+@click.argument("ids", metavar="ID...", nargs=-1, required=True, type=click.IntRange(min=0))
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@connection_options
+def _describe_brokers(target: ConnectionConfig, ids: tuple[int, ...], *, as_json: bool) -> None:
+    """Show a broker's state, replicas and log directories."""
+    from ktui.tui.cli.brokers._listing import describe_brokers
+
+    require_address(target)
+    run_command(lambda: describe_brokers(target, ids, as_json=as_json))
 
 
 unregister = ChangeCommand(

@@ -1,4 +1,4 @@
-"""The table of unhealthy partitions, which `ktui status` and `ktui topic list` share."""
+"""The table of partitions, which `ktui status`, `ktui topic list` and `ktui partition list` share."""
 
 from __future__ import annotations
 
@@ -6,36 +6,42 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic
 from ktui.tui.cli.cluster.status_json import ClassifiedPartition
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text._partition_states import partition_state_text
 from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.sanitise import safe
 
-_PROBLEM_TITLES = ("TOPIC", "PARTITION", "LEADER", "REPLICAS", "ISR", "MIN ISR", "STATE")
+TITLES = ("TOPIC", "PARTITION", "LEADER", "REPLICAS", "ISR", "MIN ISR", "STATE")
+NUMBER_TITLES = ("PARTITION", "LEADER", "MIN ISR")
 
 
 def partition_table(
     problems: Sequence[ClassifiedPartition], stalls: Stalls | None = None, *, is_coloured: bool
 ) -> Iterator[str]:
-    """Yield a table with one row per unhealthy partition."""
+    """Yield a table with one row per partition."""
     states = [partition_state_text(topic, row, stalls) for topic, row, _ in problems]
     rows = [
-        (
-            safe(topic.name),
-            str(row.index),
-            format_leader(row),
-            format_broker_ids(row.replicas),
-            format_broker_ids(row.isr),
-            number(topic.settings.min_isr),
-            state.text,
-        )
+        partition_cells(topic, row, state.text)
         for (topic, row, _), state in zip(problems, states, strict=True)
     ]
     tones = [state.tone for state in states]
-    right = ("PARTITION", "LEADER", "MIN ISR")
     yield from table_lines(
-        _PROBLEM_TITLES, rows, right=right, tones=tones, is_coloured=is_coloured, essential=("ISR",)
+        TITLES, rows, right=NUMBER_TITLES, tones=tones, is_coloured=is_coloured, essential=("ISR",)
+    )
+
+
+def partition_cells(topic: Topic, row: Partition, state: str) -> tuple[str, ...]:
+    """Return a partition's cells under `TITLES`."""
+    return (
+        safe(topic.name),
+        str(row.index),
+        format_leader(row),
+        format_broker_ids(row.replicas),
+        format_broker_ids(row.isr),
+        number(topic.settings.min_isr),
+        state,
     )
 
 

@@ -1,6 +1,8 @@
-"""The `ktui partition` commands, which elect leaders, balance disks, and start, monitor and cancel reassignments."""
+"""The `ktui partition` commands, which list partitions, elect leaders, balance disks and manage reassignments."""
 
 from __future__ import annotations
+
+from typing import Any, Final
 
 import click
 
@@ -12,10 +14,63 @@ from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, dry_run_option, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
 
+_STATES: Final = (
+    "offline", "under-min-isr", "stalled", "not-responding", "at-min-isr", "under-replicated", "reassigning",
+    "deleting", "not-loaded", "isr-unknown", "ok",
+)  # fmt: skip
+"""The values of `State`, which takes too long to import for a help page. A test keeps the two in step."""
+
 
 @click.group(cls=CommandGroup)
 def partition() -> None:
-    """Reassign partitions, balance disks and elect leaders."""
+    """List and reassign partitions, balance disks and elect leaders."""
+
+
+@partition.command("list")
+@click.argument("names", metavar="[TOPIC]...", nargs=-1)
+@click.option(
+    "--topic", "topics", multiple=True, metavar="TOPIC", help="The same as the argument (repeatable)."
+)
+@click.option(
+    "--broker",
+    "brokers",
+    multiple=True,
+    type=click.IntRange(min=0),
+    metavar="ID",
+    help="List the partitions with a replica on this broker (repeatable).",
+)
+@click.option(
+    "--leader",
+    "leaders",
+    multiple=True,
+    type=click.IntRange(min=0),
+    metavar="ID",
+    help="List the partitions that this broker leads (repeatable).",
+)
+@click.option(
+    "--state",
+    "states",
+    multiple=True,
+    type=click.Choice(_STATES, case_sensitive=False),
+    metavar="STATE",
+    help=f"List the partitions in this state (repeatable): {', '.join(_STATES)}. under-replicated and reassigning "
+    "include partitions that are also in a worse state.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
+@connection_options
+def _list_partitions(target: ConnectionConfig, *, as_json: bool, as_csv: bool, **given: Any) -> None:
+    """List partitions with their leaders, replicas and ISR.
+
+    A TOPIC can contain the wildcards * and ?. A partition must match all of the filters. For offsets, use 'ktui topic
+    describe'.
+    """
+    from ktui.tui.cli.partitions._listing import PartitionFilter, list_partitions
+
+    require_address(target)
+    sets = (frozenset(given[name]) for name in ("brokers", "leaders", "states"))
+    wanted = PartitionFilter((*given["names"], *given["topics"]), *sets)
+    run_command(lambda: list_partitions(target, wanted, as_json=as_json, as_csv=as_csv))
 
 
 elect = ChangeCommand(

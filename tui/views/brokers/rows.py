@@ -9,7 +9,7 @@ from typing import Final
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster._misreported_brokers import hung_brokers, may_lead_unseen
-from ktui.adapters.cluster._stale_sizes import LOG_DIRS, brokers_with_stale_sizes
+from ktui.adapters.cluster._stale_sizes import LOG_DIRS, brokers_with_stale_sizes, total_replica_bytes
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import (
     Broker,
@@ -180,21 +180,13 @@ def _sort_value(snapshot: ClusterSnapshot, broker: Broker, column: str) -> float
     """Return a broker's numeric value in a sort column, or -1 if its size or disk usage is unknown."""
     share = snapshot.shares.get(broker.id, BrokerShare())
     if column == "size":
-        size_bytes = _total_replica_bytes(snapshot, broker)
+        size_bytes = total_replica_bytes(snapshot, broker)
         return -1.0 if size_bytes is None else size_bytes
     if column == "disk":
         disk = total_disk_space(snapshot.sizes.directories.get(broker.id))
         return -1.0 if disk is None or not disk.total else 1 - disk.usable / disk.total
     values = {"leaders": share.leaders, "replicas": share.replicas, "out": share.replicas - share.in_sync}
     return float(values.get(column, broker.id))
-
-
-def _total_replica_bytes(snapshot: ClusterSnapshot, broker: Broker) -> int | None:
-    """Return the total size of a broker's replicas, or None if it is not up or has not reported their sizes."""
-    if broker.state is not BrokerState.UP or broker.id not in snapshot.sizes.directories:
-        return None
-    is_empty = snapshot.knows_topics and broker.id not in snapshot.shares
-    return snapshot.sizes.by_broker.get(broker.id, 0 if is_empty else None)
 
 
 @frozen
@@ -236,7 +228,7 @@ def _broker_row(
         _since_cell(broker, times, now),
         *_partition_count_cells(snapshot, broker, leaders, leaders_bar_width(renderer.spark_width)),
         marked_if_stale(
-            size_cell(_total_replica_bytes(snapshot, broker)), broker.id in brokers_with_stale_sizes(snapshot)
+            size_cell(total_replica_bytes(snapshot, broker)), broker.id in brokers_with_stale_sizes(snapshot)
         ),
         *_disk_cells(snapshot, broker, disk_bar_width(renderer.spark_width)),
         *_rate_cells(broker.id, renderer),

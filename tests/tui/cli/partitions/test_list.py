@@ -1,0 +1,114 @@
+"""`ktui partition list`: its filters, formats and memory."""
+
+from __future__ import annotations
+
+import json
+import tracemalloc
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager, redirect_stdout
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+from unittest.mock import AsyncMock, Mock
+
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster._partition_states import State
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.tui.cli.partitions import _listing, commands
+from ktui.tui.cli.partitions._listing import PartitionFilter, list_partitions
+from tests.tui.cli.topics.topic_stage import FULL, SNAPSHOT, rows
+
+CLUSTER = replace(
+    SNAPSHOT, brokers=tuple(Broker(each, "h", each, None, BrokerState.UP) for each in (1, 2, 3, 4))
+)
+TARGET = ConnectionConfig()
+Serve = Callable[[ClusterSnapshot], None]
+
+
+@pytest.fixture(autouse=True)
+def serve(monkeypatch: pytest.MonkeyPatch) -> Serve:
+    read = AsyncMock(return_value=CLUSTER)
+
+    @asynccontextmanager
+    async def open_cluster(*_: object, **__: object) -> AsyncIterator[Mock]:
+        yield Mock(snapshot=read)
+
+    monkeypatch.setattr(_listing, "open_cluster", open_cluster)
+    return lambda snapshot: setattr(read, "return_value", snapshot)
+
+
+def test_state_option_offers_every_state() -> None:
+    assert sorted(commands._STATES) == sorted(State)
+
+
+@pytest.mark.parametrize(
+    ("wanted", "expected"),
+    [
+        ({"topics": ["ord*"]}, "orders-0 orders-1"),
+        ({"topics": ["short"], "leaders": {1}}, "short-0 short-1 short-2"),
+        ({"leaders": {2}}, ""),
+        ({"topics": ["orders"], "brokers": {2}}, "orders-0 orders-1"),
+        ({"brokers": {4}}, ""),
+        ({"states": {"offline", "at-min-isr"}}, "short-2 short-3"),
+        ({"topics": ["short"], "states": {"under-replicated"}}, "short-1 short-2 short-3"),
+    ],
+)
+async def test_partition_must_match_every_filter(
+    wanted: dict[str, Any], expected: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    given = {name: values if name == "topics" else frozenset(values) for name, values in wanted.items()}
+    assert await list_partitions(TARGET, PartitionFilter(**given), as_json=True) == 0
+    listed = json.loads(capsys.readouterr().out)["partitions"]
+    assert [f"{row['topic']}-{row['partition']}" for row in listed] == expected.split()
+
+
+async def test_offline_partition_has_an_empty_leader_in_csv(capsys: pytest.CaptureFixture[str]) -> None:
+    await list_partitions(TARGET, PartitionFilter(states=frozenset({"offline"})), as_csv=True)
+    assert capsys.readouterr().out.splitlines()[1:] == ["short,3,,4,1 2 3,3,,2,offline"]
+
+
+@pytest.mark.parametrize(
+    ("wanted", "named"),
+    [(PartitionFilter(["ordres"]), "'orders'"), (PartitionFilter(leaders=frozenset({9})), "Broker 9")],
+)
+async def test_unknown_topic_or_broker_is_an_error(
+    wanted: PartitionFilter, named: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert await list_partitions(TARGET, wanted) == 1
+    assert named in capsys.readouterr().err
+
+
+async def test_state_filter_exits_2_if_the_states_are_incomplete(serve: Serve) -> None:
+    serve(replace(CLUSTER, is_partial=True))
+    assert await list_partitions(TARGET, PartitionFilter(states=frozenset({"under-min-isr"}))) == 2
+
+
+async def test_streamed_table_equals_the_short_one(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    await list_partitions(TARGET, PartitionFilter())
+    short = capsys.readouterr().out
+    monkeypatch.setattr(_listing, "MAX_FITTED_ROWS", 1)
+    await list_partitions(TARGET, PartitionFilter())
+    assert capsys.readouterr().out == short
+
+
+@pytest.mark.parametrize("output", [{}, {"as_json": True}, {"as_csv": True}])
+async def test_memory_does_not_grow_with_the_output(
+    output: dict[str, bool], serve: Serve, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_listing, "MAX_FITTED_ROWS", 10)
+    table, peaks = rows(*[FULL] * 100), []
+    for count in (10, 10, 60):  # The first run imports modules.
+        serve(replace(CLUSTER, topics=TopicMap.of(Topic(f"t{n}", None, False, table) for n in range(count))))
+        with (tmp_path / "out").open("w") as file, redirect_stdout(file):
+            tracemalloc.start()
+            await list_partitions(TARGET, PartitionFilter(), **output)
+            peaks.append(tracemalloc.get_traced_memory()[1])
+            tracemalloc.stop()
+    assert peaks[2] < peaks[1] + 100_000
+    text = (tmp_path / "out").read_text()
+    assert (len(json.loads(text)["partitions"]) if "as_json" in output else text.count("\n") - 1) == 6_000
