@@ -121,11 +121,10 @@ def test_new_console_shows_whose_traffic_changed_before_it_opened(production: Sa
 
     def are_marked() -> bool:
         catch_up()
-        rows = find(console, r"^▌? +(refunds|scans|checkins) .*[▁-█] ?([▲▼]) ?([a-z]*) ?(\d+)m")
+        rows = find(console, r"^▌? +(refunds|scans|checkins) .*[▁-█] (stop|drop|surge)[a-z]* (\d+)m")
         minutes = pytest.approx((time.time() - changed_at) / 60 - 0.5, abs=1)  # Ages are rounded down.
-        # Beside long names, a mark has no room for its kind.
-        shown = {name: (sign, int(age)) for name, sign, kind, age in rows if kind in ("", changes[name][0])}
-        return shown == {name: ("▲" if b > a else "▼", minutes) for name, (_, a, b) in changes.items()}
+        shown = {name: (kind, int(age)) for name, kind, age in rows}
+        return shown == {name: (kind, minutes) for name, (kind, _, _) in changes.items()}
 
     catch_up()
     # The brokers share their cores with other tests, which would use up the budget. `test_history.py` checks that.

@@ -13,13 +13,14 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.state_publisher import ClusterState
-from ktui.tui.cells.rates import IN_TABLES, RateRenderer
+from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.problems.verdict import health_verdict
 from ktui.tui.text.header import HeaderContext, age_line, header_segments
 from ktui.tui.tty import terminal
 from ktui.tui.tty._size import terminal_size
 from ktui.tui.tty.charset import Charset
 from ktui.tui.tty.splash import draw
+from ktui.tui.views.topics._spark_room import fitting_spark_width, keeping_optional_columns
 from ktui.tui.views.topics.rows import (
     GREATEST_FIRST,
     TopicColumnWidths,
@@ -128,15 +129,16 @@ class StartupPreview:
     def _topic_lines(self, state: ClusterState) -> Iterator[Line]:
         """Yield the title, the column headers and as many topic rows as fit in the terminal."""
         topics, width = state.snapshot.topics, self._columns - SCROLLBAR
-        spark_width = IN_TABLES.at(self._columns)
+        held, column = TopicColumnWidths.from_snapshot(state.snapshot), default_sort_column(topics)
+        spark_width = fitting_spark_width(self._columns, held, column)
         look = replace(
             TopicRowContext.from_snapshot(state.snapshot, state.problems),
             rates=RateRenderer(spark_width=spark_width),
         )
-        rows, column = TopicRows(initial_topic_index(topics), look), default_sort_column(topics)
+        rows = TopicRows(initial_topic_index(topics), look)
         names = TableNames(rows)
         placed = lay_out_names(
-            columns(spark_width, TopicColumnWidths.from_snapshot(state.snapshot)),
+            keeping_optional_columns(columns(spark_width, held), self._columns, held),
             width - GUTTER,
             column,
             names,

@@ -257,8 +257,8 @@ def lag_history_cell(past: LagTimeline, width: int) -> Cell:
     (first, _), (newest, _) = past[0], past[-1]
     values = _resample_lag(past)
     used_width = max(1, width * (newest - first + 1) // PAST_STEPS)
-    oldest, *newer = colour_sparkline(render_sparkline(values, used_width).rjust(width))
-    return replace(oldest, value=max(lag for _, lag in past)), *newer
+    (drawn,) = colour_sparkline(render_sparkline(values, used_width).rjust(width))
+    return (replace(drawn, value=max(lag for _, lag in past)),)
 
 
 def _resample_lag(history: LagTimeline) -> Values:

@@ -12,9 +12,12 @@ from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.text.formats import age, rate
 from ktui.widgets.text.cells import TextRun, Tone
 
-MARK_WIDTH: Final = len(" ▲ surge 14m ago, was 1.2k")
-SHORT_MARK_WIDTH: Final = len(" ▲ surge 14m")
-TINY_MARK_WIDTH: Final = len("▲14m")
+MARK_WIDTH: Final = len(" stopped 14m ago, was 1.2k")
+SHORT_MARK_WIDTH: Final = len(" stopped 14m")
+TINY_MARK_WIDTH: Final = len(" stop 14m")
+_WIDTHS: Final = ((MARK_WIDTH, 12), (SHORT_MARK_WIDTH, 8), (TINY_MARK_WIDTH, 3))
+"""The widths of marks, each with the cells that it must leave to a sparkline."""
+_MARK_VERBS: Final = {"surge": "surged", "drop": "dropped", "stop": "stopped", "new": "started"}
 _RANKS: Final = {"stop": 0, "drop": 1, "surge": 1, "new": 2, "pause": 3}
 _VERBS: Final = {"surge": "surged", "drop": "slowed down", "stop": "stopped", "new": "became active"}
 
@@ -45,12 +48,13 @@ def describe_change(change: TrafficChange) -> str:
     return f"{verb} by then" if change.may_be_earlier else verb
 
 
-def change_symbol(change: TrafficChange) -> str:
-    return "▲" if change.after > change.before else "▼"
+def mark_width_within(room: int) -> int:
+    """Return the cells that a mark gets of the room that it shares with a sparkline."""
+    return next((mark for mark, sparkline in _WIDTHS if mark + sparkline <= room), len(" paused"))
 
 
 def change_mark(change: TrafficChange, now: float, width: int) -> TextRun:
-    """Return as much of ` ▼ stop 6m ago, was 12` or ` paused 40s, 6m ago` as fits."""
+    """Return as much of ` stopped 6m ago, was 12` or ` paused 40s, 6m ago` as fits, down to ` stop`."""
     seconds = round(now - change.at)
     # Rounded down like other ages, so that events keep their order.
     ago = age(seconds) if seconds >= 60 else "<1m"
@@ -59,11 +63,11 @@ def change_mark(change: TrafficChange, now: float, width: int) -> TextRun:
     if change.kind == "pause":
         lasted = f" paused {age(change.lasted_s)}"
         return TextRun(_longest_that_fits((f"{lasted}, {ago} ago", lasted, " paused"), width), Tone.MUTED)
-    symbol = change_symbol(change)
-    short = f" {symbol} {change.kind} {ago}"
+    short = f" {_MARK_VERBS[change.kind]} {ago}"
     full = f"{short} ago, was {rate(change.before)}" if change.before else f"{short} ago"
-    tiny = f" {symbol} {ago}", f" {symbol}{ago}", f"{symbol}{ago}", symbol
-    forms = (full, f"{short} ago", short, f" {symbol}{change.kind} {ago}", *tiny)
+    # The width chooses the wording, so that all marks in a column use the same one.
+    verbs = (full, f"{short} ago", short) if width >= SHORT_MARK_WIDTH else ()
+    forms = (*verbs, f" {change.kind} {ago}", f" {change.kind}")
     return TextRun(_longest_that_fits(forms, width), Tone.ACCENT)
 
 

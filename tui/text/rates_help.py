@@ -22,7 +22,7 @@ THROUGHPUT_HELP: Final = (
     "Unknown periods are dotted.",
     "Each rate is the mean of the last minute, or since the rate clearly changed.",
     "Sparklines cover up to 15 minutes, each on its own scale. The time before ktui started is by record time. "
-    "▲ and ▼ mark a topic whose rate has nearly doubled or halved, started or stopped. "
+    "Words mark a topic whose rate has nearly doubled (surged) or halved (dropped), started or stopped. "
     "▅ is the usual rate, and a short outage leaves a notch.",
     "Byte rates marked est. are the message rate multiplied by the average record size on disk (after "
     "compression), estimated from the growth of the leaders' logs. Other byte rates come from broker metrics.",

@@ -81,7 +81,10 @@ class TableView(TableScreen):
     @property
     def spark_width(self) -> int:
         """Return the sparkline width for the current terminal width."""
-        return self.SPARKS.at(self.available_width)
+        return self._spark_width_at(self.available_width)
+
+    def _spark_width_at(self, width: int) -> int:
+        return self.SPARKS.at(width)
 
     def on_resize(self) -> None:
         self._fit_columns()

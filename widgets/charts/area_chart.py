@@ -123,7 +123,7 @@ def _clip_outliers(data: AreaData) -> tuple[float, tuple[ChartEvent, ...]]:
         ordinary = max(ranked[clipped][0], current)
         if peak > _OUTLIER_FACTOR * ordinary:
             highest = next(value for value, _ in ranked if value <= _HEADROOM * ordinary)
-            return highest, (ChartEvent(peak_at - 0.5, f"▲{data.number(peak)}", Tone.KEY),)
+            return highest, (ChartEvent(peak_at - 0.5, f"peak {data.number(peak)}", Tone.KEY),)
     return peak, ()
 
 

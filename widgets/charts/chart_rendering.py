@@ -51,7 +51,7 @@ ITEM_SPACING: Final = 2
 EARLIER_COLUMNS: Final = 3
 LEGEND_SYMBOLS: Final = {Glyphs.BLOCKS: "━", Glyphs.ASCII: "*"}
 NO_SAMPLE_TEXT: Final = "no sample"
-_TO_ASCII: Final = str.maketrans("┤│┼└┬┴┘┐┌├─…━┊→≥▲", "||++++++++-~*:>>^")
+_TO_ASCII: Final = str.maketrans("┤│┼└┬┴┘┐┌├─…━┊→≥", "||++++++++-~*:>>")
 
 ChartLine = tuple[InkPiece, ...]
 
@@ -214,7 +214,7 @@ def render_plot_area(
         column = left + min(columns - 1, max(0, round((data.cursor - start) / (2 * half))))
         verticals[column] = "│", Tone.KEY
         # The curve may fill the cursor's whole column, so the axis shows it too.
-        plotted[-AXIS_LINES] = list(_with_verticals(plotted[-AXIS_LINES], {column: ("▲", Tone.KEY)}, "─┬"))
+        plotted[-AXIS_LINES] = list(_with_verticals(plotted[-AXIS_LINES], {column: ("^", Tone.KEY)}, "─┬"))
     curve_lines = [list(_with_verticals(line, verticals)) for line in plotted[:-AXIS_LINES]]
     return [*label_lines, *curve_lines, *plotted[-AXIS_LINES:]]
 

@@ -60,8 +60,6 @@ _LOWER_BOUND_RAMPS: Final = {Glyphs.BLOCKS: "⣀⣤⣶⣿", Glyphs.ASCII: ",;/%"
 _GAPS: Final = {Glyphs.BLOCKS: "·", Glyphs.ASCII: " "}
 _PADDING: Final = " "
 _IDLE_CHARACTERS: Final = frozenset((_PADDING, *_GAPS.values(), *(ramp[0] for ramp in _RAMPS.values())))
-_HIGHLIGHT_DIVISOR: Final = 4
-"""One in this many cells, at the newest end, is highlighted."""
 
 
 def render_sparkline(
@@ -87,11 +85,8 @@ def render_sparkline(
 
 
 def colour_sparkline(drawn: str) -> Line:
-    """Colour a sparkline, dimming its older part. A sparkline of only zeros and gaps is muted entirely."""
-    if _IDLE_CHARACTERS.issuperset(drawn):
-        return (TextRun(drawn, Tone.MUTED),)
-    newest = len(drawn) - max(1, len(drawn) // _HIGHLIGHT_DIVISOR)
-    return TextRun(drawn[:newest], Tone.PAST), TextRun(drawn[newest:], Tone.ACCENT)
+    """Give a sparkline its one colour. A sparkline of only zeros and gaps is muted."""
+    return (TextRun(drawn, Tone.MUTED if _IDLE_CHARACTERS.issuperset(drawn) else Tone.ACCENT),)
 
 
 def peak(values: Values, width: int, *, shape: SparkShape = SQUEEZED) -> float:

@@ -163,7 +163,7 @@ async def test_overview_reads_the_changed_topics_that_it_lists() -> None:
     async with opened(logs := brokers(), first_screen="overview", size=(160, 45)) as ui:
         changed = live(True)._with_changes({NAMES[-1]: TrafficChange("drop", NOW - 2, 400, 41)})
         await ui.move(replace(changed, revision=changed.revision + 1), 1)
-        await ui.until(lambda: "▼ drop" in ui.text)
+        await ui.until(lambda: " drop" in ui.text)
         await rest(ui)
         assert read(logs) >= {NAMES[0], NAMES[-1]}
 

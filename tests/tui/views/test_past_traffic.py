@@ -39,7 +39,7 @@ async def test_enter_on_a_peak_in_the_traffic_chart_tails_the_topic_from_that_ti
         await ui.until(lambda: "by record timestamp" in ui.text and "Reading" not in ui.text)
         await ui.press("up")
         assert "12:00:00 UTC +15m  orders 3.0 msg/s" in ui.text
-        assert "▲" in ui.text
+        assert "^" in ui.line_with("└")
         await ui.press("right")
         assert "12:15:00 UTC +15m  orders 0 msg/s" in ui.text
         await ui.press("left", "enter")

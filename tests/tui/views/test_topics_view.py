@@ -260,7 +260,7 @@ async def test_rows_are_not_reordered_while_the_user_navigates() -> None:
         await ui.move(rates({"payments": (8.0,) * 8, "orders": (7.0,) * 8}))
         await ui.press("3")
         for key in ("down", "space"):
-            await ui.move(rates({"payments": (7.0,) * 8, "orders": (8.0,) * 8}, revision=7), 0.8 * RESORT_S)
+            await ui.move(rates({"payments": (7.0,) * 8, "orders": (9.0,) * 8}, revision=7), 0.8 * RESORT_S)
             assert "payments" in ui.lines[4]
             await ui.press(key)
         await ui.pass_time(RESORT_S)

@@ -27,7 +27,7 @@ async def test_changed_topics_stay_visible_beside_the_busiest(is_recorded: bool)
         await ui.move(replace(rates, changes=None) if is_recorded else rates, 0)
         for screen in "13":
             await ui.press(screen)
-            marks = re.findall(r"(?m)^▌? *(\w+) .*[▁-█] [▲▼] (\w+) 2m", ui.text)
+            marks = re.findall(r"(?m)^▌? *(\w+) .*[▁-█] (stop|drop|surge)\w* 2m", ui.text)
             assert dict(marks) == {"refunds": "stop", "scans": "drop", "checkins": "surge"}
             assert "busy-0" in ui.text
             assert "5 min" in ui.text.lower()
@@ -55,7 +55,7 @@ async def test_late_small_stop_comes_before_many_large_starts() -> None:
         await ui.move(marked(STARTS | {"refunds": STOP}, 21), 11)
         await ui.until(lambda: "refunds" in ui.lines[4])
         await ui.press("1")
-        await ui.until(lambda: "▼ stop" in ui.text and "refunds stopped" in ui.text)
+        await ui.until(lambda: "stopped 7m" in ui.text and "refunds stopped" in ui.text)
         await ui.press("7")
         await ui.until(lambda: ":stopped" in ui.text and ":topics" in ui.text)
 
@@ -74,7 +74,7 @@ async def test_mark_shrinks_beside_long_names_and_keeps_the_size() -> None:
     async with console(kraft([topic(name, 1) for name in names]), size=(80, 24)) as ui:
         await ui.move(marked({"refunds": STOP}), 0)
         await ui.press("3")
-        await ui.until(lambda: "▼7m" in ui.text and "SIZE" in ui.text)
+        await ui.until(lambda: " stop 7m" in ui.text and "SIZE" in ui.text)
 
 
 @pytest.mark.parametrize(("ago_s", "span"), [(120, "[5 min]"), (420, "[1 h]")])
@@ -91,7 +91,7 @@ async def test_chart_opens_with_the_marked_change_in_range(ago_s: int, span: str
     ("ago_s", "age"), [(28, "<1m"), (60, "1m"), (110, "1m"), (899, "14m"), (7_300, "2h")]
 )
 def test_mark_never_overstates_its_age(ago_s: int, age: str) -> None:
-    assert change_mark(STOP, STOP.at + ago_s, TINY_MARK_WIDTH).text.strip() == f"▼{age}"
+    assert change_mark(STOP, STOP.at + ago_s, TINY_MARK_WIDTH).text.strip() == f"stop {age}"
 
 
 async def test_hint_about_the_past_is_set_apart_from_the_order() -> None:
@@ -106,7 +106,7 @@ async def test_hint_about_the_past_is_set_apart_from_the_order() -> None:
     ("change", "mark"),
     [
         (TrafficChange("pause", NOW - 480, 20, 20, lasted_s=40), "paused 40s"),
-        (STOP._replace(at=NOW - 7_300), "▼ stop 2h"),
+        (STOP._replace(at=NOW - 7_300), "stopped 2h"),
     ],
     ids=["pause", "old stop"],
 )
@@ -123,12 +123,34 @@ async def test_pause_and_old_stop_are_noted_but_do_not_reorder_the_list(
         assert ("scans paused for 40s" in ui.text) == (change.kind == "pause")
 
 
-async def test_marks_leave_room_for_the_last_write() -> None:
-    names = ["refunds", *(f"{name}.logistics.fleet.vehicle-positions.v2" for name in LEVELS)]
-    async with console(kraft([topic(name, 1) for name in names]), size=(160, 45)) as ui:
-        await ui.move(marked({}), 0)
+@pytest.mark.parametrize("suffix", ["", ".logistics.fleet.vehicle-positions.v2"], ids=["short", "long"])
+@pytest.mark.parametrize("columns", [80, 120, 160])
+async def test_marks_move_no_column_and_tell_a_stop_from_a_drop(columns: int, suffix: str) -> None:
+    names = ["refunds", "scans", *(f"busy-{number}{suffix}" for number in range(25))]
+    async with console(kraft([topic(name, 1) for name in names]), size=(columns, 24)) as ui:
+        await ui.move(marked({}, 50), 0)
         await ui.press("3")
-        await ui.until(lambda: "LAST WRITE" in ui.text)
-        await ui.move(marked({"refunds": STOP}, 21), 0)
-        await ui.until(lambda: "▼" in ui.text)
-        assert "LAST WRITE" in ui.text
+        await ui.until(lambda: "busiest first" in ui.text)
+        headings = ui.line_with("NAME")
+        assert columns < 160 or "LAST WRITE" in headings
+        await ui.move(marked({"refunds": STOP, "scans": TrafficChange("drop", NOW - 780, 60, 20)}, 51), 11)
+        await ui.until(lambda: re.search(r"refunds .* stop\w* 7m.*\n.*scans .* drop\w* 13m", ui.text))
+        assert ui.line_with("NAME") == headings
+        assert not {"▲", "▼"} & set(ui.text)
+
+
+async def test_spare_width_lengthens_the_sparklines() -> None:
+    async with console(kraft([topic("scans", 1)]), size=(200, 24)) as ui:
+        await ui.move(marked({}, 120), 0)
+        await ui.press("3")
+        await ui.until(lambda: "▅" * 30 in ui.line_with("scans"))
+
+
+async def test_nearly_equal_topics_keep_their_rows() -> None:
+    async with console(kraft([topic(name, 1) for name in ("left", "right")])) as ui:
+        await ui.press("3")
+        for left, right, first in ((100, 105, "right"), (108, 101, "right"), (150, 101, "left")):
+            *_, rates = watch({"left": [left] * 20, "right": [right] * 20}, NOW - 20)
+            await ui.move(replace(rates, revision=left), 11)
+            await ui.until(lambda rate=left: f" {rate} " in ui.line_with("left"))
+            assert first in ui.lines[4]

@@ -87,14 +87,14 @@ def test_area_chart_draws_uncertain_values_differently_from_exact_values() -> No
 def test_area_chart_clips_a_brief_spike_but_rescales_for_a_sustained_one() -> None:
     burst = drawn(steps(*[100] * 30, 5_000, *[100] * 29, each=1))
     assert burst[0].startswith("100 ")
-    assert "▲5k" in "".join(burst)
+    assert "peak 5k" in "".join(burst)
     assert drawn(steps(*[100] * 55, *[5_000] * 5, each=1))[0].startswith("5k ")
 
 
 def test_catch_up_of_many_seconds_is_clipped_and_marked_but_a_long_rise_is_not() -> None:
     catch_up = drawn(steps(*[60] * 10, 900, *[60] * 9, each=15))
     assert catch_up[0].split()[0] == "100"
-    assert "▲900" in catch_up[0]
+    assert "peak 900" in catch_up[0]
     assert drawn(steps(60, 60, 900, 60, 60, each=60))[0].split()[0] == "1k"
 
 

@@ -162,7 +162,7 @@ def _broker_line(
         *name,
         *fit_line(state, widths.state),
         TextRun(f"{leaders:>{_NUMBER_WIDTH}}{per_s:>{_NUMBER_WIDTH}}"),
-        TextRun(f"{spark:>{widths.spark}}", Tone.PAST),
+        TextRun(f"{spark:>{widths.spark}}", Tone.ACCENT),
         TextRun(f"{disk.text:>{widths.disk}}", disk.tone),
     )
 

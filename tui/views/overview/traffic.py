@@ -23,7 +23,6 @@ from ktui.tui.text._traffic_changes import (
     MARK_WIDTH,
     SHORT_MARK_WIDTH,
     change_mark,
-    change_symbol,
     leading_changes,
     marked_changes,
 )
@@ -147,7 +146,7 @@ def _chart_data(facts: OverviewFacts) -> AreaData:
         if change.may_be_earlier or -least < change.after - change.before < least:
             continue
         if all(abs(change.at - tick.at) > span / 20 for tick in ticks):  # Close labels would pile up.
-            ticks.append(ChartEvent(change.at, change_symbol(change), Tone.ACCENT))
+            ticks.append(ChartEvent(change.at, change.kind, Tone.ACCENT))
     marks = [*ticks[:MAX_EVENT_MARKS], *timeline_markers(facts.timeline)[-MAX_EVENT_MARKS:]]
     return AreaData(
         facts.curve,

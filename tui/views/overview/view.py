@@ -61,7 +61,7 @@ class OverviewView(View):
             ("? ≥ ≈ est.", "unknown, at least, approximate time, estimated"),
             ("Bright blue", "the newest part of a curve"),
             ("Brokers", "● up, ▲ failing, ▼ shutting down, ✕ down, ◆ controller"),
-            ("Busiest topics", "1-minute average; ▲ ▼ traffic changed, and when"),
+            ("Busiest topics", "1-minute average; how the traffic changed, and when"),
             ("Groups", "groups with problems first, with their lag and time lag"),
         ),
         (

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Iterable, Mapping
-from dataclasses import field
+from dataclasses import field, replace
 from functools import lru_cache
 from typing import Final, NamedTuple, Protocol
 
 from ktui.adapters.cluster._partition_states import are_all_ok
 from ktui.adapters.cluster._stale_sizes import brokers_with_stale_sizes, has_stale_size
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.problems._spare_replicas import has_no_spare_replica
+from ktui.adapters.cluster.problems._spare_replicas import has_no_spare_replica, topics_without_spare_replica
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.problems.model import ProblemKind, ProblemSubject, problem_key
@@ -32,6 +32,7 @@ from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.lists.topic_order import OrderedTopics, SortKey, health_sort_key, sort_topics
 from ktui.tui.text._partition_states import topic_state_text
 from ktui.tui.text._stale_figures import marked_if_stale
+from ktui.tui.text._traffic_changes import mark_width_within
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
@@ -42,12 +43,13 @@ from ktui.tui.views.topics.last_write_times import NO_LAST_WRITES, LastWrites
 from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables._reused_rows import ReusableRows
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, line
 
 MIN_NAME_WIDTH: Final = 18
 SINGLE_REPLICA_LABEL: Final = "RF 1"
 LAST_WRITE_COLUMN: Final = "written"
 """The key of the last write column. Last writes are requested for all visible rows only while it is shown."""
+_NO_SPARE: Final = "no spare"
 _OK: Final = TextRun("ok", Tone.MUTED)
 _URGENCY_STEP: Final = 1 << 60
 _OTHER_SINGLE_REPLICA_KEY: Final = problem_key(ProblemKind.ONE_COPY, ProblemSubject(place="*"))
@@ -64,10 +66,12 @@ class TopicColumnWidths(NamedTuple):
     @staticmethod
     def from_snapshot(snapshot: ClusterSnapshot) -> TopicColumnWidths:
         """Compute the column widths for the topics in a snapshot."""
-        topics, is_healthy = snapshot.topics, are_all_ok(snapshot)
-        size_width = max(6, len(missing_value_text(snapshot, LOG_DIRECTORIES)))
+        chunks = snapshot.topics.chunks
+        has_label = len(snapshot.brokers) > 1 and any(map(topics_without_spare_replica, chunks))
         return TopicColumnWidths(
-            max([8, *(chunk.longest_name for chunk in topics.chunks)]), 8 if is_healthy else 18, size_width
+            max([8, *(chunk.longest_name for chunk in chunks)]),
+            len(_NO_SPARE if has_label else "HEALTH") if are_all_ok(snapshot) else 18,
+            max(6, len(missing_value_text(snapshot, LOG_DIRECTORIES))),
         )
 
 
@@ -80,8 +84,8 @@ def columns(
     """Return the columns of the topic table, each no wider than its contents need."""
     return (
         ColumnSpec("name", "NAME", held.name, min_width=min(MIN_NAME_WIDTH, held.name), holds_names=True),
-        ColumnSpec("partitions", "PART", 6, Align.RIGHT, min_width=5),
-        ColumnSpec("rf", "RF", 4, Align.RIGHT),
+        ColumnSpec("partitions", "PART", 6, Align.RIGHT, min_width=4),
+        ColumnSpec("rf", "RF", 3, Align.RIGHT),
         ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=4, label="min isr"),
         ColumnSpec("health", " HEALTH", held.health + 1),
         rates.message_rate_column(spark_width),
@@ -124,6 +128,7 @@ class TopicRowContext:
     stalls: Stalls | None = None
     mutes_risks: bool = False
     _stale_brokers: frozenset[int] = frozenset()
+    _shows_changes: bool = False
 
     @staticmethod
     def from_snapshot(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> TopicRowContext:
@@ -239,7 +244,7 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
     if look.mutes_risks and health.tone is Tone.WARN and not topic.is_deleting:
         health = muted(health)
     if look.has_more_brokers and has_no_spare_replica(topic):
-        label = SINGLE_REPLICA_LABEL if topic.replication_factor == 1 else "no spare"
+        label = SINGLE_REPLICA_LABEL if topic.replication_factor == 1 else _NO_SPARE
         warning = TextRun(" ▲", Tone.WARN) if look.has_single_replica_warning(topic.name) else warning
         health = TextRun(label) if health == _OK else health
     cells = (
@@ -248,7 +253,7 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
         (replication_factor, warning),
         min_isr,
         TextRun(f" {health.text}", health.tone),  # The space separates it from the previous column's number.
-        look.rates.cell(topic.name),
+        _rate_cell(topic, look),
         bytes_cell(bytes_in, marks_estimate=bool(look.rates.rates.exact)),
         TextRun(look.size_unknown, value=None)
         if bytes_on_disk is None
@@ -259,6 +264,15 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
         look.readers.cell(topic),
     )
     return Row(topic.name, cells, marked=topic.name in look.marks)
+
+
+def _rate_cell(topic: Topic, context: TopicRowContext) -> Cell:
+    """Return the rate and the sparkline. Beside a mark, the sparkline covers the same time in fewer cells."""
+    renderer = context.rates
+    if context._shows_changes and topic.name in (renderer.rates.changes or ()) and not topic.belongs_to_kafka:
+        mark_width = mark_width_within(renderer.spark_width)
+        renderer = replace(renderer, spark_width=renderer.spark_width - mark_width, mark_width=mark_width)
+    return renderer.cell(topic.name)
 
 
 def _daily_growth_cell(per_day: float | None) -> TextRun:
@@ -276,11 +290,16 @@ def _fixed_cells(topic: Topic) -> tuple[TextRun, ...]:
     depends on the terminal.
     """
     return (
-        TextRun(number(topic.partition_count)),
+        TextRun(_partition_count_text(topic.partition_count), value=topic.partition_count),
         TextRun(number(topic.replication_factor), value=topic.replication_factor),
         TextRun(number(topic.settings.min_isr), Tone.MUTED),
         TextRun(retention_label(topic), Tone.MUTED, value=_effective_retention_ms(topic)),
     )
+
+
+def _partition_count_text(count: int) -> str:
+    """Format a count in the four cells that its column can shrink to."""
+    return str(count) if count < 10_000 else f"{count // 1_000}k"
 
 
 def _effective_retention_ms(topic: Topic) -> int | None:

@@ -32,13 +32,7 @@ from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.lists.ordering import LIMIT, KeyOrder
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.topic_order import OrderedTopics, sort_topics
-from ktui.tui.text._traffic_changes import (
-    MARK_WIDTH,
-    SHORT_MARK_WIDTH,
-    TINY_MARK_WIDTH,
-    leading_changes,
-    marked_changes,
-)
+from ktui.tui.text._traffic_changes import leading_changes
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.verdict import NO_TOPICS
@@ -48,6 +42,7 @@ from ktui.tui.views.messages import Navigate
 from ktui.tui.views.overview.traffic import recent_activity_changes
 from ktui.tui.views.topics import rows
 from ktui.tui.views.topics._rate_ranks import RateRanks
+from ktui.tui.views.topics._spark_room import fitting_spark_width, keeping_optional_columns
 from ktui.tui.views.topics.consumers import ConsumerIndex, ConsumerIndexer
 from ktui.tui.views.topics.details import TopicDetailContext, topic_lines
 from ktui.tui.views.topics.last_writes import LastWriteReader
@@ -57,10 +52,6 @@ from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _RATE_COLUMNS: Final = (RATE, "bytes", "day")
-_READABLE_NAME_WIDTH: Final = 26
-_LONG_NAME_WIDTH: Final = 32
-_MARGINS: Final = 4
-"""The cells of the table's gutter and scrollbar."""
 BUSIEST: Final = "busiest"
 STOPPED: Final = "stopped"
 ACTIVITY_FILTERS: Final = {
@@ -80,7 +71,7 @@ class TopicsView(DetailedTableView):
             ("HEALTH", "the worst partition state and its partition count"),
             ("MSG/S", "messages per second; = toggles a shared sparkline scale"),
             ("no past", "the time before ktui started was not read; c reads it"),
-            ("▲ ▼", "traffic changed: a surge, drop, stop or new traffic"),
+            ("stopped 7m", "traffic stopped, dropped, surged or started that long ago"),
             ("paused", "traffic stopped for a while, and has resumed"),
             ("RF", "replication factor; ▲ the topic cannot lose a broker"),
             ("GROUPS", "consumer groups, worst first (not standalone consumers)"),
@@ -167,13 +158,13 @@ class TopicsView(DetailedTableView):
             rates = replace(rates, ordered_by=self._ordered_by[0])
         elif column == "size":
             context = replace(context, sizes=self._ordered_by[1])
-        rates = replace(rates, mark_width=self._mark_width())
         context = replace(
             context,
             rates=rates,
             readers=readers,
             written=self._last_writes.last_writes,
             mutes_risks=is_outage(snapshot),
+            _shows_changes=True,
         )
         return rows.TopicRows(index, context)
 
@@ -207,7 +198,8 @@ class TopicsView(DetailedTableView):
         if "day" in self.table.shown_columns and has_traffic_left_window(before, self.state.rates):
             return False
         rates = self.state.rates
-        cell_s = span_s(rates, self.spark_width) / self.spark_width
+        width = self.spark_width
+        cell_s = span_s(rates, width) / width
         has_scrolled = (
             bool(rates.topics.slots or rates.shows_past) and rates.at // cell_s != before.at // cell_s
         )
@@ -318,6 +310,7 @@ class TopicsView(DetailedTableView):
             """Sort the topics, and remember the rates and sizes that the order is based on."""
             self._ordered_by = (rates, sizes.by_topic)
             self._rate_ranks.prune(rates)
+            self._rate_ranks.keep_places(None if self._has_user_sort else rates)
             return sort_topics(topics, key, is_reversed=is_descending)
 
         revisions: dict[str, Hashable] = dict.fromkeys(
@@ -432,36 +425,16 @@ class TopicsView(DetailedTableView):
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         held = rows.TopicColumnWidths.from_snapshot(self.state.snapshot)
         specs = rows.columns(spark_width, held, has_counters=bool(self.state.rates.exact))
-        mark = self._mark_width()
-        return [
-            replace(spec, width=spec.width + mark, spark_width=spark_width + mark)
-            if spec.key == RATE
-            else spec
-            for spec in with_span(specs, self.state.rates, spark_width)
-        ]
+        return keeping_optional_columns(
+            with_span(specs, self.state.rates, spark_width), self.available_width, held
+        )
 
-    def _mark_width(self) -> int:
-        """Return the room for marks, which shrink before names or sizes do, and never displace the sorted column."""
-        if not marked_changes(self.state.rates, self.state.snapshot.topics):
-            return 0
-        held = rows.TopicColumnWidths.from_snapshot(self.state.snapshot)
-        _, *others = rows.columns(self.spark_width, held)
-        kept = [
-            spec for spec in others if not (spec.rank or spec.yields_to_names) or spec.key == self.sort[0]
-        ]
-        free = self.available_width - _MARGINS - sum(spec.narrowest_width + 1 for spec in kept)
-        size_width = 0 if self.sort[0] == "size" else held.size + 1
-        least = min(TINY_MARK_WIDTH, free - min(_READABLE_NAME_WIDTH, held.name + size_width))
-        room = max(least, free - size_width - min(_LONG_NAME_WIDTH, held.name))
-        fits = room >= MARK_WIDTH and not 0 <= self._room_beside_last_write(held) < MARK_WIDTH
-        return MARK_WIDTH if fits else max(0, min(room, SHORT_MARK_WIDTH))
-
-    def _room_beside_last_write(self, held: rows.TopicColumnWidths) -> int:
-        """Return the cells that are spare while LAST WRITE is shown, which matters most when a topic has stopped."""
-        specs = rows.columns(self.spark_width, held)
-        rank = next(spec.rank for spec in specs if spec.key == rows.LAST_WRITE_COLUMN)
-        needed = sum(spec.narrowest_width + spec.leaves + 1 for spec in specs if spec.rank <= rank)
-        return self.available_width - _MARGINS - needed
+    def _spark_width_at(self, width: int) -> int:
+        held, has_counters = (
+            rows.TopicColumnWidths.from_snapshot(self.state.snapshot),
+            bool(self.state.rates.exact),
+        )
+        return fitting_spark_width(width, held, self.sort[0], has_counters=has_counters)
 
     def _topic_selector(self) -> TopicSelector | None:
         """Return the cached selector for the current filters, or None if no filter is active."""

@@ -600,4 +600,4 @@ def test_cluster_chart_marks_only_changes_large_enough_to_see(before: int, is_ma
     rates = busy(changes={"orders": TrafficChange("stop", NOW - 30, before, 0)})
     curve = [(NOW - ago, 600.0 + before * (ago > 30)) for ago in range(60, -1, -1)]
     panel = chart_panel(facts(small(), rates=rates, curve=curve), 80, 12)
-    assert ("▼" in "".join(lines(panel))) is is_marked
+    assert ("stop" in "".join(lines(panel))) is is_marked

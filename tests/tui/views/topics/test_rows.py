@@ -96,11 +96,14 @@ def test_single_replica_topic_has_no_warning_symbol_if_no_problem_is_reported() 
 
 def test_topic_columns_are_no_wider_than_their_content() -> None:
     calm, long = kraft([topic("orders")]), kraft([topic("a" * 70), topic("b")])
-    assert rows.TopicColumnWidths.from_snapshot(calm) == (8, 8, 6)
+    assert rows.TopicColumnWidths.from_snapshot(calm) == (8, 6, 6)
+    assert rows.TopicColumnWidths.from_snapshot(kraft([topic("orders", 1, brokers=(1,))])).health == len(
+        "no spare"
+    )
     assert rows.TopicColumnWidths.from_snapshot(long).name == 70
     assert rows.TopicColumnWidths.from_snapshot(without_broker_2(small())).health == len("1 under-replicated")
     placed = lay_out(rows.columns(24, rows.TopicColumnWidths.from_snapshot(calm)), 300)
-    assert placed[-1].start == 123
+    assert placed[-1].start == 120
     assert [column.gap for column in placed].count(2) == 2  # where a number would touch the next text
 
 
