@@ -18,7 +18,7 @@ from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 WITHOUT_TABLES = (
-    "completion", "connector describe", "connector validate", "demo", "events", "produce", "record", "replay",
+    "completion", "connector describe", "connector validate", "demo", "events", "help", "produce", "record", "replay",
     "sandbox", "schema check", "schema diff", "schema show", "serve", "topic backup", "watch",
 )  # fmt: skip
 UNBREAKABLE = re.compile(r" *(\S+|\W*ktui [a-z-].*)")

@@ -12,6 +12,7 @@ import click
 
 import ktui
 from ktui.tui.actions.permissions import permissions_markdown
+from ktui.tui.cli._option_help import help_record
 from ktui.tui.cli.examples import example_lines
 from ktui.tui.cli.help_pages import command_path
 from ktui.tui.cli.root import command_line
@@ -64,7 +65,7 @@ def paragraphs(text: str) -> Iterator[str]:
 
 def options(context: click.Context, command: click.Command) -> Iterator[str]:
     for parameter in command.get_params(context):
-        record = parameter.get_help_record(context)
+        record = help_record(parameter, context)
         if record is None:
             continue
         names, help_text = record

@@ -196,6 +196,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui upgrade finalize --release-version 4.4 --execute -p dev",
     ),
     "config get": (
+        "ktui config get orders -p prod",
         "ktui config get --topic orders -p prod",
         "ktui config get log.retention.hours --broker 1 -p prod",
     ),
@@ -324,6 +325,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui doctor -b broker1:9093 -c client.properties",
         "ktui doctor --bundle report.zip -p prod",
     ),
+    "help": ("ktui help topic create", "ktui help connection"),
     "completion": (
         "# In ~/.bashrc",
         'eval "$(ktui completion bash)"',

@@ -20,6 +20,7 @@ CONNECTION_FLAGS: Final = (
     "--read-only", "--allow-writes",
 )  # fmt: skip
 LOG_FLAGS: Final = ("--log-file", "--log-level")
+_FLAG: Final = re.compile(r"--[^=]*|-[a-zA-Z]")
 
 
 def command_summary(command: click.Command) -> str:
@@ -54,21 +55,28 @@ def _complete_paths(parameters: Iterable[click.Parameter]) -> None:
 
 
 class CliCommand(click.Command):
-    """A command whose help lists its own options, then the shared options, then examples."""
+    """A command whose help lists its own options, then the usual connection options, then examples."""
 
     sections: ClassVar[Mapping[str, tuple[str, ...]]] = {
-        "Connection options": CONNECTION_FLAGS,
-        "Logging options": LOG_FLAGS,
+        "Connection options": ("--bootstrap-server", "--command-config", "--profile")
     }
-    """The shared options, by the heading under which they follow the command's own options."""
+    """The shared options that the help shows, by heading. `ktui help connection` has the others."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         if ctx.resilient_parsing:
             _complete_paths(self.get_params(ctx))
         forwarded = 0 if isinstance(self, click.Group) else ctx.meta.get(FORWARDED_ARG_COUNT, 0)
         typed = self.native_args(ctx, args[forwarded:])
+        takes_extra, ctx.allow_extra_args = (
+            ctx.allow_extra_args,
+            True,
+        )  # Click's error would not say what to do.
         rest = super().parse_args(ctx, self.native_args(ctx, args))
         if not ctx.resilient_parsing:
+            if rest and not takes_extra:
+                from ktui.tui.cli._guesses.errors import extra_arguments_error
+
+                raise extra_arguments_error(ctx, rest)
             self._check_repeats(ctx, typed)
         return rest
 
@@ -80,28 +88,34 @@ class CliCommand(click.Command):
                 print_note(f"{names} was specified more than once. Only the last value is used.")
 
     def native_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        """Return the arguments with the flags of Kafka's own tools translated. Raises UsageError."""
-        if ctx.resilient_parsing or not args:
+        """Return the arguments with the flags of other tools translated. Raises UsageError."""
+        if ctx.resilient_parsing or ctx.ignore_unknown_options or not args:
             return args
         if not ctx.allow_interspersed_args and not args[0].startswith("-"):  # All belong to a subcommand.
             return args
         known = {flag for param in self.get_params(ctx) for flag in (*param.opts, *param.secondary_opts)}
-        if all(word.partition("=")[0] in known for word in args if word.startswith("--")):
+        if all(match[0] in known for word in args if (match := _FLAG.match(word))):
             return args
         from ktui.tui.cli.kafka_flags import translate_kafka_flags
 
         return translate_kafka_flags(ctx, command_path(ctx), args)
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        from ktui.tui.cli._option_help import help_record
+
         options = [param for param in self.get_params(ctx) if isinstance(param, click.Option)]
         by_flag = {flag: option for option in options for flag in option.opts}
-        shared = {flag for flags in self.sections.values() for flag in flags}
-        own = (option for option in options if shared.isdisjoint(option.opts))
-        write_section(formatter, "Options", (option.get_help_record(ctx) for option in own))
+        shown = {flag for flags in self.sections.values() for flag in flags}
+        omitted = {*CONNECTION_FLAGS, *LOG_FLAGS}.intersection(by_flag) - shown
+        own = (option for option in options if (shown | omitted).isdisjoint(option.opts))
+        write_section(formatter, "Options", (help_record(option, ctx) for option in own))
         for title, flags in self.sections.items():
             write_section(
-                formatter, title, (by_flag[flag].get_help_record(ctx) for flag in flags if flag in by_flag)
+                formatter, title, (help_record(by_flag[flag], ctx) for flag in flags if flag in by_flag)
             )
+        if omitted:
+            kinds = "logging" if omitted.issubset(LOG_FLAGS) else "more connection and logging"
+            formatter.write(f"\nRun 'ktui help connection' for {kinds} options.\n")
 
     def format_epilog(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         from ktui.tui.cli.examples import example_lines

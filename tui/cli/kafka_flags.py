@@ -1,4 +1,4 @@
-"""Translates the flags of Kafka's own tools into ktui's arguments, or names the equivalent in an error.
+"""Translates the flags of Kafka's tools, kcat, rpk and kubectl into ktui's, or names the equivalent in an error.
 
 A flag is translated only if the command has no option of that name, and never into an option that lifts a
 safeguard. This module is imported only when a command sees a flag that is not its own.
@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from functools import partial
 from typing import Final, NamedTuple
 
 import click
 
+from ktui.tui.cli._guesses.flags import ALIASES, IMPLIED, SHORT_FLAGS, general_hint
 from ktui.tui.cli.kafka_hints import equivalent_hint
 
 
@@ -30,6 +32,10 @@ class _Rule(NamedTuple):
 
 
 _TOPIC_NAME: Final = re.compile(r"[a-zA-Z0-9._-]+")
+_ENDS: Final = {
+    **dict.fromkeys(("earliest", "beginning", "start", "oldest"), "earliest"),
+    **dict.fromkeys(("latest", "end", "newest"), "latest"),
+}
 _CONFIG_PAIR: Final = re.compile(r"([^,=\[\]]+)=(?:\[([^\[\]]*)\]|([^,\[\]]*))(?:,|\Z)")
 
 
@@ -44,11 +50,50 @@ def _literal_topic(name: str) -> list[_Token]:
 
 def _start_offset(offset: str) -> list[_Token]:
     """Translate the console consumer's `--offset`."""
-    if offset.lower() in ("earliest", "latest"):
-        return [_Token("--from", offset)]
+    if offset.lower() in _ENDS:
+        return [_Token("--from", _ENDS[offset.lower()])]
     if not offset.isdecimal():
-        raise ValueError("expected an offset, earliest or latest")
+        raise ValueError(
+            "expected an offset, earliest or latest. Use --from -N for the last N records of each partition, or "
+            "--from TIME"
+        )
     return [_Token("--from", f"+{offset}")]
+
+
+def _output_format(name: str, options: Container[str]) -> list[_Token]:
+    """Translate `--output FORMAT`."""
+    formats = [each for each in ("json", "csv") if f"--{each}" in options]
+    if name.lower() not in (*formats, "table", "text", "wide"):
+        fields = ", and --fields to select columns" if "--fields" in options else ""
+        raise ValueError(
+            f"not a format of this command. Use {' or '.join(f'--{each}' for each in formats)}{fields}"
+        )
+    return [_Token(f"--{name.lower()}")] if name.lower() in formats else []
+
+
+def _offset_or_format(value: str) -> list[_Token]:
+    """Translate the `-o` of `tail`, which is an offset in kcat and rpk, and a format in kubectl."""
+    if value in ("json", "csv"):
+        return [_Token(f"--{value}")]
+    return [_Token("--from", value)] if re.fullmatch(r"-\d+", value) else _start_offset(value)
+
+
+def _reset_target(position: str) -> list[_Token]:
+    """Translate rpk's `--to`."""
+    if position.lower() not in _ENDS:
+        raise ValueError("use --to-earliest, --to-latest, --to-time TIME or --to-offset N")
+    return [_Token(f"--to-{_ENDS[position.lower()]}")]
+
+
+def _brokers(value: str, *, takes_id: bool = False) -> list[_Token]:
+    """Translate `--brokers` and `--broker`, which other tools use both for addresses and for IDs."""
+    if not re.fullmatch(r"[\d,]+", value):
+        return [_Token("--bootstrap-server", value)]
+    if not takes_id:
+        raise ValueError(
+            "here, brokers are given as -b HOST:PORT. The command's help has its options for IDs"
+        )
+    return [_Token("", each) for each in value.split(",")]
 
 
 def _config_pairs(text: str) -> list[_Token]:
@@ -76,26 +121,30 @@ def _renamed(flag: str) -> _Rule:
     return _Rule(lambda value: [_Token(flag, value)])
 
 
+def _switch(flag: str) -> _Rule:
+    """Return the rule for an option without a value that ktui has under another name."""
+    return _Rule(lambda _: [_Token(flag)], takes_value=False)
+
+
 _ARGUMENT: Final = _renamed("")
 _IMPLIED: Final = _Rule(lambda _: [], takes_value=False)
-_SHARED_ALIASES: Final = {
-    "--broker-list": "--bootstrap-server",
-    "--consumer.config": "--command-config",
-    "--producer.config": "--command-config",
-    "--admin.config": "--command-config",
-    "--zk-tls-config-file": "--zk-config",
-}
 _RULES: Final[Mapping[str, Mapping[str, _Rule]]] = {
     "tail": {
         "--from-beginning": _Rule(lambda _: [_Token("--from", "earliest")], takes_value=False),
         "--offset": _Rule(_start_offset),
-        "--max-messages": _renamed("--max"),
+        "-o": _Rule(_offset_or_format),
+        "--partitions": _renamed("--partition"),
+        "--watch": _switch("--follow"),
     },
-    "group describe": dict.fromkeys(("--members", "--offsets", "--state", "--verbose"), _IMPLIED),
+    "topic create": {"--replicas": _renamed("--replication-factor"), "--topic-config": _renamed("--config")},
+    "profile list": dict.fromkeys(
+        ("-b", "--bootstrap-server", "-c", "--command-config", "-p", "--profile"), _Rule(lambda _: [])
+    ),
     "group reset": {
         "--reset-offsets": _IMPLIED,
         "--all-topics": _IMPLIED,
         "--to-datetime": _renamed("--to-time"),
+        "--to": _Rule(_reset_target),
     },
     "config get": {"--describe": _IMPLIED},
     "config set": {"--alter": _IMPLIED, "--add-config": _Rule(_config_pairs)},
@@ -104,7 +153,6 @@ _RULES: Final[Mapping[str, Mapping[str, _Rule]]] = {
         "--delete-config": _Rule(lambda keys: [_Token("", key.strip()) for key in keys.split(",")]),
     },
     "partition elect": {"--election-type": _Rule(_election_type)},
-    "broker unregister": {"--id": _ARGUMENT},
     "acl create": {"--add": _IMPLIED},
     "acl delete": {"--remove": _IMPLIED},
 }
@@ -124,7 +172,7 @@ _ENTITY_RULES: Final = {
 
 
 def translate_kafka_flags(context: click.Context, path: str, args: Sequence[str]) -> list[str]:
-    """Return the arguments with the flags of Kafka's tools replaced. Other unknown flags are left to click.
+    """Return the arguments with the flags of other tools replaced. Other unknown flags are left to click.
 
     `path` names the context's command, such as `topic list`. Raises UsageError for a flag or value that is not
     accepted but has a known equivalent.
@@ -138,22 +186,30 @@ def translate_kafka_flags(context: click.Context, path: str, args: Sequence[str]
     rules, remaining, tokens = _rules_for(context, path, options), list(reversed(args)), list[_Token]()
     while remaining and remaining[-1] != "--":
         word = remaining.pop()
-        flag = word.partition("=")[0]
+        flag = word.partition("=")[0] if word.startswith("--") else word[:2]
         if word == "-" or not word.startswith("-"):
             if not context.allow_interspersed_args:  # The rest belongs to a subcommand.
                 return [*_format_tokens(tokens), word, *reversed(remaining)]
             tokens.append(_Token("", word))
-        elif flag in options or not flag.startswith("--"):
+        elif flag in options:
             has_next = _needs_next_word(word, options) and not _omits_value(options.get(word), remaining)
             if has_next and not remaining:
                 raise click.UsageError(f"Option '{word}' requires an argument.", context)
             tokens.append(_Token(word, remaining.pop() if has_next else None))
-        elif hint := equivalent_hint(context.command, path, flag, args):
-            raise click.UsageError(f"No such option '{flag}'. {hint}", context)
-        elif flag in rules:
-            tokens += _apply_rule(context, rules[flag], word, remaining, options)
         else:
-            tokens.append(_Token(word))
+            long = flag if flag in rules else SHORT_FLAGS.get(flag, flag)
+            hints = (equivalent_hint(context.command, path, each, args) for each in (flag, long))
+            if hint := next(filter(None, hints), None) or (
+                long not in rules and general_hint(path, long, options)
+            ):
+                raise click.UsageError(f"No such option '{flag}'. {hint}", context)
+            if word != flag and not word.startswith("--"):  # -ojson
+                word = f"{flag}={word[2:].removeprefix('=')}" if long in rules else word
+            tokens += (
+                _apply_rule(context, rules[long], word, remaining, options)
+                if long in rules
+                else [_Token(word)]
+            )
     tokens += (_Token("", word) for word in reversed(remaining[:-1]))
     return _format_tokens(
         list(_resolve_entities(context, tokens, options)) if "--entity-type" in rules else tokens
@@ -163,18 +219,44 @@ def translate_kafka_flags(context: click.Context, path: str, args: Sequence[str]
 def _rules_for(context: click.Context, path: str, options: Mapping[str, click.Option]) -> dict[str, _Rule]:
     """Return the rules for the context's command, by flag."""
     command = context.command
-    rules = {alias: _renamed(flag) for alias, flag in _SHARED_ALIASES.items() if flag in options}
-    first = next((param for param in command.get_params(context) if isinstance(param, click.Argument)), None)
-    placeholder = "" if first is None else (first.metavar or "").lstrip("[")
-    if placeholder.startswith("TOPIC"):
-        rules["--topic"] = _Rule(_literal_topic)
-    if placeholder.startswith("GROUP"):
-        rules["--group"] = _ARGUMENT
+    rules = dict.fromkeys(IMPLIED.get(path, ()), _IMPLIED)
+    for alias, meant in (*ALIASES.items(), *((flag, (flag,)) for flag in SHORT_FLAGS.values())):
+        if flag := next((each for each in meant if each in options), None):
+            rules[alias] = _switch(flag) if options[flag].is_flag else _renamed(flag)
+    if "--dry-run" in options:  # One letter must not extend a change to everything.
+        rules.pop("--all", None)
+    if "--bootstrap-server" in options:
+        rules |= dict.fromkeys(("--brokers", "--broker"), _Rule(_brokers))
+    if "--json" in options and path != "produce":  # There, --json is the format of the input.
+        rules |= dict.fromkeys(("--output", "--format"), _Rule(partial(_output_format, options=options)))
+    rules |= _argument_rules(
+        path, [each for each in command.get_params(context) if isinstance(each, click.Argument)]
+    )
     if command.name in _ACTIONS:
         rules[f"--{command.name}"] = _IMPLIED
     if "--broker-defaults" in options or "--user-defaults" in options:
         rules |= _ENTITY_RULES
     return rules | dict(_RULES.get(path, {}))
+
+
+def _argument_rules(path: str, arguments: Sequence[click.Argument]) -> dict[str, _Rule]:
+    """Return the rules for the options that other tools have in place of the command's first argument."""
+    placeholder = (arguments[0].metavar or "").lstrip("[") if arguments else ""
+    by_name = ("--name",) if len(arguments) == 1 else ()
+    if placeholder.startswith("TOPIC"):
+        return dict.fromkeys(("--topic", "--topics", *by_name), _Rule(_literal_topic))
+    if placeholder.startswith("GROUP"):
+        return dict.fromkeys(("--group", "--group-id", *by_name), _ARGUMENT)
+    if placeholder.startswith("ID"):
+        by_id = dict.fromkeys(("--id", "--broker-id", "--node-id"), _ARGUMENT)
+        return by_id | dict.fromkeys(("--broker", "--brokers"), _Rule(partial(_brokers, takes_id=True)))
+    if placeholder == "SUBJECT":
+        return {"--subject": _ARGUMENT}
+    return (
+        dict.fromkeys((*by_name, f"--{path.split()[0]}"), _ARGUMENT)
+        if placeholder == "NAME" and by_name
+        else {}
+    )
 
 
 def _needs_next_word(word: str, options: Mapping[str, click.Option]) -> bool:

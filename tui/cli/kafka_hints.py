@@ -1,4 +1,4 @@
-"""Names ktui's equivalent for the flags of Kafka's tools that cannot be translated one to one."""
+"""Names ktui's equivalent for the flags of other tools that cannot be translated one to one."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ _PARTITION_FILTERS: Final = (
     "--under-replicated-partitions", "--unavailable-partitions", "--under-min-isr-partitions",
     "--at-min-isr-partitions",
 )  # fmt: skip
+_PARTITION_STATES: Final = ("under-replicated", "under-min-isr", "at-min-isr", "offline")
 _CLIENT_PROPERTIES: Final = "Put TLS and SASL properties in a file, and pass it to --command-config."
 _PARTITION_LIST: Final = "List the partitions as arguments, e.g. orders:0,3."
 _RELATIVE_TIME: Final = "Use --to-time with a duration, e.g. --to-time 2h."
@@ -33,6 +34,15 @@ HINTS: Final[Mapping[str, Mapping[str, str]]] = {
         ),
         "--key-deserializer": "Use --key-format, or --schema-registry for keys with a schema.",
         "--value-deserializer": "Use --schema-registry for values with a schema, or --json for the exact bytes.",
+        **dict.fromkeys(
+            ("-n", "--tail", "--last", "--lines"),
+            "Use --max N for the first N records, or --from -N for the last N of each partition.",
+        ),
+        **dict.fromkeys(
+            ("--grep", "--search", "--filter", "--regex", "--value", "--header"),
+            "Use --where, e.g. --where 'value*=error' or --where header.trace=abc.",
+        ),
+        **dict.fromkeys(("--until", "--to", "--end"), "Use --where, e.g. --where 'time<12:00'."),
         "--timeout-ms": "ktui tail stops at the end of the topic unless you add --follow.",
         **dict.fromkeys(("--consumer-property", "--command-property"), _CLIENT_PROPERTIES),
     },
@@ -42,10 +52,32 @@ HINTS: Final[Mapping[str, Mapping[str, str]]] = {
             "Use --key-separator for parse.key and key.separator, --null-marker for null.marker, and --header "
             "for headers.",
         ),
-        **dict.fromkeys(("--request-required-acks", "--sync"), "ktui always waits for all in-sync replicas."),
+        **dict.fromkeys(
+            ("--value", "-m", "--file", "-l", "-f"),
+            "Records come from standard input: echo VALUE | ktui produce TOPIC.",
+        ),
+        **dict.fromkeys(
+            ("--request-required-acks", "--acks", "--sync"), "ktui always waits for all in-sync replicas."
+        ),
         **dict.fromkeys(("--producer-property", "--command-property"), _CLIENT_PROPERTIES),
     },
-    "topic list": {"--topic": "Use 'ktui topic describe TOPIC'."},
+    "status": {"-w": "Use --watch with an interval, e.g. --watch 10s."},
+    "topic list": {
+        "--topic": "Use 'ktui topic describe TOPIC'.",
+        **dict.fromkeys(("--partitions", "--broker-id", "--leader"), "Use 'ktui partition list'."),
+        **dict.fromkeys(("--filter", "--regex", "--search", "--pattern"), "Pipe the list to grep."),
+        "--topics-with-overrides": "Use 'ktui config get --topic TOPIC' to see a topic's overrides.",
+    },
+    "partition list": {
+        **{f"--{state}": f"Use --state {state}." for state in _PARTITION_STATES},
+        **{f"--{state}-partitions": f"Use --state {state}." for state in _PARTITION_STATES},
+        **dict.fromkeys(("--unavailable-partitions", "--unavailable"), "Use --state offline."),
+        "--urp": "Use --state under-replicated.",
+    },
+    "topic create": dict.fromkeys(
+        ("--retention", "--retention-ms", "--compact", "--cleanup-policy"),
+        "Use --config, e.g. --config retention.ms=7d or --config cleanup.policy=compact.",
+    ),
     "topic describe": {
         **{flag: f"Use 'ktui topic list {flag}'." for flag in _PARTITION_FILTERS},
         "--topics-with-overrides": "Use 'ktui config get --topic TOPIC' to see a topic's overrides.",
@@ -58,8 +90,11 @@ HINTS: Final[Mapping[str, Mapping[str, str]]] = {
     "topic delete-records": {
         "--offset-json-file": "Name the topic, and use --partition with --before-offset."
     },
-    "group list": {"--state": "The state of each group is always shown."},
-    "group describe": {"--all-groups": "Use 'ktui group list --lag'."},
+    "group list": {
+        "--state": "The state of each group is always shown.",
+        "--topic": "Use 'ktui topic describe TOPIC', which lists the groups that read it.",
+    },
+    "group describe": dict.fromkeys(("--all-groups", "--all"), "Use 'ktui group list --lag'."),
     "group reset": {
         "--all-groups": "Name each group as an argument. 'ktui group list' shows the names.",
         "--by-duration": _RELATIVE_TIME,
@@ -68,7 +103,9 @@ HINTS: Final[Mapping[str, Mapping[str, str]]] = {
     "partition elect": dict.fromkeys(("--partition", "--path-to-json-file"), _PARTITION_LIST),
     "partition reassign": {
         # In kafka-reassign-partitions, --broker-list holds broker IDs instead of addresses.
-        **dict.fromkeys(("--generate", "--broker-list", "--topics-to-move-json-file"), _REASSIGNMENT_PLAN),
+        **dict.fromkeys(
+            ("--generate", "--broker-list", "--brokers", "--topics-to-move-json-file"), _REASSIGNMENT_PLAN
+        ),
         **dict.fromkeys(("--verify", "--list"), _SHOW_REASSIGNMENTS),
         "--cancel": "Use 'ktui partition cancel'.",
     },

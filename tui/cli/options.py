@@ -201,6 +201,7 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
         from ktui.adapters.common._suggestions import naming_cluster
 
         context = click.get_current_context()
+        _reject_other_meanings(context)
         root_options: dict[str, Any] = context.find_root().obj or {}
         for name in _CONNECTION_PARAMS & root_options.keys():
             if context.get_parameter_source(name) is not ParameterSource.COMMANDLINE:
@@ -219,6 +220,17 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
             return _run_change(command, target, given) if makes_changes else command(target=target, **given)
 
     return add_connection_options(with_target)
+
+
+def _reject_other_meanings(context: click.Context) -> None:
+    """Explain `-p 3`, `-c 10` and `-c KEY=VALUE`, which mean something else in rpk and kcat."""
+    for flag, name in (("-p", "profile"), ("-c", "command_config")):
+        value = context.params.get(name) or ""
+        is_typed = context.get_parameter_source(name) is ParameterSource.COMMANDLINE
+        if is_typed and (value.isdecimal() or "=" in value):
+            from ktui.tui.cli._guesses.errors import check_short_option
+
+            check_short_option(context, flag, value)
 
 
 def _run_change(command: Callable[..., R], target: ConnectionConfig, given: dict[str, Any]) -> R:

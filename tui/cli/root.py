@@ -18,7 +18,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.gc_tuning import collect_rarely, collect_with_short_pauses
 from ktui.tui.cli.context_keys import FORWARDED_ARG_COUNT, ROOT_ARGUMENTS
 from ktui.tui.cli.exits import exit_code_for, exit_process, print_error, report_internal_error
-from ktui.tui.cli.help_pages import CONNECTION_FLAGS, LOG_FLAGS, CommandGroup, write_section
+from ktui.tui.cli.help_pages import CommandGroup, write_section
 from ktui.tui.cli.metrics_option import metrics_option
 from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
 from ktui.tui.cli.screens import SCREENS, SYNONYMS
@@ -83,6 +83,7 @@ _SECTIONS: Final = {
         "profile": ("_profiles", "List the clusters in config.toml"),
         "doctor": ("cluster.doctor", "Diagnose installation, connection and permission problems"),
         "completion": ("completion", "Print a shell completion script"),
+        "help": ("_help", "Show a command's help, or the connection options"),
     },
 }
 """The module and summary of each command. The summary repeats the command's help, so that `--help` imports none."""
@@ -91,7 +92,14 @@ _USAGE: Final = """\
 Usage: ktui [OPTIONS]            Open the interactive console
        ktui COMMAND [OPTIONS]    Run one command
 """
-_COMMON_OPTIONS: Final = ("--bootstrap-server", "--command-config", "--profile", "--via", "--read-only")
+_COMMON_OPTIONS: Final = (
+    "--bootstrap-server",
+    "--command-config",
+    "--profile",
+    "--zookeeper",
+    "--via",
+    "--read-only",
+)
 _ONE_SHOT: Final = frozenset(
     {"status", "topic", "group", "config", "partition", "acl", "user", "quota", "mirror"}
 )
@@ -103,7 +111,6 @@ class LazyGroup(CommandGroup):
 
     sections: ClassVar[Mapping[str, tuple[str, ...]]] = {
         "Common options": (*_COMMON_OPTIONS, "--version", "--help"),
-        "Connection options": tuple(flag for flag in CONNECTION_FLAGS if flag not in _COMMON_OPTIONS),
         "Console options": (
             "--screen",
             "--topic",
@@ -113,7 +120,6 @@ class LazyGroup(CommandGroup):
             "--utc",
             "--ascii",
         ),
-        "Logging options": LOG_FLAGS,
     }
 
     def list_commands(self, ctx: click.Context) -> list[str]:
@@ -133,10 +139,22 @@ class LazyGroup(CommandGroup):
     ) -> tuple[str | None, click.Command | None, list[str]]:
         if args[0] in _ONE_SHOT:
             collect_rarely()
+        if not ctx.resilient_parsing and not self._names_command(ctx, args):
+            from ktui.tui.cli._guesses.commands import interpret
+
+            args = interpret(ctx, args)
         name, command, rest = super().resolve_command(ctx, args)
         if command is None or ctx.resilient_parsing:  # during shell completion
             return name, command, rest
         return name, command, _forward_console_options(ctx, command, rest)
+
+    def _names_command(self, ctx: click.Context, args: list[str]) -> bool:
+        """Return whether the arguments start with a command in ktui's own words."""
+        command = self.get_command(ctx, args[0])
+        if not isinstance(command, click.Group) or len(args) == 1 or args[1] in ctx.help_option_names:
+            return command is not None
+        is_own_option = command.invoke_without_command and args[1].startswith("-")
+        return is_own_option or command.get_command(ctx, args[1]) is not None
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         if cmd_name not in _MODULES:
@@ -150,7 +168,7 @@ class LazyGroup(CommandGroup):
         formatter.write(f"{self.help}\n\n{_USAGE}")
         self.format_options(ctx, formatter)
         self.format_epilog(ctx, formatter)
-        formatter.write("\nRun 'ktui COMMAND --help' for details.\n")
+        formatter.write("\nRun 'ktui help COMMAND' for details.\n")
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         width = max(map(len, _MODULES))
@@ -274,11 +292,9 @@ def run() -> None:
 
 
 def _format_click_error(error: click.ClickException) -> str:
-    """Format a click error on one line, with a pointer to the help and without suggesting guard options."""
-    if isinstance(error, click.NoSuchOption):
-        from ktui.tui.cli.suggestions import GUARD_OPTIONS
+    """Format a click error on one line, with pointers to what works and to the help."""
+    from ktui.tui.cli._guesses.errors import explain
 
-        error.possibilities = [flag for flag in error.possibilities or () if flag not in GUARD_OPTIONS]  # type: ignore[misc]
     context = getattr(error, "ctx", None)
     hint = f" (see {context.command_path} --help)" if context is not None else ""
-    return " ".join(error.format_message().split()) + hint
+    return " ".join(explain(error).split()) + hint

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import heapq
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from difflib import get_close_matches
 from itertools import islice
 from typing import Final
@@ -15,30 +15,13 @@ MAX_COMPARED: Final = 50
 _MAX_LENGTH: Final = 255
 _MAX_LENGTH_DIFFERENCE: Final = 4
 _NAME_SIMILARITY: Final = 0.75
+_COMMAND_SIMILARITY: Final = 0.7
 
 GUARD_OPTIONS: Final = frozenset({
     "--allow-writes", "--allow-remote", "--execute", "--confirm", "--permanent", "--delete", "--retry-zookeeper",
     "--no-transactions", "--resend", "--unclean", "--live-log", "--resume", "--cancel", "--configs-from-brokers",
 })  # fmt: skip
 """Options that lift a safeguard. They are never suggested: `--no-writes` looks a lot like `--allow-writes`."""
-
-_TOP_LEVEL: Final = {
-    "consume": "tail", "consumer": "tail", "search": "tail", "cat": "tail", "health": "status",
-    "cluster": "status", "lag": "group list --lag", "consumer-group": "group", "consumer-groups": "group",
-    "reassign": "partition reassign", "metrics": "watch", "version": "--version",
-    "txn": "transaction", "balance": "partition balance", "rebalance": "partition balance",
-}  # fmt: skip
-_SYNONYMS: Final = (
-    ("list", "ls"),
-    ("describe", "show", "get", "info"),
-    ("create", "register", "set", "add", "new"),
-    ("delete", "remove", "rm"),
-    ("alter", "edit", "set", "update"),
-    ("send-back", "redrive", "retry"),
-    ("up", "start"),
-    ("down", "stop"),
-)
-"""Words that other tools use for the same subcommand."""
 
 
 def did_you_mean(suggestions: Iterable[str]) -> str:
@@ -49,20 +32,12 @@ def did_you_mean(suggestions: Iterable[str]) -> str:
 
 def unknown_command_message(typed: str, names: Mapping[str, str], group: str) -> str:
     """Return the error for an unknown command of `group`. `names` maps each accepted name to the documented one."""
-    candidates = (
-        f"{group} {command}" for command in _similar_commands(typed.lower(), names, is_top=" " not in group)
-    )
-    return f"No such command {typed!r}. {did_you_mean(candidates)}"
+    from ktui.tui.cli._guesses.vocabulary import CHANGE_VERBS
 
-
-def _similar_commands(typed: str, names: Mapping[str, str], *, is_top: bool) -> Sequence[str]:
-    """Return the command that the user probably meant, by synonym or by spelling, as a list of at most one."""
-    if typed == "help":
-        return ["--help"]
-    if is_top and typed in _TOP_LEVEL:
-        return [_TOP_LEVEL[typed]]
-    synonyms = [word for words in _SYNONYMS if typed in words for word in words if word in names]
-    return [names[name] for name in synonyms[:1] or get_close_matches(typed, names, n=1)]
+    word = typed.lower()
+    synonyms = [name for words in CHANGE_VERBS if word in words for name in words if name in names]
+    close = synonyms[:1] or get_close_matches(word, names, n=1, cutoff=_COMMAND_SIMILARITY)
+    return f"No such command {typed!r}. {did_you_mean(f'{group} {names[name]}' for name in close)}"
 
 
 def similar_names(typed: str, names: Iterable[str]) -> list[str]:

@@ -5,13 +5,14 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterator
+from functools import cache
 from typing import Any
 
 import click
 import pytest
 
 from ktui.tui.cli.examples import EXAMPLES, example_lines
-from ktui.tui.cli.help_pages import CONNECTION_FLAGS, command_path, command_summary
+from ktui.tui.cli.help_pages import CONNECTION_FLAGS, LOG_FLAGS, command_path, command_summary
 from ktui.tui.cli.root import command_line
 from tests.tools import manual
 from tests.tui.cli.example_parser import check_values, parse
@@ -87,16 +88,36 @@ def test_help_page_shows_an_imperative_summary_then_options_then_examples(path: 
     for option in page.command.get_params(page):
         if isinstance(option, click.Option) and not option.hidden:
             assert option.help
-            where = options if not path or option.opts[-1].startswith("--log-") else own
-            where = shared if path and option.opts[-1] in CONNECTION_FLAGS else where
-            assert re.search(rf"^  (-\S+, )*{option.opts[-1]}\b", where, re.MULTILINE), option.opts
+            flag, where = option.opts[-1], own
+            if flag in (*CONNECTION_FLAGS, *LOG_FLAGS):
+                assert "ktui help connection" in options
+                where = (
+                    (shared or own) if len(option.opts) > 1 and flag != "--zookeeper" else connection_page()
+                )
+            assert re.search(rf"^  (-\S+, )*{flag}\b", where, re.MULTILINE), option.opts
+    assert not re.search(r"\bx[<>]|<=x", text)
+
+
+@cache
+def connection_page() -> str:
+    return ktui("help", "connection").stdout
+
+
+def test_help_of_a_simple_command_fits_two_screens() -> None:
+    assert len(PAGES["topic create"].get_help().splitlines()) <= 48
+
+
+def test_limits_and_durations_are_in_words() -> None:
+    assert "[default: 10s; 0.1s to 1h]" in " ".join(connection_page().split())
+    assert "[default: 50000; 1 to 1,000,000]" in " ".join(PAGES["topic keys"].get_help().split())
+    assert "x<=" not in manual.page()
 
 
 def test_top_level_help_lists_each_command_with_its_summary_under_a_category() -> None:
     text = PAGES[""].get_help()
     assert re.findall(r"^([\w ]+):$", text, re.MULTILINE) == [
         *("Monitor", "Manage", "Records", "Access", "Set up"),
-        *("Common options", "Connection options", "Console options", "Logging options", "Examples"),
+        *("Common options", "Console options", "Examples"),
     ]
     for path, page in PAGES.items():
         if path and " " not in path:

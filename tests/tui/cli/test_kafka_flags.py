@@ -83,7 +83,7 @@ def test_broker_list_flag_is_accepted_before_the_subcommand() -> None:
         ("partition elect t --election-type dirty", "'preferred' or 'unclean'"),
         ("partition reassign --broker-list 1,2", "--assignment"),
         ("topic create t --delete", "No such option"),
-        ("topic --bootstrap-server h:1 --list", "'ktui topic list'"),
+        ("topic --bootstrap-server h:1 --create", "'ktui topic create'"),
         ("group --reset-offsets --group g", "'ktui group reset'"),
     ],
 )

@@ -15,7 +15,7 @@ NOT_STRICT: Final = {
     "topic describe", "topic list", "topic producers", "config get", "dlq causes", "schema check", "schema diff",
     "schema list", "schema show", "group describe", "group history", "group list", "group why", "connector describe",
     "connector list", "connector offsets", "connector validate", "acl check", "acl list", "user list", "quota list",
-    "sandbox status", "broker safe-to-stop",
+    "sandbox status", "broker safe-to-stop", "broker list", "broker describe", "partition list", "profile list", "help",
     "transaction list", "topic keys", "topic review", "topic traffic", "topic backup", "broker why", "topic diff",
 }  # fmt: skip
 """Commands that change no cluster. Every other one is tested, so a new command has to be strict or be listed."""

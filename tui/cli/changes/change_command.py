@@ -236,8 +236,11 @@ def _display_name(field: AnyField) -> str:
 
 def _exactly_one_message(alternatives: tuple[Field, ...]) -> str:
     """Return the usage error that asks for exactly one of the alternative options."""
+    from ktui.tui.cli._guesses.errors import example
+
     *others, last = (_option_flags(field)[0] for field in alternatives)
-    return f"Specify exactly one of {', '.join(others)} or {last}."
+    context = click.get_current_context(silent=True)
+    return f"Specify exactly one of {', '.join(others)} or {last}. {example(context) if context else ''}".rstrip()
 
 
 # Secrets come from a file, a command or a prompt. They are never arguments, which other users can see.

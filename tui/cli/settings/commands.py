@@ -45,7 +45,8 @@ def show_configs(
 ) -> None:
     """Show configs and the source of each value.
 
-    Sensitive values are never shown.
+    Without --topic, --broker, --broker-defaults or --group, the first argument is a topic. Sensitive values are never
+    shown.
     """
     from ktui.tui.cli.settings.reading import show_configs
 
@@ -54,6 +55,12 @@ def show_configs(
         for option, value in whose.items()
         if is_given(value)
     ]
+    if keys and not selectors:
+        if keys[1:] and (kind := keys[0].removesuffix("s")) in ("topic", "broker", "group"):
+            raise click.UsageError(
+                f"Did you mean --{kind} {keys[1]}? For a topic named {keys[0]}, use --topic."
+            )
+        selectors, keys = [("topic", keys[:1])], keys[1:]
     if len(selectors) != 1:
         raise click.UsageError("Specify exactly one of --topic, --broker, --broker-defaults or --group.")
     if selectors[0] == ("group", ""):
