@@ -56,7 +56,7 @@ HELP_MODULES = 120
 # Each of ktui's modules costs about 0.6 ms and 30 kB.
 FIRST_ROW_MODULES = 507
 PRELOADED_MODULES = 905
-COMMAND_MODULES = {"topic list": 300, "topic describe orders": 323, "group list": 332, "status": 344}
+COMMAND_MODULES = {"topic list": 301, "topic describe orders": 323, "group list": 333, "status": 344}
 
 
 def count_own(loaded: Iterable[str]) -> int:

@@ -21,7 +21,7 @@ _BASH_PREPARE_WORDS: Final = """\
         compopt -o default
         return 0
     fi
-    set -- "${1/#\\~\\//$HOME/}"
+    set -- "${1/#\\~\\//$HOME/}" "$2"
     # Bash splits HOST:PORT and --option=value into several words.
     local word previous words=() rest=$COMP_LINE
     for word in "${COMP_WORDS[@]:0:COMP_CWORD+1}"; do
@@ -33,6 +33,23 @@ _BASH_PREPARE_WORDS: Final = """\
         previous=$word rest=${rest#*"$word"}
     done
     local COMP_WORDS=("${words[@]}") COMP_CWORD=$((${#words[@]} - 1))
+    local -x _KTUI_TYPED=${words[-1]} _KTUI_REPLACED=$2
+"""
+_BASH_NAMES: Final = """\
+    local completion lines
+    mapfile -t lines <<< "$response"
+    for completion in "${lines[@]}"; do
+        if [[ $completion == name,* ]]; then  # It is already quoted, and must not be split or expanded.
+            COMPREPLY+=("${completion#name,}")
+            continue
+        fi
+"""
+_ZSH_NAMES: Final = """\
+    local -a names
+    for type key descr in ${response}; do
+        [[ $type == name ]] && names+=("$key")
+    done
+    compadd -a names
 """
 _FISH_SCRIPT: Final = f"""\
 function _ktui_completion
@@ -45,7 +62,7 @@ function _ktui_completion
                 __fish_complete_directories "$token"
             case file  # Fish completes paths for a command that it does not know.
                 complete -C"_ktui_unknown_command $token"
-            case plain
+            case plain name
                 printf '%s\\n' "$option$fields[2]"
         end
     end
@@ -61,7 +78,8 @@ complete --no-files --command ktui --arguments "(_ktui_completion)"
 def completion(shell: str) -> None:
     """Print a shell completion script.
 
-    The script completes commands, options, profile names and file names.
+    The script completes commands, options and their values, profiles and files. After -b or -p, it also completes the
+    topics and groups that ktui last saw in that cluster. It never connects.
     """
     completion_class = get_completion_class(shell)
     if completion_class is None:
@@ -76,7 +94,10 @@ def completion(shell: str) -> None:
         # Click's script would replace the whole of `--option=value` with the value.
         script = script.replace(_FUNCTION_START, _FUNCTION_START + _ZSH_SKIP_OPTION)
         script = script.replace("compadd -U", 'compadd -U -i "$IPREFIX"')
+        script = script.replace("    for type key descr in", f"{_ZSH_NAMES}    for type key descr in")
     elif shell == "bash":
+        loop = "    for completion in $response; do\n"
+        script = script.replace(loop, _BASH_NAMES)
         script = script.replace(_FUNCTION_START, _FUNCTION_START + _BASH_PREPARE_WORDS)
     else:
         script = _FISH_SCRIPT

@@ -140,12 +140,27 @@ def run_console(
         _show_connection_notes(app, target)
         with naming_cluster(() if terminal.is_served() else options_with_zookeeper(target)):
             app = run_with_replays(app)
+        _save_for_completion(target, feed)
         if app.failure is not None or ask is None or not app.wants_another_cluster:
             exit_console(app, feed if others is None else others.stoppable_for(feed))
         if others is None:
             feed.stop()
         target = others.choose_next(feed, primary_address(target)) if others else ask(target)
         screen = topic = None
+
+
+def _save_for_completion(target: ConnectionConfig, feed: Feed) -> None:
+    """Save the names of the topics and groups, unless the console belongs to a visitor's browser."""
+    if terminal.is_served():
+        return
+    try:
+        from ktui.tui.cli._saved_names import save_names, save_topics
+    except ImportError:  # ktui was upgraded or removed while the console was open.
+        return
+    state = feed.picture
+    save_topics(target, state.snapshot)
+    if state.groups.listed:
+        save_names(target, "groups", (group.name for group in state.groups.listed))
 
 
 def _with_profiles(target: ConnectionConfig, config: Config) -> ConnectionConfig:

@@ -43,17 +43,6 @@ def write_section(formatter: click.HelpFormatter, title: str, rows: Iterable[tup
             formatter.write_dl(present)
 
 
-def _complete_paths(parameters: Iterable[click.Parameter]) -> None:
-    """Make the shell complete the parameters that name a file or a directory.
-
-    Otherwise they stay strings, so that ktui's own errors explain a file that cannot be read.
-    """
-    for parameter in parameters:
-        kinds = re.findall(r"\b(?:FILE|DIR)\b", parameter.metavar or "")
-        if kinds and parameter.type is click.STRING:
-            parameter.type = click.Path(file_okay="FILE" in kinds, readable=False)
-
-
 class CliCommand(click.Command):
     """A command whose help lists its own options, then the usual connection options, then examples."""
 
@@ -64,7 +53,9 @@ class CliCommand(click.Command):
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         if ctx.resilient_parsing:
-            _complete_paths(self.get_params(ctx))
+            from ktui.tui.cli._completing.values import add_completions
+
+            add_completions(ctx)
         forwarded = 0 if isinstance(self, click.Group) else ctx.meta.get(FORWARDED_ARG_COUNT, 0)
         typed = self.native_args(ctx, args[forwarded:])
         takes_extra, ctx.allow_extra_args = (

@@ -7,11 +7,18 @@ import re
 import shutil
 import subprocess
 import sys
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from ktui.tui.profiles.config import config_path
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.tui.cli import _saved_names
+from ktui.tui.cli._saved_names import save_names
+from ktui.tui.profiles.config import config_path, read_config
+from ktui.tui.profiles.connection import profile_connection_config
+from tests.support.clusters.foreign import Foreign
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import Terminal
 from tests.tui.cli.ktui_runner import ktui
@@ -133,3 +140,145 @@ def test_fish_keeps_prefixes_and_whole_descriptions(typed, offered, tmp_path) ->
         command, cwd=tmp_path, env=os.environ | env, text=True, timeout=PROCESS_PATIENCE_S
     )
     assert output.startswith(offered)
+
+
+def offered(line: str) -> list[str]:
+    """Return the values that a Tab at the end of the line offers."""
+    place = str(len(line.split(" ")))
+    done = ktui(_KTUI_COMPLETE="bash_complete", COMP_WORDS=f"ktui {line}", COMP_CWORD=place)
+    assert done.stderr == ""
+    return [each.partition(",")[2] for each in done.stdout.splitlines() if each]
+
+
+@pytest.mark.parametrize(
+    ("line", "values"),
+    [
+        ("acl create --operation a", ["Alter", "AlterConfigs", "All"]),
+        ("produce t --partitioner MURMUR2-K", ["murmur2-kafkajs"]),
+        ("user set u --mechanism scram-sha-5", ["SCRAM-SHA-512"]),
+        ("quota delete --quota prod", ["producer-rate"]),
+        ("sandbox up --kafka-version 3.9", ["3.9.2"]),
+        ("upgrade check --to 4.0", ["4.0"]),
+        ("broker log-level 1 root D", ["DEBUG"]),
+        ("--screen re", ["review", "reassignments"]),
+        ("help topic cr", ["create"]),
+    ],
+)
+def test_fixed_values_are_completed(line: str, values: list[str]) -> None:
+    assert offered(line) == values
+
+
+def test_names_that_a_list_saved_are_completed_without_connecting() -> None:
+    with Foreign() as server:
+        cluster = f"-b {server.address}"
+        assert offered(f"tail {cluster} o") == []
+        assert ktui("topic", "list", *cluster.split()).returncode == 0
+        server.received.clear()
+        for line in (f"tail {cluster} o", f"{cluster} config get ", f"config set {cluster} --topic "):
+            assert offered(line) == ["orders"]
+        for line in (
+            "tail -b 127.0.0.1:1 o",
+            f"topic create {cluster} o",
+            f"transaction abort {cluster} --confirm o",
+        ):
+            assert offered(line) == []
+        assert not server.received
+
+
+def test_console_saves_the_names_when_it_closes() -> None:
+    with Foreign() as server:
+        words = [sys.executable, "-m", "ktui", "--screen", "topics", "-b", str(server.address)]
+        with Terminal(words, env={"XDG_STATE_HOME": os.environ["XDG_STATE_HOME"]}) as terminal:
+            terminal.wait_for("q quit")
+            terminal.wait_for("orders")
+            terminal.press("q")
+            terminal.wait_exit(PROCESS_PATIENCE_S)
+    assert offered(f"tail -b {server.address} ") == ["orders"]
+
+
+def test_completion_runs_no_command_of_the_profile(tmp_path: Path) -> None:
+    config_path().parent.mkdir(parents=True)
+    config_path().write_text(f"""
+[profiles.prod]
+bootstrap_servers = ["127.0.0.1:1"]
+via = "touch {tmp_path}/ran {{host}} {{port}}"
+[profiles.prod.client]
+"security.protocol" = "SASL_PLAINTEXT"
+"sasl.mechanism" = "PLAIN"
+"sasl.username" = "alice"
+"sasl.password" = {{ command = "touch {tmp_path}/ran" }}
+""")
+    config_path().chmod(0o600)
+    target = profile_connection_config(replace(read_config().profile("prod"), client=None))
+    save_names(target, "groups", ["billing", "--execute", "two\nlines", "\x1b[2J"])
+    assert offered("group reset -p prod ") == ["billing"]
+    assert offered("group reset -p prod -- -") == ["--execute"]
+    assert not (tmp_path / "ran").exists()
+
+
+def test_only_the_most_recent_clusters_keep_their_names(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(_saved_names, "MAX_FILES", 1)
+    targets = [ConnectionConfig(name=name) for name in "ab"]
+    for target in targets:
+        save_names(target, "topics", ["orders"])
+    assert [_saved_names.saved_names(target, "topics") for target in targets] == [[], ["orders"]]
+
+
+ODD_NAMES = {
+    "a": "a $(echo no) `echo no` $HOME;|&<>#!! {x,y}",
+    "b": "b'q\"\\ é'",
+    "'c": "c 'q' !! $HOME'",
+    '"d': 'd "q" !! $HOME `echo no` \\',
+    "e:": "e:x=y@z *",
+    "f\\ ": "f g",
+    "\\*": "*",
+    "--group=g": "g h",
+}
+"""The names, by what the user types before Tab."""
+_RECORD = 'ktui() { printf "%s\\n" "${@:3}" >> got; }'
+SHELLS = {
+    "bash": ("--norc", f'eval "$(ktui completion bash)"; {_RECORD}'),
+    "zsh": ("-f", f'eval "$(ktui completion zsh)"; {_RECORD}'),
+    "fish": (
+        "--private",
+        "ktui completion fish | source; function ktui; printf '%s\\n' $argv[3..] >> got; end",
+    ),
+}
+
+
+@pytest.mark.parametrize(
+    ("shell", "names"),
+    [
+        *((shell, ODD_NAMES) for shell in SHELLS),
+        ("bash", {"": "~root"}),
+        ("bash", {"'": "'$HOME"}),
+        ("bash", {"i\t(": "i(1)", "i\t$": "i$HOME"}),  # The first Tab inserts only a backslash.
+        ("zsh", {"": "=ls"}),
+        ("fish", {"\\~": "~root", "": "plain"}),
+    ],
+)
+def test_real_shell_inserts_any_name_as_text(shell, names, tmp_path, monkeypatch) -> None:
+    option, setup = SHELLS[shell]
+    if not (program := shutil.which(shell)):
+        pytest.skip(f"needs {shell}")
+    save_names(
+        ConnectionConfig(bootstrap_servers=parse_addresses("127.0.0.1:1", "")), "groups", names.values()
+    )
+    monkeypatch.chdir(tmp_path)
+    got = tmp_path / "got"
+    got.touch()
+    env = {
+        "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
+        "HOME": str(tmp_path),
+        "XDG_STATE_HOME": os.environ["XDG_STATE_HOME"],
+        "KTUI_BOOTSTRAP_SERVER": "127.0.0.1:1",
+    }
+    with Terminal([program, option], env=env) as terminal:
+        terminal.type(f"{setup}; echo load''ed\r")
+        terminal.wait_for("loaded")
+        for count, typed in enumerate(names):
+            terminal.type(
+                f"ktui {'acl list' if '--' in typed else 'group describe'} {typed}\t\recho done''{count}\r"
+            )
+            terminal.wait_for(f"done{count}")
+    assert got.read_text().replace("--group=", "").splitlines() == [*names.values()]

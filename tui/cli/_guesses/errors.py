@@ -16,7 +16,7 @@ from ktui.tui.cli.examples import EXAMPLES
 from ktui.tui.cli.help_pages import command_path
 from ktui.tui.cli.suggestions import GUARD_OPTIONS
 
-_ADDRESS: Final = re.compile(r"(?:\w+://)?((?:localhost|[\d.]{7,})(?::\d+)?|(?:[\w.\[\]:-]+:\d{3,5},?)+)")
+_ADDRESS: Final = re.compile(r"localhost|[\d.]{7,15}|\S{1,255}:\d{3,5}")
 _OPTION_SIMILARITY: Final = 0.7
 _ARGUMENT_HINTS: Final = {
     "topic list": "To show one topic, use 'ktui topic describe TOPIC'. To match names, pipe the list to grep.",
@@ -77,9 +77,10 @@ def extra_arguments_error(context: click.Context, extra: Sequence[str]) -> click
 
 def address_hint(word: str) -> str | None:
     """Return how to connect, if the word looks like the address of a broker."""
-    if (match := _ADDRESS.fullmatch(word)) is None:
+    address = word.rpartition("://")[2]
+    if not all(map(_ADDRESS.fullmatch, address.split(","))):
         return None
-    return f"To connect to that address, use '-b {match[1]}{'' if ':' in match[1] else ':9092'}'."
+    return f"To connect to that address, use '-b {address}{'' if ':' in address else ':9092'}'."
 
 
 def is_profile(name: str) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Coroutine, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
@@ -140,9 +141,16 @@ def _generate_parameters(field: Field) -> Iterator[click.Parameter]:
     if field.is_secret:
         yield from secret_options(field)
         return
+    complete = partial(_complete_choice, field.choices) if field.choices else None
     if not field.option:
         count = -1 if field.is_many else 1
-        yield click.Argument([field.name], metavar=field.metavar, nargs=count, required=field.is_needed)
+        yield click.Argument(
+            [field.name],
+            metavar=field.metavar,
+            nargs=count,
+            required=field.is_needed,
+            shell_complete=complete,
+        )
         return
     yield click.Option(
         [*_option_flags(field), field.name],
@@ -152,7 +160,12 @@ def _generate_parameters(field: Field) -> Iterator[click.Parameter]:
         is_flag=field.is_flag or None,
         multiple=field.is_many,
         required=field.is_needed,
+        shell_complete=complete,
     )
+
+
+def _complete_choice(choices: Sequence[str], _: click.Context, __: click.Parameter, begun: str) -> list[str]:
+    return [str(choice) for choice in choices if choice.lower().startswith(begun.lower())]
 
 
 def _option_flags(field: Field) -> tuple[str, ...]:

@@ -15,6 +15,7 @@ from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.live.oneshot import require_topics
 from ktui.adapters.polling.scope import ALL_TOPICS, COORDINATORS
+from ktui.tui.cli._saved_names import save_names
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
@@ -42,6 +43,8 @@ async def list_groups(
             lister = GroupLister(cluster.pool, snapshot, timeout_s=target.timeout_s, prefetch=prefetch)
             groups, details, faults = await _fetch_groups(lister), None, lister.faults
         reason = None if groups else no_groups_reason(await cluster.with_internal_topics(snapshot))
+    if groups or not faults:
+        save_names(target, "groups", (group.name for group in groups))
     if as_json:
         print_json(list_document(groups, details, faults))
     else:

@@ -16,6 +16,7 @@ from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
+from ktui.tui.cli._saved_names import save_topics
 from ktui.tui.cli.cluster._partition_table import (
     NUMBER_TITLES,
     TITLES,
@@ -59,6 +60,7 @@ async def list_partitions(
     """Print the partitions that match, by topic and index, and return the exit code."""
     async with open_cluster(target, with_settings=True, counts_hidden=True, scope=WHOLE_CLUSTER) as cluster:
         snapshot = await read_snapshot(cluster)
+    save_topics(target, snapshot)
     topics = _select_topics(snapshot, wanted.topics)
     rows = _select_rows(snapshot, topics, wanted)
     if as_json:

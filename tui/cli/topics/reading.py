@@ -14,6 +14,7 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.frozen import frozen
+from ktui.tui.cli._saved_names import save_topics
 from ktui.tui.cli.cluster.status_json import ClassifiedPartition, _partition_documents, unhealthy_partitions
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.csv_output import print_csv
@@ -80,6 +81,7 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
         scope=WHOLE_CLUSTER,
     ) as cluster:
         snapshot = await read_snapshot(cluster)
+        save_topics(target, snapshot)
         rates = None
         if question.rates_s is not None:
             from ktui.adapters.rates.sampling.measure import measure_rates
