@@ -196,24 +196,34 @@ def translate_kafka_flags(context: click.Context, path: str, args: Sequence[str]
             if has_next and not remaining:
                 raise click.UsageError(f"Option '{word}' requires an argument.", context)
             tokens.append(_Token(word, remaining.pop() if has_next else None))
+        elif rule := _find_rule(context, path, flag, rules, options, args):
+            is_attached = word != flag and not word.startswith("--")  # -ojson
+            word = f"{flag}={word[2:].removeprefix('=')}" if is_attached else word
+            tokens += _apply_rule(context, rule, word, remaining, options)
         else:
-            long = flag if flag in rules else SHORT_FLAGS.get(flag, flag)
-            hints = (equivalent_hint(context.command, path, each, args) for each in (flag, long))
-            if hint := next(filter(None, hints), None) or (
-                long not in rules and general_hint(path, long, options)
-            ):
-                raise click.UsageError(f"No such option '{flag}'. {hint}", context)
-            if word != flag and not word.startswith("--"):  # -ojson
-                word = f"{flag}={word[2:].removeprefix('=')}" if long in rules else word
-            tokens += (
-                _apply_rule(context, rules[long], word, remaining, options)
-                if long in rules
-                else [_Token(word)]
-            )
+            tokens.append(_Token(word))
     tokens += (_Token("", word) for word in reversed(remaining[:-1]))
     return _format_tokens(
         list(_resolve_entities(context, tokens, options)) if "--entity-type" in rules else tokens
     )
+
+
+def _find_rule(
+    context: click.Context,
+    path: str,
+    flag: str,
+    rules: Mapping[str, _Rule],
+    options: Container[str],
+    args: Sequence[str],
+) -> _Rule | None:
+    """Return the rule for a flag that is not the command's own, if any. Raises UsageError if it has a hint instead."""
+    long = flag if flag in rules else SHORT_FLAGS.get(flag, flag)
+    hints = [equivalent_hint(context.command, path, each, args) for each in (flag, long)]
+    if long not in rules:
+        hints.append(general_hint(path, long, options))
+    for hint in filter(None, hints):
+        raise click.UsageError(f"No such option '{flag}'. {hint}", context)
+    return rules.get(long)
 
 
 def _rules_for(context: click.Context, path: str, options: Mapping[str, click.Option]) -> dict[str, _Rule]:

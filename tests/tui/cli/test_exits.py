@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.tui.cli import exits
 
 
@@ -55,3 +56,8 @@ def test_second_signal_while_the_event_loop_closes_prints_no_traceback(
     with pytest.raises(SystemExit) as raised:
         exits.run_command(work)
     assert (raised.value.code, ignored) == (128 + signal.SIGTERM, [])
+
+
+def test_wrong_kind_of_port_is_a_connection_error_and_not_a_rejection() -> None:
+    codes = (ErrorCode.MISMATCHED_ENDPOINT_TYPE, ErrorCode.INVALID_REQUEST)
+    assert [exits.exit_code_for(error_for_code(code)) for code in codes] == [2, 1]

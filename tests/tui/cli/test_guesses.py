@@ -123,6 +123,9 @@ POINTED = """
     config get broker 1 -> --broker 1
     config set t a=b -b h:1 -> ktui config set
     config delete t a -b h:1 -> --topic
+    urp -> 'ktui --screen urp'
+    acl list --user alice -> --principal
+    broker pause 1 -> The commands are list, describe
     elect -> 'ktui partition elect'
 """
 

@@ -22,6 +22,7 @@ from ktui.tui.cli._guesses.vocabulary import (
     SAME_COMMANDS,
 )
 from ktui.tui.cli.kafka_hints import equivalent_hint
+from ktui.tui.cli.screens import SCREENS, SYNONYMS
 from ktui.tui.cli.suggestions import did_you_mean, unknown_command_message
 
 _LONGEST_PHRASE: Final = 3
@@ -29,6 +30,8 @@ _NAMING_FLAGS: Final = frozenset({"--topic", "-t", "--group", "-g", "--id", "--n
 _READS_OF_ONE: Final = ("describe", "show", "get", "list", "status")
 _READS_OF_ALL: Final = ("list", "describe", "get", "status")
 _VERBS: Final = READ_VERBS.union(*CHANGE_VERBS)
+_RELATED: Final = {"topic": "partition", "partition": "topic", "broker": "partition"}
+"""The noun whose subcommands users look for under another."""
 _WORD: Final = re.compile(r"[\w.-]+")
 
 
@@ -142,7 +145,7 @@ class _Guess:
             return verb
         if verb in READ_VERBS and (read := self._read(group, verb, arguments)):
             return read
-        self._fail_in_group(group, verb)
+        self._fail_in_group(group, verb, arguments)
 
     def _implied_subcommand(self, group: click.Group, *, is_plural: bool) -> list[str]:
         """Return the read that an action flag or a noun alone asks for. Otherwise the group explains the line."""
@@ -163,7 +166,7 @@ class _Guess:
     def _fail_at_top(self, words: list[str]) -> NoReturn:
         typed = words[0]
         start = f"No such command {typed!r}."
-        if hint := address_hint(typed) or _profile_hint(typed):
+        if hint := address_hint(typed) or (not self._owners(typed) and _console_hint(typed)):
             self._fail(f"{start} {hint}")
         verb = "list" if typed in LIST_VERBS else "describe" if typed in READ_VERBS else typed
         if owners := [*self._owners(verb)]:
@@ -177,25 +180,28 @@ class _Guess:
         for parts in (typed.split("-", 1), typed.split("-", 1)[::-1]):  # list-topics, topic-list
             if len(parts) == 2 and (group := self._group(parts[0])) and parts[1] in group.commands:
                 self._fail(f"{start} {did_you_mean([f'ktui {group.name} {parts[1]}'])}")
-        self._fail(unknown_command_message(typed, {name: name for name in self._names} | NOUNS, "ktui"))
+        names = {
+            word: name for word, name in NOUNS.items() if len(word) > 3
+        }  # Any typo resembles an abbreviation.
+        self._fail(unknown_command_message(typed, names | {name: name for name in self._names}, "ktui"))
 
-    def _fail_in_group(self, group: click.Group, typed: str) -> NoReturn:
+    def _fail_in_group(self, group: click.Group, typed: str, arguments: Sequence[str]) -> NoReturn:
         context = click.Context(group, info_name=group.name, parent=self._context)
         names = {name: name for name in group.commands} | getattr(group, "aliases", {})
         message = unknown_command_message(typed, names, context.command_path)
         if not message.endswith("?"):
-            message = f"{message.rstrip()} {self._group_hint(group, typed)}"
+            message = f"{message.rstrip()} {self._group_hint(group, typed, arguments)}"
         raise click.UsageError(message, context)
 
-    def _group_hint(self, group: click.Group, typed: str) -> str:
+    def _group_hint(self, group: click.Group, typed: str, arguments: Sequence[str]) -> str:
         if hint := address_hint(typed):
             return hint
-        if typed not in _VERBS and 0 < len(owners := self._owners(typed)) <= 2:
-            return did_you_mean(f"ktui {noun} {typed}" for noun in owners)
+        if (related := _RELATED.get(group.name or "")) in self._owners(typed):
+            return did_you_mean([f"ktui {related} {typed}"])
         listed = f"The commands are {', '.join(group.commands)}."
         read = self._read(group, "get", [typed])
         takes_name = read and any(isinstance(each, click.Argument) for each in group.commands[read].params)
-        if takes_name and typed not in _VERBS and _WORD.fullmatch(typed):
+        if takes_name and not arguments and typed not in _VERBS and _WORD.fullmatch(typed):
             return f"If that is a name, use 'ktui {group.name} {read} {typed}'. {listed}"
         return listed
 
@@ -203,5 +209,8 @@ class _Guess:
         raise click.UsageError(message, self._context)
 
 
-def _profile_hint(word: str) -> str | None:
-    return f"To open that profile, use 'ktui -p {word}'." if is_profile(word) else None
+def _console_hint(word: str) -> str | None:
+    """Return how to open the console, if the word is a profile or a screen without a command of its name."""
+    if is_profile(word):
+        return f"To open that profile, use 'ktui -p {word}'."
+    return f"To open that screen, use 'ktui --screen {word}'." if word in (*SCREENS, *SYNONYMS) else None

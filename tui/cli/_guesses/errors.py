@@ -27,6 +27,7 @@ _ARGUMENT_HINTS: Final = {
     "quota list": "It lists all quotas.",
     "profile list": "It lists all profiles.",
     "produce": "Records come from standard input: echo VALUE | ktui produce TOPIC.",
+    "watch": "It exports metrics. For a live view, use 'ktui', and for records 'ktui tail TOPIC -f'.",
     "status": "For one resource, use 'ktui topic describe', 'ktui group describe' or 'ktui broker describe'.",
 }
 """What to do about an argument too many, where the command's example would not say it."""

@@ -23,9 +23,10 @@ ALIASES: Final[Mapping[str, tuple[str, ...]]] = {
     "--since": ("--from",),
     "--from": ("--since",),
     **dict.fromkeys(
-        ("--max", "--max-messages", "--first", "--limit", "--num"), ("--max", "--first", "--top")
+        ("--max", "--max-messages", "--first", "--limit", "--num", "--head"), ("--max", "--first", "--top")
     ),
     **dict.fromkeys(("--replication", "--rf"), ("--replication-factor",)),
+    **dict.fromkeys(("--no-internal", "--hide-internal"), ("--exclude-internal",)),
     "--topics": ("--topic",),
     "--registry": ("--schema-registry",),
 }
@@ -72,6 +73,9 @@ _HINTS: Final = (
     (("--config", "--config-file", "--properties"), "--command-config", "For client properties, use -c FILE."),
     (("--cluster", "--env", "--namespace"), "--profile", "Select a cluster with -p PROFILE or -b HOST:PORT."),
     (("--host", "--port", "--address", "--url"), "--bootstrap-server", "Use -b HOST:PORT."),
+    (("--user",), "--principal", "Use --principal User:NAME."),
+    (("--value-only", "--key-only", "--print-key", "--print-keys"), "--fields", "Use --fields, e.g. --fields value."),
+    (("--limit", "-L", "--max"), "--csv", "Pipe the list to head."),
     (("--verbose", "--debug"), "--log-level", "Use --log-level debug, which writes to the log file."),
     (("--watch", "--follow"), "--profile", "For live updates, use 'ktui' or 'ktui events'."),
     (("--no-headers", "--quiet", "-q", "--jq", "--sort", "--sort-by"), "--json", "Use --json, and pipe it to jq."),
@@ -83,6 +87,8 @@ def general_hint(path: str, flag: str, options: Container[str]) -> str | None:
     """Return a sentence that names the equivalent of a flag that has no translation, or None."""
     if not path and flag in _MODES:
         return _MODES[flag]
+    if hint := next((hint for flags, needed, hint in _HINTS if flag in flags and needed in options), None):
+        return hint
     if _SECURITY.fullmatch(flag) and "--command-config" in options and "--password-file" not in options:
         return "Put TLS and SASL properties in a file, and pass it with -c FILE."
-    return next((hint for flags, needed, hint in _HINTS if flag in flags and needed in options), None)
+    return None

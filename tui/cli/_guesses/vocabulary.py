@@ -48,7 +48,7 @@ READ_VERBS: Final = LIST_VERBS | {
 
 SAME_COMMANDS: Final = _by_word({
     "status": "cluster, cluster health, cluster status, cluster info, cluster describe, cluster metadata, metadata, "
-              "info, describe cluster, get all, get problems, broker health",
+              "info, describe cluster, get cluster, get all, get problems, broker health",
     "tail": "topic consume, topic tail, topic read, topic cat, consume topic",
     "produce": "topic produce",
     "group list --lag": "lag, get lag, consumer-lag, group lag",
@@ -58,7 +58,7 @@ SAME_COMMANDS: Final = _by_word({
     "config get": "topic config, topic configs",
     "config get --broker": "broker config, broker configs",
     "profile list": "config get-contexts, config get-clusters, config current-context, profile current, clusters, "
-                    "cluster list, get clusters",
+                    "config view, cluster list, get clusters",
 })  # fmt: skip
 """Phrases that run a command with the same meaning."""
 
@@ -99,6 +99,12 @@ POINTERS: Final = _by_word({
     "Did you mean 'ktui partition elect'?":
         "leader-election, elect-leaders, election, leader, partition elect-leaders, partition leader-election",
     "Did you mean 'ktui broker describe ID'?": "log-dirs, logdirs, cluster logdirs, broker log-dirs, broker disk, disk",
+    "ktui does not stop brokers. To check first, use 'ktui broker safe-to-stop ID'.":
+        "broker stop, broker restart, broker shutdown, rollout, rolling-restart",
+    "Did you mean 'ktui topic backup TOPIC FILE'? 'ktui topic restore FILE --as TOPIC' makes a copy from it.":
+        "dump, export, topic dump, topic export, topic copy, topic clone, topic rename",
+    "Did you mean 'ktui partition list --state under-replicated'?": "under-replicated, isr",
+    "Did you mean 'ktui help'?": "explain, api-resources, man",
     "Did you mean 'ktui broker list'?": "broker-api-versions, api-versions",
     "Did you mean 'ktui topic list --rates 10s', or 'ktui' for the console?": "top, stats",
     "Did you mean 'ktui watch'?": "metrics, exporter, monitor",
