@@ -1,4 +1,4 @@
-"""Counts the partitions that a preferred leader election would move to each broker."""
+"""Finds the non-preferred leaders, and counts the partitions that an election would move to each broker."""
 
 from __future__ import annotations
 
@@ -6,9 +6,15 @@ from collections import Counter
 from collections.abc import Mapping
 
 from ktui.adapters.cluster.health import select_partitions_to_classify
-from ktui.adapters.cluster.partitions import can_elect_preferred
+from ktui.adapters.cluster.partitions import NO_LEADER, Partition, can_elect_preferred
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import TopicMap
+
+
+def has_displaced_leader(partition: Partition) -> bool:
+    """Return whether a partition has a leader other than its preferred replica."""
+    is_known = partition.is_loaded and bool(partition.replicas)
+    return is_known and partition.leader not in (NO_LEADER, partition.replicas[0])
 
 
 def count_displaced_leaders(topics: TopicMap) -> Mapping[int, int]:

@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from datetime import tzinfo
+from textwrap import shorten
 from typing import Any, ClassVar, Final
 
 from textual import events, on
@@ -49,7 +50,6 @@ from ktui.tui.console.feed import FeedPort, PlayerPort
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.state import Clock, ConsoleState
 from ktui.tui.console.state_mailbox import StateMailbox, UpdateThrottle
-from ktui.tui.resources.topics import topic_location
 from ktui.tui.screen_names import ScreenName
 from ktui.tui.text.header import header_segments
 from ktui.tui.themes.saved_theme import save_theme
@@ -298,15 +298,22 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         """Return the header for a dialog. It always names the cluster, because the user is about to change it."""
         return header_segments(self.state.snapshot, self.state.surroundings(self.size.width), keeps_name=True)
 
+    def _show_prompt_keys(self) -> None:
+        """Show the keys of the open prompt, or the words that complete the filter if there are any."""
+        if not self.filter_bar.is_open:
+            self.key_bar.show(keys.COMMAND_LINE_KEY_HINTS)
+        elif words := " ".join(word for word, _ in self.filter_bar._completions):
+            room = max(len(" …"), self.size.width - len("tab "))
+            self.key_bar.show((("tab", shorten(words, room, placeholder=" …", break_on_hyphens=False)),))
+        else:
+            self.key_bar.show(self.pages.view._filter_hints())
+
     def show_keys(self) -> None:
         """Update the key bar with the keys that currently apply."""
         self._may_change = self.state.settings.may_change
         self._update_screen_menu()
         if self.filter_bar.is_open or self.command_bar.is_open:
-            hints = (
-                self.pages.view._filter_hints() if self.filter_bar.is_open else keys.COMMAND_LINE_KEY_HINTS
-            )
-            self.key_bar.show(hints)
+            self._show_prompt_keys()
             return
         can_go_back = self.page_stack.can_go_back or self.state.settings.leads_back
         first = self.pages.view.priority_keys()
@@ -414,11 +421,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     @on(TopicGone)
     async def _handle_topic_gone(self, event: TopicGone) -> None:
-        """Remove a deleted topic's screen from the history, and leave that screen if it is displayed."""
-        before = self.page_stack.here
-        self.page_stack.forget(topic_location(event.name))
-        if self.page_stack.here != before:
-            await self.show_place(self.page_stack.here)
+        await self.dispatch._leave_deleted_topic(event.name)
 
     @on(PinChanged)
     def _handle_pin_changed(self) -> None:
@@ -613,6 +616,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         """Open the filter bar with the current view's filter text."""
         self._filtered_view = self.pages.view
         self.filter_bar._accepts = self._filtered_view._check_filter
+        self.filter_bar._complete = self._filtered_view._filter_completions
         self.filter_bar.open(self._filtered_view.filter_prompt())
         self.show_keys()
 
@@ -621,6 +625,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         """Preview the filter on the view while the user types."""
         if self._filtered_view.is_shown and self._has_filter and not self._has_typed_ahead:
             self._filtered_view.preview_filter(event.text)
+        if self.filter_bar.is_open:
+            self._show_prompt_keys()
 
     @on(FilterBar.FilterClosed)
     def _handle_filter_closed(self, event: FilterBar.FilterClosed) -> None:

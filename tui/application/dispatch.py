@@ -40,6 +40,8 @@ from ktui.tui.tty.unexpected_errors import log_unexpected_error
 from ktui.tui.views.pages import load_view_class
 from ktui.widgets.bars.command_bar import CommandBar
 
+_TOPIC_SCREENS = (ScreenName.TOPIC, ScreenName.TAIL, ScreenName.CHART, ScreenName.RECORD_COUNTS)
+_REVIEW = "review"
 _COPY_AGAIN_S = 5.0
 
 
@@ -376,6 +378,19 @@ class CommandDispatcher:
             self._last_locations[place.screen] = place
         await self._host.show_place(place)
 
+    async def _leave_deleted_topic(self, name: str) -> None:
+        """Remove a deleted topic's screens from the history. If one is displayed, go to Topics or the review."""
+        stack, before = self._host.page_stack, self._host.page_stack.here
+        places = [Location(screen, name) for screen in _TOPIC_SCREENS]
+        for place in places:
+            stack.forget(place)
+            if (last := self._last_locations.get(place.screen)) and last.subject == name:
+                del self._last_locations[place.screen]
+        if Location(before.screen, before.subject) in places:
+            if stack.here.screen not in (ScreenName.TOPICS, _REVIEW):
+                stack.start(Location(ScreenName.TOPICS))
+            await self._show(stack.here)
+
     async def _back(self) -> None:
         """Clear the user's filter if there is one, or else return to the previous location, or else clear the marks."""
         view, here = self._host.pages.view, self._host.page_stack.here
@@ -503,8 +518,8 @@ class CommandDispatcher:
             text, name, self._copied_row = name, None, (None, 0.0)
         if text:
             self._host.copy_to_clipboard(text)
-            hint = f"  (press {state.key('copy')} again for only the name)" if name and name != text else ""
-            self._host.remark(copy_confirmation(text) + hint)
+            hint = f"  (press {state.key('copy')} again for only the {view._clipboard_name_label})"
+            self._host.remark(copy_confirmation(text) + (hint if name and name != text else ""))
 
     def _snooze_problem(self, duration: str = "") -> None:
         """Snooze the selected problem for a duration, or toggle its snooze if no duration is given.

@@ -6,6 +6,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 from enum import StrEnum
 
+from ktui.adapters.cluster._displaced_leaders import has_displaced_leader
 from ktui.adapters.cluster._partition_states import State, certain_first, partition_state
 from ktui.adapters.cluster.elections import CandidatesByTopic
 from ktui.adapters.cluster.health import PartitionClass
@@ -146,14 +147,8 @@ def leader_cell(partition: Partition, changed: frozenset[ChangedPart] = frozense
 
 def leader_column_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()) -> Cell:
     """Format a leader for a right-aligned column, with a mark if it is not preferred and a gap before the replicas."""
-    mark = f"{NOT_PREFERRED} " if _is_displaced(partition) else "  "
+    mark = f"{NOT_PREFERRED} " if has_displaced_leader(partition) else "  "
     return leader_cell(partition, changed), TextRun(mark, Tone.WARN)
-
-
-def _is_displaced(partition: Partition) -> bool:
-    """Return whether a partition has a leader other than its preferred replica."""
-    is_known = partition.is_loaded and bool(partition.replicas)
-    return is_known and partition.leader not in (NO_LEADER, partition.replicas[0])
 
 
 def _replica_state(

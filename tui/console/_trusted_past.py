@@ -17,6 +17,27 @@ _MAX_PERIOD_S: Final = 120
 """The mean of a longer period would draw traffic where there may have been none."""
 _HARMLESS_IN_TOTALS: Final = Doubt.COARSE | Doubt.COMPACTED | Doubt.DELETED
 """Nearly every broker leads some compacted or expired partition."""
+UNRELIABLE_TIMESTAMPS: Final = "record timestamps do not match the time of writing"
+OVER_BUDGET: Final = "the backfill's limit on broker load was reached"
+COMPACTED: Final = "the topic is compacted"
+_REASONS: Final = {
+    Doubt.COMPACTED: COMPACTED,
+    Doubt.UNKNOWN_CONFIG: "its configs are unknown, so it may be compacted",
+    Doubt.OLD_TIMESTAMPS | Doubt.FUTURE_TIMESTAMP: UNRELIABLE_TIMESTAMPS,
+    Doubt.UNREAD: OVER_BUDGET,
+    Doubt.DELETED: "its older records were deleted",
+}
+
+
+def why_untrusted(series: TrafficSeries) -> str | None:
+    """Return why some of a topic's past is left out, as far as the series itself shows."""
+    is_unread = series.doubts & Doubt.UNREAD
+    if is_unread and series.errors:
+        return series.errors[0]
+    if not is_unread and not any(step.messages for step in series.steps):
+        return None
+    reason = next((reason for doubts, reason in _REASONS.items() if series.doubts & doubts), None)
+    return reason or (OVER_BUDGET if _is_too_coarse(series) else None)
 
 
 def trusted_past(past: PastTraffic) -> PastTraffic | None:

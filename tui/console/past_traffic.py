@@ -19,7 +19,14 @@ from ktui.adapters.rates.past.model import BACKFILL_MS, PastTraffic
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.tui.console._displayed_past import QueryResult, joined
 from ktui.tui.console._traffic_changes import DisplayedChanges
-from ktui.tui.console._trusted_past import is_topic, trusted_past
+from ktui.tui.console._trusted_past import (
+    COMPACTED,
+    OVER_BUDGET,
+    UNRELIABLE_TIMESTAMPS,
+    is_topic,
+    trusted_past,
+    why_untrusted,
+)
 from ktui.tui.console.feed import FeedPort
 
 if TYPE_CHECKING:
@@ -59,6 +66,8 @@ class PastTrafficSource:
         """The topics that were given a second query after an error. They get no third."""
         self._missing: frozenset[str] = frozenset()
         """The topics that a query did not read well enough to draw, or that were visible when none could run."""
+        self._reasons: dict[str, str | None] = {}
+        """Why the past of a topic is missing or has gaps."""
         self._sources: tuple[list[PastTraffic], frozenset[str]] = ([], self._missing)
         """The results and the missing topics that `_past` was last joined from."""
         self._past: PastTraffic | None = None
@@ -122,6 +131,15 @@ class PastTrafficSource:
             self._joined = self._changes.add_to(self._joined)
         return self._joined
 
+    def _why_incomplete(self, topic: Topic, past: PastTraffic) -> str | None:
+        """Return why the displayed past of a topic is missing or has gaps, or None if it is whole."""
+        reason = self._reasons.get(topic.name)
+        if reason is None and topic.name in past.missing:  # Its shape, or the live samples, gave it away.
+            return UNRELIABLE_TIMESTAMPS
+        if reason and topic.settings.is_tiered:
+            return "the topic uses tiered storage"
+        return COMPACTED if reason and topic.settings.is_compacted else reason
+
     def _displayed_past(self, live: RatesSnapshot) -> PastTraffic | None:
         """Return all results as one. It is the same object until one changes, because drawings are cached by it."""
         results = [result.unrefuted(live) for result in self._results.values()]
@@ -155,7 +173,13 @@ class PastTrafficSource:
         if (self._request is not None and not self._request.done()) or not self._unread_topics():
             return
         if not self._next_topics():
-            self._missing = self._missing.union(topic.name for topic in self._unread_topics())
+            skipped = [topic.name for topic in self._unread_topics()]
+            is_troubled = any(map(self._has_problem, self._state.snapshot.brokers))
+            reason = "a broker is down or slow" if is_troubled else OVER_BUDGET
+            self._missing, self._reasons = (
+                self._missing.union(skipped),
+                self._reasons | dict.fromkeys(skipped, reason),
+            )
             return
         began = time.monotonic()
 
@@ -213,6 +237,8 @@ class PastTrafficSource:
         trusted = trusted_past(past)
         if past.progress == 1:
             missing = trusted.missing if trusted else frozenset()
+            reasons = {key: why_untrusted(one) for key, one in past.series.items() if is_topic(key)}
+            self._reasons = self._reasons | reasons
             done = set(filter(is_topic, past.series)) - missing
             self._read, self._missing = self._read | done, (self._missing | missing) - done
         results = {end_ms: result for end_ms, result in self._results.items() if end_ms != past.end_ms}

@@ -11,34 +11,9 @@ from typing import Final
 from ktui.tui._subject import Kind, Ref
 from ktui.tui.lists._matching import Matcher, has_state
 from ktui.tui.lists._query import PLAIN, STATE, Term
-from ktui.tui.lists._relations import BLOCKED, PROBLEM
+from ktui.tui.lists._state_names import suggested_states
 from ktui.tui.text.sanitise import safe
 
-_PARTITION_STATES: Final = (
-    "offline",
-    "under-min-isr",
-    BLOCKED,
-    "at-min-isr",
-    "under-replicated",
-    "stalled",
-    "reassigning",
-    "single-replica",
-    "ok",
-)
-_STATES: Final = {
-    Kind.BROKER: ("down", "fenced", "not-responding", "up"),
-    Kind.GROUP: (
-        "stuck",
-        "falling-behind",
-        "no-consumers",
-        "lagging",
-        "keeping-up",
-        "empty",
-        "stable",
-        "offline",
-    ),
-    Kind.CONNECTOR: ("failed", "paused", "stopped", "running"),
-}
 _LEADER: Final = re.compile(r"\bleader[:= ]+([0-9]+)", re.IGNORECASE)
 _PARTITION: Final = re.compile(r"(?:topic:)?([\w.-]+)(?: +(?:partition|part|p))?[-:= ]+([0-9]{1,9})")
 _MAX_SUGGESTED_PARTITIONS: Final = 2
@@ -54,7 +29,7 @@ def explain_empty_result(matcher: Matcher, searched: str, kind: Kind | None) -> 
         return f"Searched {searched}." + (f" Try /{safe('*'.join(words))}" if len(terms) > 1 else "")
     if leader := _LEADER.search(matcher.query.name_filter.text):
         return f"To list a broker's leaders, type :broker {leader[1]} and then :leaders-only."
-    states = (PROBLEM, *_STATES.get(kind, _PARTITION_STATES))
+    states = suggested_states(kind)
     listed = f"States include {', '.join(states)}."
     for term in (each for each in terms if each.qualifier and not each.is_negated):
         if term.qualifier == STATE and not has_state(term.value, states):

@@ -15,7 +15,7 @@ from ktui.adapters.common.steps import Steps
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.tui._subject import NO_SUBJECT, Kind, Ref, Subject, partition_subject, subject_of
 from ktui.tui.lists._query import PLAIN, STATE, Query, Term
-from ktui.tui.lists._relations import PROBLEM, Relations, brokers_of, state_words
+from ktui.tui.lists._relations import NON_PREFERRED, PROBLEM, Relations, brokers_of, state_words
 
 _TOPICS: Final = (Kind.TOPIC, Kind.PARTITION)
 _NOT_SUMMARIZED: Final = state_words(State.OK, State.NOT_LOADED, State.ISR_UNKNOWN)
@@ -69,6 +69,8 @@ class Matcher:
     def _varies(self, term: Term, topic: Topic) -> bool:
         if term.qualifier == STATE:
             states = self.relations.states(Ref(Kind.TOPIC, topic.name))
+            if topic.health.not_preferred_leader and has_state(term.value, NON_PREFERRED):
+                return True
             return State.OK not in states and has_state(term.value, (*states, *_NOT_SUMMARIZED))
         return self._named_index(term, topic.name) is not None
 

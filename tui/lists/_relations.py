@@ -8,6 +8,7 @@ from itertools import chain, groupby
 from operator import attrgetter
 from typing import Final
 
+from ktui.adapters.cluster._displaced_leaders import has_displaced_leader
 from ktui.adapters.cluster._partition_states import (
     State,
     has_problem,
@@ -32,6 +33,7 @@ _ELECTION_PROTOCOLS: Final = ("connect", "sr")
 BLOCKED: Final = "blocked"
 """The header's word for partitions that are offline or under min ISR."""
 SINGLE_REPLICA: Final = "single-replica"
+NON_PREFERRED: Final = ("non-preferred-leader", "not-preferred-leader")
 _UNHEALTHY: Final = tuple(each for each in PartitionClass if each is not PartitionClass.OK)
 _HARMLESS: Final = (State.OK, State.REASSIGNING, State.NOT_LOADED, State.ISR_UNKNOWN)
 
@@ -103,6 +105,7 @@ class Relations:
         counts[State.REASSIGNING] = health.moving
         counts[State.STALLED] = self.stalls.count_in(topic.name) if self.stalls else 0
         states = state_words(summarize_topic(topic, self.stalls).state, *filter(counts.get, counts))
+        states += NON_PREFERRED if health.not_preferred_leader else ()
         return (*states, SINGLE_REPLICA) if topic.replication_factor == 1 else states
 
     def _partition_states(self, topic: Topic, index: int) -> tuple[str, ...]:
@@ -110,6 +113,7 @@ class Relations:
             return ()
         partition = partition_at(topic.table, index)
         states = state_words(*states_of(topic, partition, self.stalls))
+        states += NON_PREFERRED if has_displaced_leader(partition) else ()
         return (*states, SINGLE_REPLICA) if len(partition.replicas) == 1 else states
 
     @cached_property

@@ -19,7 +19,7 @@ class HelpPage:
     """The suggested commands, as pairs of a command name and its purpose on this screen."""
 
 
-LEADER: Final = ("LEADER", "the leading broker: 2* is not the preferred leader")
+LEADER: Final = ("LEADER", "the leading broker: 2* is not preferred (/is:non-preferred)")
 REPLICAS: Final = (
     ("REPLICAS", "2✕ is down, 3! is out of sync, 4? is not responding"),
     ("ISR", "in-sync replicas / assigned replicas"),

@@ -21,6 +21,7 @@ from ktui.tui.lists._empty_result import explain_empty_result
 from ktui.tui.lists._matching import Matcher
 from ktui.tui.lists._query import STATE, Query
 from ktui.tui.lists._relations import has_all_group_offsets
+from ktui.tui.lists._state_names import state_completions
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import InputPriority
 from ktui.tui.lists.sort_argument import parse_sort_argument
@@ -38,6 +39,7 @@ from ktui.widgets.text.cells import NO_VALUE, Cell, ColumnSpec, Line, TextRun, T
 MAX_MARKS: Final = 1_000
 """The largest list whose rows can all be marked at once."""
 _ONLY_PROBLEMS: Final = "is:problem"
+_CLEAR_SORT: Final = "clear"
 _HAVE_PROBLEMS: Final = (Kind.TOPIC, Kind.PARTITION, Kind.BROKER, Kind.GROUP, Kind.CONNECTOR, Kind.MIRRORED)
 _MIN_ROWS_FOR_PROGRESS: Final = 2_000
 
@@ -63,6 +65,8 @@ class TableScreen(View):
         self.name_filter = NameFilter()
         self._parsed = Query(self.name_filter)
         self._arrangers: dict[BigTable, TableArranger] = {}
+        self._restored_sorts: dict[BigTable, tuple[str, bool]] = {}
+        """The orders that come from an earlier run, until the user chooses another."""
         self._changes_done = state.changes_done
         self._matched_filter = ""
         """The last filter that listed rows. If they disappear, the filter is not to blame."""
@@ -145,6 +149,8 @@ class TableScreen(View):
     def run_table_command(self, name: str, argument: str = "") -> None:
         """Run a command from `table_commands`. Raises `CommandError` if its argument is invalid."""
         match name:
+            case "sort" if argument.strip().lower() == _CLEAR_SORT:
+                self._clear_sort()
             case "sort" if argument:
                 column, is_descending = parse_sort_argument(argument, self.sortable_columns())
                 self.sort_by(
@@ -223,6 +229,9 @@ class TableScreen(View):
     def _filter_hints(self) -> tuple[KeyEntry, ...]:
         has_qualifiers = self._row_kind is not None and self.FILTER_HINTS is FILTER_KEY_HINTS
         return QUALIFIER_HINTS if has_qualifiers else self.FILTER_HINTS
+
+    def _filter_completions(self, text: str) -> Sequence[tuple[str, str]]:
+        return () if self._row_kind is None else state_completions(text, self._row_kind)
 
     def _matcher(self) -> Matcher:
         return Matcher(self._query, self.cluster_state)
@@ -311,6 +320,20 @@ class TableScreen(View):
         return None if self._cell_sort is None else self.arranger.sort
 
     @property
+    def _chosen_sort(self) -> tuple[str, bool] | None:
+        """Return the order that the user has chosen, or None for the default order, even if that has a column."""
+        return self.effective_sort
+
+    @property
+    def _default_column(self) -> str:
+        """Return the key of the column that the default order is based on, if there is one."""
+        return ""
+
+    def _clear_sort(self) -> None:
+        """Return to the default order, in later runs too."""
+        self._set_cell_sort(None)
+
+    @property
     def has_default_order(self) -> bool:
         """Return whether the view has an order of its own, such as worst first, that no column stands for."""
         return True
@@ -330,8 +353,9 @@ class TableScreen(View):
     def _set_cell_sort(self, sort: tuple[str, bool] | None) -> None:
         self.arranger.sort = sort
         self.active_table.stay_on_top()
+        self._restored_sorts.pop(self.active_table, None)
         if (table := self._saved_table_name) is not None:
-            self.state._memory.note_sort(table, self.effective_sort)
+            self.state._memory.note_sort(table, self._chosen_sort)
         self.redraw_rows()
         self.post_message(OthersInSight())
 
@@ -348,18 +372,24 @@ class TableScreen(View):
         sort = self.state._memory.sort_to_restore(self._saved_table_name or "")
         if sort is not None and any(column.key == sort[0] for column in self.sortable_columns()):
             self.sort_by(*sort)
+            self._restored_sorts[self.active_table] = sort
 
     def _sort_by_next_column(self) -> None:
-        """Sort by the next visible column. After the last one, return to the default order or to the first column."""
-        columns, shown = self.sortable_columns(), self.active_table.default_columns
-        keys, (current, _) = [column.key for column in columns], self.effective_sort or ("", False)
-        later = columns[keys.index(current) + 1 :] if current in keys else columns
-        candidates = (*later, *(() if self.has_default_order else columns))
-        column = next((column for column in candidates if column.key in shown), None)
-        if column is None:
-            self._set_cell_sort(None)
+        """Sort by the next column, which is shown if it was hidden. After the last one, return to the default order."""
+        columns = self._sort_cycle()
+        keys, (current, _) = [column.key for column in columns], self._chosen_sort or ("", False)
+        if later := columns[keys.index(current) + 1 :] if current in keys else columns:
+            self.sort_by(later[0].key, self.starts_descending(later[0]))
         else:
-            self.sort_by(column.key, self.starts_descending(column))
+            self._clear_sort()
+
+    def _sort_cycle(self) -> Sequence[ColumnSpec]:
+        """Return the columns from the one after the default column. That comes last, unless it is the default order."""
+        columns = [column for column in self.sortable_columns() if column.leaves < sys.maxsize]
+        default = next((at for at, column in enumerate(columns) if column.key == self._default_column), None)
+        if default is None:
+            return columns
+        return columns[default + 1 :] + columns[: default + self.has_default_order]
 
     @on(BigTable.HeaderClicked)
     def _sort_by_clicked_column(self, event: BigTable.HeaderClicked) -> None:
@@ -385,7 +415,14 @@ class TableScreen(View):
         name = next((column.name for column in self.table_columns() if column.key == key), key)
         known, total = self.sort_progress()
         progress = f" ({number(known)} of {number(total)} known)" if known < total else ""
-        return (TextRun(f"sort: {name} {'↓' if is_descending else '↑'}{progress}", Tone.MUTED),)
+        text = f"sort: {name} {'↓' if is_descending else '↑'}{progress}"
+        if self._is_sort_restored:
+            return TextRun(f"saved {text} ", Tone.ACCENT), TextRun(f"(:sort {_CLEAR_SORT})", Tone.MUTED)
+        return (TextRun(text, Tone.MUTED),)
+
+    @property
+    def _is_sort_restored(self) -> bool:
+        return self._restored_sorts.get(self.active_table, ()) == self._chosen_sort
 
     # Marking
 

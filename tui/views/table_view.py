@@ -51,11 +51,15 @@ class TableView(TableScreen):
     CAN_MARK: ClassVar[bool] = False
     """Whether rows can be marked, so that a change applies to all marked rows."""
     SPARKS: ClassVar[SparkWidths] = IN_TABLES
+    _PUTS_SOME_FIRST: ClassVar[bool] = False
+    """Whether the default order differs from its column's, because it puts rows such as the worst first."""
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self.sort: tuple[str, bool] = (self.SORTS[0] if self.SORTS else "", False)
         """The column of `SORTS` that `build` sorts by, and whether its default direction is reversed."""
+        self._has_user_sort = False
+        """Whether the user has chosen `sort`."""
         self.table = BigTable(self.COLUMNS)
         self.table.can_mark = self.CAN_MARK
         self.rebuild: IncrementalRebuilder[RowModel] = IncrementalRebuilder(
@@ -214,8 +218,23 @@ class TableView(TableScreen):
 
     def set_sort(self, column: str, is_descending: bool) -> None:
         """Sort by a column of `SORTS` and rebuild the rows. `is_descending` reverses its default direction."""
-        self.sort = (column, is_descending)
+        self.sort, self._has_user_sort = (column, is_descending), True
         self._set_cell_sort(None)
+
+    def _clear_sort(self) -> None:
+        self._use_default_sort()
+        super()._clear_sort()
+
+    def _use_default_sort(self) -> None:
+        self.sort, self._has_user_sort = (self._default_column, False), False
+
+    @property
+    def _default_column(self) -> str:
+        return self.SORTS[0] if self.SORTS else ""
+
+    @property
+    def _chosen_sort(self) -> tuple[str, bool] | None:
+        return self.effective_sort if self._has_user_sort else super().effective_sort
 
     @property
     def effective_sort(self) -> tuple[str, bool] | None:
@@ -226,7 +245,7 @@ class TableView(TableScreen):
 
     @property
     def has_default_order(self) -> bool:
-        return not self.SORTS
+        return self._PUTS_SOME_FIRST or not self.SORTS
 
     def starts_descending(self, column: ColumnSpec) -> bool:
         return (

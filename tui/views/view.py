@@ -357,6 +357,10 @@ class View(Vertical):
         """Return the text for the copy command, or None if there is nothing to copy."""
         return None
 
+    @property
+    def _clipboard_name_label(self) -> str:
+        return "name"
+
     def _clipboard_name(self) -> str | None:
         """Return the name of the topic, partition or group in the selected row, or None if there is none."""
         return None
@@ -369,6 +373,10 @@ class View(Vertical):
 
     def set_filter(self, text: str) -> None:
         """Apply a filter, so that only matching rows are shown."""
+
+    def _filter_completions(self, text: str) -> Sequence[tuple[str, str]]:
+        """Return the words that can end a partly typed filter, each with the completed filter."""
+        return ()
 
     def _filter_hints(self) -> tuple[KeyEntry, ...]:
         return self.FILTER_HINTS

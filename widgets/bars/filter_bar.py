@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import ClassVar
 
 from textual import on
+from textual.actions import SkipAction
 from textual.binding import Binding, BindingType
 from textual.message import Message
 
@@ -17,10 +18,17 @@ class FilterBar(PromptBar):
     """A filter prompt that reports every edit. Enter keeps the filter and escape discards it."""
 
     PROMPT: ClassVar[str] = "/"
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("up", "recall", "Edit the filter", show=False)]
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("up", "recall", "Edit the filter", show=False),
+        Binding("tab", "complete", "Complete", show=False, priority=True),
+    ]
     _opened_with = ""
     _accepts: Callable[[str], bool] | None = None
     """A check of the submitted text. The bar stays open if it fails."""
+    _complete: Callable[[str], Sequence[tuple[str, str]]] | None = None
+    """Returns the words that can end a text, each with the completed text."""
+    _cycled: Sequence[tuple[str, str]] = ()
+    """The completions that tab cycles through. The one that it has filled in is last."""
 
     class BarMessage(Message):
         """The base class of messages posted by a `FilterBar`."""
@@ -50,7 +58,7 @@ class FilterBar(PromptBar):
     def open(self, text: str = "") -> None:
         """Show the bar with the previous filter selected, so that typing replaces it."""
         super().open(text)
-        self._opened_with = text
+        self._opened_with, self._cycled = text, ()
         self._input.select_all()
 
     def _action_recall(self) -> None:
@@ -58,6 +66,21 @@ class FilterBar(PromptBar):
         if self._opened_with:
             self._input.put(self._opened_with)
             self.post_message(self.FilterChanged(self, self._opened_with))
+
+    @property
+    def _completions(self) -> Sequence[tuple[str, str]]:
+        """Return the completions, beginning with the one that tab fills in next."""
+        if self._cycled and self._cycled[-1][1] == self.text:
+            return self._cycled
+        found = () if self._complete is None else self._complete(self.text)
+        return [(word, text) for word, text in found if text != self.text]
+
+    def _action_complete(self) -> None:
+        if not (completions := self._completions):
+            raise SkipAction
+        self._cycled = (*completions[1:], completions[0])
+        self._input.put(completions[0][1])
+        self.post_message(self.FilterChanged(self, self.text))
 
     def close(self, *, kept: bool) -> None:
         """Hide the bar and post `FilterClosed`, unless the bar is already closed."""

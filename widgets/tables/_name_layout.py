@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 from ktui.widgets.tables._names import TableNames
 from ktui.widgets.tables.columns import GAP, PlacedColumn, lay_out, lay_out_with
 from ktui.widgets.text.cells import ColumnSpec
+from ktui.widgets.text.fitting import text_width
 
 LONG_NAME: Final = 32
 _READABLE_WIDTH: Final = 26
@@ -31,6 +32,23 @@ def lay_out_names(
     columns: Sequence[ColumnSpec], width: int, sorted_by: str | None, names: TableNames
 ) -> tuple[PlacedColumn, ...]:
     """Lay out a table's columns so that the state, the names and the sorted column get their width first."""
+    placed = _lay_out_names(columns, width, sorted_by, names)
+    if placed and (last := placed[-1]).spec.key == sorted_by and last.width == text_width(last.spec.title):
+        # The last column has no gap that could hold its arrow.
+        wider = replace(
+            columns[last.index], width=max(last.spec.width, last.width + 1), min_width=last.width + 1
+        )
+        again = _lay_out_names(
+            [wider if spec.key == sorted_by else spec for spec in columns], width, sorted_by, names
+        )
+        if again[-1].index == last.index and again[-1].start + again[-1].width <= width:
+            return again
+    return placed
+
+
+def _lay_out_names(
+    columns: Sequence[ColumnSpec], width: int, sorted_by: str | None, names: TableNames
+) -> tuple[PlacedColumn, ...]:
     placed = lay_out(columns, width)
     claims: dict[int, _Claim] = {}
     for column in placed:
@@ -41,8 +59,11 @@ def lay_out_names(
             wanted = min(usual, max(column.width, int(width * _MAX_WANTED_SHARE)))
             claims[column.index] = _Claim(needed, max(needed, wanted))
     if not claims:
-        return lay_out_with(columns, width, sorted_by)
-    placed = _grant(claims, {column.index: column.spec for column in placed}, width, None)
+        placed = lay_out_with(columns, width, sorted_by)
+        if sorted_by is None or any(column.spec.key == sorted_by for column in placed):
+            return placed
+    else:
+        placed = _grant(claims, {column.index: column.spec for column in placed}, width, None)
     shown = {column.index: column.spec for column in placed}
     with_sorted = {
         index: spec for index, spec in enumerate(columns) if index in shown or spec.key == sorted_by

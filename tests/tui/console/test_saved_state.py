@@ -112,6 +112,24 @@ async def test_sort_order_and_command_history_survive_a_console_restart():
         assert running.app.pages.view.effective_sort == chosen
 
 
+@pytest.mark.parametrize("screen", ["topics", "partitions", "brokers", "groups"])
+async def test_saved_sort_is_announced_and_stays_cleared(screen):
+    async with started() as running:
+        await running.command(screen)
+        default = running.lines[2]
+        await running.press("s")
+        assert "saved" not in running.lines[2]
+    async with started(HOUR) as running:
+        await running.command(screen)
+        assert "saved sort" in running.lines[2]
+        assert ":sort clear" in running.lines[2]
+        await running.command("sort clear")
+        assert running.lines[2] == default
+    async with started(2 * HOUR) as running:
+        await running.command(screen)
+        assert running.lines[2] == default
+
+
 async def test_search_terms_are_omitted_from_the_saved_command_history():
     async with started() as running:
         for command in ("topics s3cret", "events s3cret", "filter s3cret", "tail orders s3cret"):

@@ -8,6 +8,7 @@ from __future__ import annotations
 import csv
 import json
 import re
+import sys
 from collections.abc import Iterator
 from itertools import groupby
 from pathlib import Path
@@ -144,14 +145,21 @@ async def check_sorting(table: Table) -> None:
 
 
 async def check_sort_key_and_click(table: Table) -> None:
-    shown = table.widget.default_columns
-    await table.run(f"sort {next(column.name for column in table.widget.columns if column.key == shown[0])}")
-    for key in shown[1:]:
+    await table.run("sort clear")
+    default, order, visited = table.view.effective_sort, [row.key for row in table.rows], []
+    for _ in range(len(table.widget.columns) + 1):
         await table.run("sort")
-        assert table.view.effective_sort is not None
-        assert table.view.effective_sort[0] == key, "the columns come in the order shown"
-    await table.ui.press("s")
-    assert (table.view.effective_sort or shown)[0] == shown[0]
+        if (chosen := table.view._chosen_sort) is None:
+            break
+        visited.append(chosen[0])
+    assert table.view._chosen_sort is None, "the cycle ends in the default order"
+    assert (table.view.effective_sort, [row.key for row in table.rows]) == (default, order)
+    keys = [column.key for column in table.view.sortable_columns() if column.leaves < sys.maxsize]
+    first = keys.index(visited[0])
+    expected = keys[first:] + keys[:first]
+    assert visited == (expected if table.view.has_default_order else expected[:-1]), (
+        "hidden columns are included"
+    )
     second = lay_out(table.widget.columns, table.widget.scrollable_content_region.width - GUTTER)[1]
     await table.ui.pilot.click(table.widget, offset=(GUTTER + second.start, 0))
     await table.ui.until(lambda: (table.widget.sort or ("",))[0] == second.spec.key)

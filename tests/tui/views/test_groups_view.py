@@ -297,7 +297,6 @@ async def test_abandoned_groups_come_last_until_the_user_sorts_by_time_lag() -> 
         await ui.command("sort time lag")
         assert "analytics" in ui.lines[4]
         assert "86,400,000" in ui.lines[4]
-        await ui.command("sort state")
         await ui.press("s")
         assert "FALLING BEHIND" in ui.lines[4]
 

@@ -24,7 +24,7 @@ from ktui.adapters.rates.snapshot import RatesSnapshot
 from tests.adapters.rates import samples
 from tests.adapters.rates.past.logs import FakeLogs
 from tests.support.virtual_time import run_virtual
-from tests.tui.builders import NOW, broker, kraft, topic
+from tests.tui.builders import NOW, SETTINGS, broker, kraft, topic
 from tests.tui.harness import Console, console
 
 NOW_MS: Final = round(1000 * NOW)
@@ -176,6 +176,21 @@ async def test_page_of_a_topic_that_cannot_be_read_says_so() -> None:
         await ui.command(NAMES[0])
         await rest(ui)
         assert "no past" in ui.line_with("100 msg/s")
+        tiered = topic(NAMES[0], PARTITIONS, settings=replace(SETTINGS, is_tiered=True))
+        await ui.publish(replace(SNAPSHOT, topics=SNAPSHOT.topics.updated([tiered])))
+        assert "tiered" in ui.line_with("no past:")
+
+
+async def test_page_explains_the_past_of_a_compacted_topic_only() -> None:
+    logs = brokers()
+    logs.configs[NAMES[0]] = {"cleanup.policy": "compact"}
+    async with opened(logs) as ui:
+        await rest(ui)
+        await ui.command(NAMES[0])
+        await ui.until(lambda: "past: the topic is compacted" in ui.text)
+        await ui.command(NAMES[1])
+        await rest(ui)
+        assert "past:" not in ui.text
 
 
 async def test_rows_that_only_scroll_by_are_not_read() -> None:

@@ -158,6 +158,11 @@ async def test_sort_order_of_the_topic_list_can_be_changed_from_the_keyboard() -
         assert "sort: health ↓" in ui.lines[2]
         assert names(ui)[0] == "orders"
         await ui.press("s", "s")
+        assert "sort:" not in ui.lines[2]
+        await ui.press("s")
+        assert "sort: bytes/s ↓" in ui.lines[2]
+        assert "BYTES/S est.↓" in ui.lines[3], "a hidden column appears while it is sorted"
+        await ui.press("s")
         assert "sort: size ↓" in ui.lines[2]
         assert names(ui) == ["payments", "orders", "audit.log", "invoices", "__consumer_offsets"]
         await ui.press("S")
@@ -168,7 +173,7 @@ async def test_sort_order_of_the_topic_list_can_be_changed_from_the_keyboard() -
 async def test_topic_list_delays_reordering_but_shows_new_topics_immediately() -> None:
     before = small()
     async with console(before) as ui:
-        await ui.press("3", "s")
+        await ui.press("3", "s", "s")
         grown = replace(before, sizes=DiskSizes(2, {**before.sizes.by_topic, "audit.log": 900 * GIB}))
         await ui.publish(grown)
         assert names(ui)[0] == "payments"

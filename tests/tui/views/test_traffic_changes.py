@@ -154,3 +154,20 @@ async def test_nearly_equal_topics_keep_their_rows() -> None:
             await ui.move(replace(rates, revision=left), 11)
             await ui.until(lambda rate=left: f" {rate} " in ui.line_with("left"))
             assert first in ui.lines[4]
+
+
+async def test_page_of_a_topic_shows_its_whole_mark() -> None:
+    async with console(kraft([topic("refunds", 1)]), size=(80, 24)) as ui:
+        await ui.move(marked({"refunds": STOP}), 0)
+        await ui.command("topic refunds")
+        await ui.until(lambda: "stopped 7m ago, was 12" in ui.text)
+
+
+async def test_sort_key_cycles_back_to_changed_first() -> None:
+    async with console(kraft([topic(name, 1) for name in LEVELS]), size=(80, 24)) as ui:
+        await ui.move(marked({"refunds": STOP}), 0)
+        await ui.press("3")
+        await ui.command("sort msg/s")
+        await ui.until(lambda: "refunds" not in ui.lines[4])
+        await ui.press("s", "g")
+        await ui.until(lambda: "refunds" in ui.lines[4] and "changed first" in ui.lines[2])

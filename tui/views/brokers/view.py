@@ -72,6 +72,7 @@ class BrokersView(DetailedTableView):
             ("next-tab", "switch between the table and the placement map"),
             ("why-here", "find out if the broker is slow, and why"),
             ("describe", "show the broker's configs and log directories"),
+            ("copy", "copy the row, or press twice for only the address"),
             ("history", "show the broker's events"),
             ("balance", "even out the disks; marked brokers receive the replicas"),
             ("log-levels", "show and set the broker's log levels"),
@@ -229,6 +230,10 @@ class BrokersView(DetailedTableView):
     def clipboard_text(self) -> str | None:
         """Return the numbers of the map's cell while the map is active, and otherwise the broker's row."""
         return self._map.cursor_text or super().clipboard_text()
+
+    @property
+    def _clipboard_name_label(self) -> str:
+        return "name" if self._map.is_active else "address"
 
     def _clipboard_name(self) -> str | None:
         """Return the map's topic while the map is active, and otherwise the broker's address."""

@@ -76,6 +76,7 @@ class GroupListView(DetailedTableView):
     }
     COLUMNS = rows.COLUMNS
     SORTS = rows.SORTS
+    _PUTS_SOME_FIRST = True
     GREATEST_FIRST = rows.GREATEST_FIRST
     SPARKS = rows.SPARKS
     CAN_MARK = True
@@ -89,7 +90,6 @@ class GroupListView(DetailedTableView):
         self._ordered_at = 0.0
         self._cached_rows: rows.GroupRows = rows.GroupRows((), EMPTY_GROUPS)
         self._follows_top_row = True
-        self._has_user_sort = False
         self._lag_width = 0
         """The width of the longest lag shown so far. Long names must not cut off its digits."""
 
@@ -122,7 +122,14 @@ class GroupListView(DetailedTableView):
             self._query.check_names(snapshot.by_name)
         passing = (yield from self._qualified_groups()) if self._query.is_compound else None
         matches = self.name_filter.matches if passing is None else passing.__contains__
-        cache_key = (id(snapshot.listed), self.sort, self.name_filter.text, loaded_count, passing)
+        cache_key = (
+            id(snapshot.listed),
+            self.sort,
+            self._has_user_sort,
+            self.name_filter.text,
+            loaded_count,
+            passing,
+        )
         is_expired = is_numeric and now - self._ordered_at >= RESORT_S
         if cache_key != self._cache_key or is_expired:
             groups = yield from rows.filter_and_sort_groups(
@@ -141,21 +148,8 @@ class GroupListView(DetailedTableView):
             snapshot, self.spark_width, self.state.snapshot.topics, self.state.problems
         )
 
-    def set_sort(self, column: str, is_descending: bool) -> None:
-        self._has_user_sort, self._cache_key = True, None
-        super().set_sort(column, is_descending)
-
-    def _sort_by_next_column(self) -> None:
-        """End a full cycle in the default order. A chosen order is remembered, so there must be a way back."""
-        super()._sort_by_next_column()
-        if self.effective_sort == (self.SORTS[0], True):
-            self._has_user_sort, self._cache_key = False, None
-            if table := self._saved_table_name:
-                self.state._memory.note_sort(table, None)
-            self.redraw_rows()
-
     def sort_remark(self) -> Line:
-        if self._has_user_sort or self._cell_sort is not None:
+        if self._chosen_sort is not None:
             return super().sort_remark()
         return (TextRun("problems first, then running groups", Tone.MUTED),)
 

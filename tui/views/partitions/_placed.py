@@ -44,11 +44,16 @@ class PlacedPartitionsView(PageTabView, PartitionTableView):
         if cell != (self._brokers, self._topic):
             self._brokers, self._topic = cell
             self._leaders_only = False
-            self.marks, self.sort = frozenset(), ("health", False)
+            self.marks = frozenset()
+            self._use_default_sort()
             self.table.move_to_index(0)
             self.table.stay_on_top()
             self.set_filter("")
         super().show_location(place)
+
+    @property
+    def _default_column(self) -> str:
+        return "health"
 
     def filter_key(self) -> Hashable:
         return self._brokers, self._topic, self._leaders_only

@@ -27,6 +27,7 @@ from ktui.tui.cells.rates import OF_PARTITIONS, RATE
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists import partition_filters
 from ktui.tui.lists._partition_name import named_partition
+from ktui.tui.lists._state_names import NON_PREFERRED_STATE
 from ktui.tui.lists._worst_first import WorstFirst
 from ktui.tui.lists.cached_order import CachedOrder
 from ktui.tui.lists.ordering import LIMIT
@@ -82,6 +83,7 @@ class PartitionTableView(TableView):
     _ROWS = Kind.PARTITION
     _SEARCHED = "topic and partition names"
     _APPLIES_QUALIFIERS = True
+    _PUTS_SOME_FIRST = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -93,7 +95,6 @@ class PartitionTableView(TableView):
         self._partition_matcher = self._matcher()
         self._order: CachedOrder[OrderedPartitions] = CachedOrder(state.monotonic)
         self._worst_first = WorstFirst()
-        self._has_user_sort = False
 
     @property
     def _lists_worst_first(self) -> bool:
@@ -101,10 +102,6 @@ class PartitionTableView(TableView):
         snapshot = self.state.snapshot
         is_default = not self._has_user_sort and self.sort == ("topic", False)
         return is_default and bool(snapshot.topics.health.troubled or lasting_stalls(snapshot))
-
-    def set_sort(self, column: str, is_descending: bool) -> None:
-        self._has_user_sort = True
-        super().set_sort(column, is_descending)
 
     def sort_remark(self) -> Line:
         return (TextRun("worst first", Tone.MUTED),) if self._lists_worst_first else super().sort_remark()
@@ -317,14 +314,28 @@ class PartitionsView(PartitionTableView):
             return (name, TextRun("  not loaded", Tone.MUTED))
         count = TextRun(self.count_text(self.table.model), Tone.MUTED)
         only = (TextRun("  problems only", Tone.ACCENT),) if self._problems_only else ()
-        return (name, count, *only)
+        return (name, count, *only, *self._non_preferred_note())
+
+    def _non_preferred_note(self) -> Line:
+        """Point to the non-preferred leaders, unless partitions have problems, which explain them."""
+        health = self.state.snapshot.topics.health
+        if not health.not_preferred_leader or health.troubled or self._problems_only or self.filter_text:
+            return ()
+        text = f"   /is:{NON_PREFERRED_STATE} lists {counted(health.not_preferred_leader, 'leader')}"
+        return (TextRun(text, Tone.MUTED),)
 
     def empty_text(self, model: RowModel) -> str:
         if self.state.snapshot.knows_topics and self._problems_only and self.name_filter.is_empty:
-            return "No partitions have problems."
+            return "No partitions have problems." + self._non_preferred_hint()
         if self.state.snapshot.knows_topics and not self.state.snapshot.topics:
             return NO_TOPICS
         return super().empty_text(model)
+
+    def _non_preferred_hint(self) -> str:
+        if not (count := self.state.snapshot.topics.health.not_preferred_leader):
+            return ""
+        steps = f"press {self.state.key('problems-only')} and type /is:{NON_PREFERRED_STATE}"
+        return f"\nTo list {counted(count, 'non-preferred leader')}, {steps}."
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including the toggle for unhealthy partitions."""
@@ -371,7 +382,7 @@ class BrokerPartitionsView(PageTabView, PartitionTableView):
         if isinstance(place.subject, int) and place.subject != self._broker:
             self._broker, self._partition_filter = place.subject, BrokerPartitionFilter.ALL
             self.marks = frozenset()
-            self.sort = (self._default_sort_column(place.subject), False)
+            self._use_default_sort()
             self.table.move_to_index(0)
             self.table.stay_on_top()
             self.set_filter("")
@@ -382,14 +393,16 @@ class BrokerPartitionsView(PageTabView, PartitionTableView):
 
     def sort_remark(self) -> Line:
         """Describe the sort order unless it is the default, for which the arrow in the heading is enough."""
-        return () if self.sort == (self._default_sort_column(self._broker), False) else super().sort_remark()
+        is_default = self.sort == (self._default_column, False) and not self._is_sort_restored
+        return () if is_default else super().sort_remark()
 
-    def _default_sort_column(self, broker: int) -> str:
+    @property
+    def _default_column(self) -> str:
         """Return the initial sort column: health if the broker is not up, otherwise size if known, otherwise topic."""
-        known = self.state.snapshot.broker(broker)
+        known = self.state.snapshot.broker(self._broker)
         if known is not None and known.state is not BrokerState.UP:
             return "health"
-        return SIZE if self.state.snapshot.sizes.replicas.get(broker) else "topic"
+        return SIZE if self.state.snapshot.sizes.replicas.get(self._broker) else "topic"
 
     @property
     def size_broker(self) -> int:

@@ -27,6 +27,7 @@ from ktui.tui.views.help_page import LEADER, REPLICAS, HelpPage
 from ktui.tui.views.overview.traffic import CLUSTER_SPARK_WIDTHS
 from ktui.tui.views.tabbed_view import TAB_STEPS, TabbedView
 from ktui.tui.views.topic._markers_note import MarkersNote
+from ktui.tui.views.topic._traffic_note import traffic_lines
 from ktui.tui.views.topic._users_note import UsersNote
 from ktui.tui.views.topic.dead_letter_note import DeadLetterNote
 from ktui.tui.views.topic.details import DetailsReader
@@ -36,6 +37,7 @@ from ktui.tui.views.topic.tabs import TABS, TabContext, TopicTab
 from ktui.tui.views.topic.tabs.groups import GroupsTab
 from ktui.tui.views.topic.tabs.keys import KeysTab
 from ktui.tui.views.topic.tabs.partitions import PartitionsTab
+from ktui.tui.views.topics.last_writes import LastWriteReader
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
 from ktui.widgets.text.cells import Line, TextRun, Tone
@@ -74,6 +76,7 @@ class TopicView(TabbedView):
         self._dead_letters = DeadLetterNote(state, self, self.update_view)
         self._users = UsersNote(state, self, self.update_view)
         self._markers = MarkersNote(state, self, self.update_view)
+        self._last_writes = LastWriteReader(state, self, self.update_view)
         context = TabContext(state, self, self._details, self.update_view)
         self._tabs = {tab_class.NAME: tab_class(context) for tab_class in TABS}
         self._opened: Location | None = None
@@ -130,8 +133,12 @@ class TopicView(TabbedView):
             self._details.keep_fresh(topic)
             self._markers.refresh_if_due(topic)
             self._users.refresh_if_due(topic)
+            self._last_writes.poll((topic.name,))
         renderer = RateRenderer(self.state.rates, CLUSTER_SPARK_WIDTHS.at(self.available_width))
-        lines = summary_lines(self.state.snapshot, topic, renderer) if topic is not None else ()
+        lines: tuple[Line, ...] = ()
+        if topic is not None:
+            traffic = traffic_lines(self.state, topic, self._last_writes.last_writes)
+            lines = (*summary_lines(self.state.snapshot, topic, renderer), *traffic)
         lines = lines and (*lines, *self._markers.lines(self.subject))
         self.show_facts(lines and (*lines, *self._dead_letters.lines(self.subject), *self._users.lines()))
         for tab in self._tabs.values():
@@ -177,8 +184,9 @@ class TopicView(TabbedView):
         self.update_view()
 
     def faults(self) -> Sequence[ReadFailure]:
-        """Return the read failures to display, including those of the active tab."""
-        return (*super().faults(), *self._active_tab.faults())
+        """Return the read failures to display, including those of the active tab unless the topic is gone."""
+        is_gone = self._topic is None or self._topic.is_deleting
+        return (*super().faults(), *(() if is_gone else self._active_tab.faults()))
 
     def title(self) -> Line:
         topic = self._topic

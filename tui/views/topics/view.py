@@ -70,7 +70,7 @@ class TopicsView(DetailedTableView):
         (
             ("HEALTH", "the worst partition state and its partition count"),
             ("MSG/S", "messages per second; = toggles a shared sparkline scale"),
-            ("no past", "the time before ktui started was not read; c reads it"),
+            ("no past", "the time before ktui started is unknown; enter says why"),
             ("stopped 7m", "traffic stopped, dropped, surged or started that long ago"),
             ("paused", "traffic stopped for a while, and has resumed"),
             ("RF", "replication factor; ▲ the topic cannot lose a broker"),
@@ -100,6 +100,7 @@ class TopicsView(DetailedTableView):
     _ROWS = Kind.TOPIC
     _SEARCHED = "topic names"
     _APPLIES_QUALIFIERS = True
+    _PUTS_SOME_FIRST = True
     _HAS_PROBLEM_TOGGLE = True
     _DETAILS_IGNORE_FILTER = True
 
@@ -111,8 +112,6 @@ class TopicsView(DetailedTableView):
         self._listed_topics = TopicMap()
         """The topics that pass the filters, including those beyond the limit of a sorted list."""
         self._problems_only = False
-        self._has_user_sort = False
-        """Whether the user has chosen a sort order."""
         self._has_seen_traffic = False
         """Whether the first rates, which take two samples, arrived before the user started to navigate."""
         self._late_rates = 0
@@ -143,7 +142,7 @@ class TopicsView(DetailedTableView):
         """Build a model of the topics that pass the filters. Unless `is_complete`, a sorted one is limited."""
         snapshot = self.state.snapshot
         if not self._has_user_sort:
-            self.sort = (self.default_sort_column(snapshot.topics), False)
+            self._use_default_sort()
         readers = yield from self._consumers.update(
             self.state.groups, self.state.problems, self.state.connectors
         )
@@ -171,6 +170,10 @@ class TopicsView(DetailedTableView):
     def default_sort_column(self, topics: TopicMap) -> str:
         """Return the column to sort by until the user chooses one."""
         return rows.default_sort_column(topics)
+
+    @property
+    def _default_column(self) -> str:
+        return self.default_sort_column(self.state.snapshot.topics)
 
     def show_model(self, model: RowModel) -> None:
         self._fit_columns()  # Column widths depend on the contents.
@@ -376,7 +379,7 @@ class TopicsView(DetailedTableView):
 
     def set_sort(self, column: str, is_descending: bool) -> None:
         """Change the sort order, and clear the activity filter so that all topics are listed."""
-        self._activity_filter, self._has_user_sort = None, True
+        self._activity_filter = None
         super().set_sort(column, is_descending)
 
     @property

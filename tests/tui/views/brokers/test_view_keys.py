@@ -8,7 +8,9 @@ from tests.tui.harness import console
 
 async def test_pressing_y_twice_on_a_broker_row_copies_the_broker_address():
     async with console(small()) as ui:
-        await ui.press("2", "g", "y", "y")
+        await ui.press("2", "g", "y")
+        await ui.until(lambda: "address)" in ui.text)
+        await ui.press("y")
         broker = small().brokers[0]
         assert ui.app.clipboard == f"{broker.host}:{broker.port}"
 

@@ -123,3 +123,14 @@ async def test_last_write_times_are_fetched_in_batches_when_they_are_needed_for_
         assert [len(batch) for batch in leaders.requests] == [20, 20, 19]
         assert sampler.borrowed_bytes == 59 * cost_bytes
         assert "topic-000059" in ui.lines[4]
+
+
+async def test_page_of_a_topic_shows_its_last_write_in_a_narrow_terminal(leaders: Leaders) -> None:
+    async with console(small()) as ui:
+        ui.feed.cluster = CLUSTER
+        await ui.move(rates({"payments": (8.0,) * 8, "orders": (0.0,) * 8}))
+        expected = {"orders": "last write 13:59:30", "payments": "last write now", "invoices": "no records"}
+        for name, text in expected.items():
+            await ui.command(f"topic {name}")
+            await ui.until(lambda text=text: text in ui.text)
+        assert leaders.requests == [["orders"], ["invoices"]]

@@ -7,11 +7,12 @@ from collections.abc import Iterator, Mapping
 from enum import IntEnum
 from typing import Final, TypeAlias
 
+from ktui.adapters.cluster._displaced_leaders import has_displaced_leader
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, Partition, column, partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.steps import Steps
-from ktui.tui.cells.partition_cells import BrokerStates, _is_displaced, _replica_state, _ReplicaState
+from ktui.tui.cells.partition_cells import BrokerStates, _replica_state, _ReplicaState
 
 _PARTITIONS_PER_STEP: Final = 50
 
@@ -52,7 +53,7 @@ def partition_roles(topic: Topic, partition: Partition, states: BrokerStates) ->
     for broker in partition.replicas:
         role = _ROLES[_replica_state(partition, broker, states, topic)]
         if role is Role.IN_SYNC and broker == partition.leader:
-            role = Role.DISPLACED_LEADER if _is_displaced(partition) else Role.LEADER
+            role = Role.DISPLACED_LEADER if has_displaced_leader(partition) else Role.LEADER
         yield broker, role
 
 
