@@ -16,8 +16,8 @@ from ktui.adapters.common.secret import Secret
 from ktui.tui.exports.table_file import table_lines
 from ktui.tui.lists import ordering
 from ktui.tui.text import setting_rows
+from ktui.tui.views._last_write_times import LastWrites
 from ktui.tui.views.connectors import page_rows
-from ktui.tui.views.topics.last_write_times import LastWrites
 from ktui.widgets.tables.rows import TupleModel
 from tests.tui.builders import GIB, large, partition, small, topic, without_broker_2
 from tests.tui.group_builders import listed, view

@@ -10,7 +10,7 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.text._traffic_changes import MARK_WIDTH, change_mark
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.topics.last_write_times import NO_RECORD, LastWrites
+from ktui.tui.views._last_write_times import NO_RECORD, LastWrites
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
 

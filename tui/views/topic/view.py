@@ -22,6 +22,7 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views._last_writes import LastWriteReader
 from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailPanel
 from ktui.tui.views.help_page import LEADER, REPLICAS, HelpPage
 from ktui.tui.views.overview.traffic import CLUSTER_SPARK_WIDTHS
@@ -37,7 +38,6 @@ from ktui.tui.views.topic.tabs import TABS, TabContext, TopicTab
 from ktui.tui.views.topic.tabs.groups import GroupsTab
 from ktui.tui.views.topic.tabs.keys import KeysTab
 from ktui.tui.views.topic.tabs.partitions import PartitionsTab
-from ktui.tui.views.topics.last_writes import LastWriteReader
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
 from ktui.widgets.text.cells import Line, TextRun, Tone

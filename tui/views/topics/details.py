@@ -28,13 +28,13 @@ from ktui.tui.lists.partition_health import unhealthy_partition_indexes
 from ktui.tui.text.formats import UNKNOWN, first_few, number
 from ktui.tui.text.past_traffic import backfilled_history
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views._last_write_times import LastWrites
 from ktui.tui.views._small_charts import chart_gap_s, chart_span_s
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.overview.traffic import SPANS_S
 from ktui.tui.views.partitions import rows as partition_rows
 from ktui.tui.views.topic import group_rows
 from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex, TopicConsumer
-from ktui.tui.views.topics.last_write_times import LastWrites
 from ktui.tui.views.topics.rows import retention_label
 from ktui.widgets.charts.area_chart import AreaData, area_chart
 from ktui.widgets.charts.chart_axes import short_number

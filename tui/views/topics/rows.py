@@ -36,10 +36,10 @@ from ktui.tui.text._traffic_changes import mark_width_within
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views._last_write_times import NO_LAST_WRITES, LastWrites
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
 from ktui.tui.views.topic.deletion_status import BEING_DELETED, describe_deletion
 from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
-from ktui.tui.views.topics.last_write_times import NO_LAST_WRITES, LastWrites
 from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables._reused_rows import ReusableRows
 from ktui.widgets.tables.rows import Row

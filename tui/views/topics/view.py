@@ -36,6 +36,7 @@ from ktui.tui.text._traffic_changes import leading_changes
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.verdict import NO_TOPICS
+from ktui.tui.views._last_writes import LastWriteReader
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.help_page import HEALTH, HelpPage
 from ktui.tui.views.messages import Navigate
@@ -45,7 +46,6 @@ from ktui.tui.views.topics._rate_ranks import RateRanks
 from ktui.tui.views.topics._spark_room import fitting_spark_width, keeping_optional_columns
 from ktui.tui.views.topics.consumers import ConsumerIndex, ConsumerIndexer
 from ktui.tui.views.topics.details import TopicDetailContext, topic_lines
-from ktui.tui.views.topics.last_writes import LastWriteReader
 from ktui.tui.views.topics.newest_records import NewestRecords
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel

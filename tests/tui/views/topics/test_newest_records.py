@@ -9,7 +9,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.records.reading import newest
-from ktui.tui.views.topics import last_writes
+from ktui.tui.views import _last_writes as last_writes
 from tests.tui.builders import small
 from tests.tui.harness import console
 from tests.tui.scripted_tail import record

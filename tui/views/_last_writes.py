@@ -12,9 +12,9 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NotSupportedError
 from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.views._last_write_sweep import RESPONSE_TIMEOUT_S, LastWriteSweep
+from ktui.tui.views._last_write_times import LastWrites
 from ktui.tui.views.periodic_reader import PeriodicReader
-from ktui.tui.views.topics.last_write_sweep import RESPONSE_TIMEOUT_S, LastWriteSweep
-from ktui.tui.views.topics.last_write_times import LastWrites
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
