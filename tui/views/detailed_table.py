@@ -51,6 +51,7 @@ class DetailedTableView(TableView):
         super().__init__(state)
         self.detail_panel = DetailPanel(self._refresh_details)
         self.detail_panel.display = False
+        self.table._divert_paging = self._page_details
         self._detailed: tuple[object, Hashable] = (None, None)
         """The cluster state and the row that the details were last built for."""
         self._detail_rebuilder: IncrementalRebuilder[Sequence[Line]] = IncrementalRebuilder(
@@ -63,6 +64,16 @@ class DetailedTableView(TableView):
 
     def content(self) -> Sequence[Widget]:
         return (self.table, self.detail_panel)
+
+    def _page_details(self, pages: int) -> bool:
+        """Scroll details that only this screen shows, unless the table has rows out of view in that direction."""
+        panel, table = self.detail_panel, self.table
+        if not (self.KEEPS_DETAILS and panel.display):
+            return False
+        has_more = panel.scroll_y < panel.max_scroll_y and table.scroll_y >= table.max_scroll_y
+        if can_scroll := has_more if pages > 0 else panel.scroll_y > 0:
+            panel.action_scroll_page(pages)
+        return can_scroll
 
     def show_model(self, model: RowModel) -> None:
         """Display new rows and resize the table and the detail panel to fit them."""
@@ -112,6 +123,8 @@ class DetailedTableView(TableView):
     def _refresh_details(self) -> None:
         """Schedule a rebuild of the detail panel if it is visible and a row is selected."""
         if self.detail_panel.display and self.table.cursor_key is not None:
+            if self.detail_panel.scroll_y and self._detailed[1] != self.table.cursor_key:
+                self.detail_panel.action_scroll_start()
             self._detailed = (self.cluster_state, self.table.cursor_key)
             self._detail_rebuilder.request()
 

@@ -71,6 +71,9 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         Binding("space", "mark", "Mark", show=False, id="table.mark"),
     ]
 
+    _divert_paging: Callable[[int], bool] | None = None
+    """A function that may page something else instead of the table, and returns whether it did."""
+
     class TableMessage(Message):
         """The base class of messages posted by a `BigTable`."""
 
@@ -480,6 +483,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
 
     def action_page(self, pages: int) -> None:
         """Scroll the table and move the cursor by `pages` screenfuls."""
+        if self._divert_paging is not None and self._divert_paging(pages):
+            return
         step = pages * max(1, self._body_height)
         max_top = max(0, self._model.count - self._body_height)
         top = max(0, min(self.scroll_offset.y + step, max_top))

@@ -15,6 +15,7 @@ from ktui.adapters.groups.model import LagStatus
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.views.causes import view as causes_view
+from ktui.widgets.text.cells import plain
 from tests.adapters.groups.causes.fact_builders import (
     NOW,
     commits,
@@ -267,3 +268,20 @@ async def test_advice_stays_visible_if_a_transaction_blocks_many_partitions(
     async with console(small(), cluster=CLUSTER, size=(80, 24)) as ui:
         await open_causes(ui)
         await ui.until(lambda: "holds back 40 offsets" in " ".join(ui.text.split()))
+
+
+async def test_page_down_scrolls_to_the_end_of_a_very_long_command(
+    responses: list[GroupFacts | AdapterError],
+) -> None:
+    transaction = OpenTransaction(7, 50, NOW - 90, transactional_id=f"{'ledger-writer-' * 60}the-end")
+    responses[:] = [group(part(0, end=90, committed=50, transaction=transaction, held_s=90.0))]
+    async with console(small(), cluster=CLUSTER, size=(80, 24)) as ui:
+        await open_causes(ui)
+        await ui.until(lambda: "ledger-writer" in ui.text)
+        panel = ui.app.pages.view.detail_panel
+        last = plain(panel.lines[-1]).strip()
+        await ui.press("pagedown", "pagedown", "pagedown")
+        assert panel.scroll_y == panel.max_scroll_y > 0
+        assert last in ui.text
+        await ui.press("pageup", "pageup", "pageup")
+        assert panel.scroll_y == 0

@@ -82,6 +82,7 @@ class CausesView(PageTabView, DetailedTableView):
         (
             ("SINCE", "when the cause began, based on the group's commits"),
             ("observing", "there is not enough data for a diagnosis yet"),
+            ("pgdn pgup", "scroll long advice"),
         ),
         (
             ("open", "open the related record, topic, producers or events"),
