@@ -101,7 +101,11 @@ def _cause_and_impact(problem: Problem, others: str, topics: TopicMap, width: in
         candidates.append(f"broker {problem.about.broker}: {number(blocked)} {state}")
     if not effect.offline:
         candidates.append(f"{number(blocked)} {under_min_isr(effect)}")
-    candidates += f"{number(blocked)} {state}", cause
+    candidates += (
+        f"{number(blocked)} {state}",
+        f"{number(blocked)} {state.replace('probably', 'likely')}",
+        cause,
+    )
     return next((text for text in candidates if text_width(text) <= width), cut(short, width))
 
 

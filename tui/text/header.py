@@ -38,6 +38,7 @@ _MIN_ENVIRONMENT_WIDTH: Final = 7
 _MIN_VERDICT_WIDTH: Final = 18
 _MIN_OUTAGE_WIDTH: Final = len("broker 2: 12 offline")
 _STANDARD_WIDTH: Final = 80
+_LIVE: Final = f"{OK_SYMBOL} live"
 
 
 @frozen
@@ -67,9 +68,9 @@ def header_segments(
     """Build the header's segments, ranked by the order in which they give way on a narrow screen.
 
     The cluster's name, its environment and its health are shortened but never dropped. With `keeps_name`, the
-    name is shortened last. The lock and the data's age always stay.
+    name is shortened last. The lock and the data's age always stay, and so does the broker count in an outage.
     """
-    may_detail = around.width >= _STANDARD_WIDTH and not keeps_name
+    may_detail = around.width >= _STANDARD_WIDTH
     details_outage = may_detail and count_brokers_up(snapshot, around.problems) < len(snapshot.brokers)
     verdict = _verdict_segment(around.verdict, _MIN_OUTAGE_WIDTH if details_outage else _MIN_VERDICT_WIDTH)
     parts = [*_identity_segments(around, keeps_name=keeps_name), verdict]
@@ -79,9 +80,10 @@ def header_segments(
     if lock is not None:
         parts.append(StatusSegment((lock,), grow_right=True))
     if snapshot.brokers_loaded or snapshot.is_loaded:
-        parts.append(StatusSegment(_broker_count(snapshot, around.problems), rank=1, grow_right=True))
+        count = _broker_count(snapshot, around.problems)
+        parts.append(_count_segment(count, is_kept=details_outage, yields_to_name=keeps_name))
     if snapshot.controller is not None and not snapshot.is_unanswered:
-        parts.append(_controller_segment(snapshot.controller.id, is_kept=details_outage))
+        parts.append(_controller_segment(snapshot.controller.id, is_kept=details_outage and not keeps_name))
     if snapshot.knows_topics:
         topics, partitions = len(snapshot.topics), snapshot.topics.partition_count
         parts.append(StatusSegment(_muted_line(counted(topics, "topic")), rank=6, grow_right=True))
@@ -92,8 +94,23 @@ def header_segments(
     age_now = around.age
     if snapshot.is_unanswered or snapshot.listener_fault:  # Metadata alone is not enough for green.
         age_now = tuple(TextRun(run.text, Tone.MUTED) if run.tone is Tone.GOOD else run for run in age_now)
-    parts.append(StatusSegment(age_now, grow_right=True))
+    is_live = details_outage and bool(age_now) and age_now[0].text == _LIVE
+    dot = (lambda _: (TextRun(OK_SYMBOL, age_now[0].tone),)) if is_live else None
+    parts.append(StatusSegment(age_now, grow_right=True, shorten=dot))
     return tuple(parts)
+
+
+def _count_segment(count: Line, *, is_kept: bool, yields_to_name: bool) -> StatusSegment:
+    """Return the broker count. If it `is_kept`, it shrinks to `2/3 up` or `2/3` instead of being dropped."""
+    if not is_kept:
+        return StatusSegment(count, rank=1, grow_right=True)
+
+    def shorten(width: int) -> Line:
+        ratio = count[0].text.removesuffix(" brokers")
+        return (TextRun(f"{ratio} up" if len(f"{ratio} up") <= width else ratio, count[0].tone),)
+
+    rank, drop_rank = (2, 1) if yields_to_name else (1, 0)
+    return StatusSegment(count, rank, grow_right=True, shorten=shorten, _drop_rank=drop_rank)
 
 
 def _identity_segments(context: HeaderContext, *, keeps_name: bool) -> list[StatusSegment]:
@@ -146,7 +163,7 @@ def age_line(heard_s: float | None, period_s: float, *, paused_s: float | None =
     if heard_s is None:
         return ()
     if heard_s < 2 * period_s:
-        return (TextRun(f"{OK_SYMBOL} live", Tone.GOOD),)
+        return (TextRun(_LIVE, Tone.GOOD),)
     return (TextRun(f"{age(heard_s)} old", Tone.WARN),)
 
 

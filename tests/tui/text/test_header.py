@@ -113,7 +113,19 @@ def test_header_keeps_the_impact_of_an_outage_beside_other_indicators(
         line = plain(arrange((*header_segments(snapshot, replace(context, width=width)), *tail), width))
         assert re.search(r"broker 2( is)?( down)?: .*(blocked|under min ISR)", line)
         assert safeguards in line
+        assert "2/3" in line
         assert "101" in line or (width < 100 and (safeguards or is_tailing))
+
+
+@pytest.mark.parametrize("name", ["127.0.0.1:39211", "payments-platform-eu-west-1"])
+def test_dialog_header_keeps_the_whole_name_with_the_cause_and_the_impact(name: str) -> None:
+    snapshot = without_broker_2(small())
+    verdict = health_verdict(snapshot, ProblemDetector().check(snapshot, now=NOW))
+    context = HeaderContext(
+        name, "production", unlocked_s=850, age=age_line(0.1, 1.0), verdict=verdict, width=80
+    )
+    line = plain(arrange(header_segments(snapshot, context, keeps_name=True), 80))
+    assert re.search(rf"{name} .* broker 2( down)?: 6 blocked .*UNLOCKED", line)
 
 
 def test_crowded_header_does_not_blame_one_broker_for_the_partitions_of_two() -> None:
