@@ -95,6 +95,8 @@ class Controller:
     endpoint: str | None = None
     """The controller's host:port, if known."""
     since: float | None = None
+    _may_be_earlier: bool = field(default=False, compare=False)
+    """Whether `since` is only when ktui could see the cluster again."""
 
 
 @frozen

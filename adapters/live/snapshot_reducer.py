@@ -99,6 +99,8 @@ class SnapshotReducer:
         self._controllers: dict[str, _ControllerReport] = {}
         self._last_controller: Controller | None = None
         """The last known controller, which is kept while there is none during an election."""
+        self._may_have_missed_election = False
+        """Whether the cluster has been out of reach since a controller was last reported."""
         self._candidates: CandidatesByTopic = {}
         self._modes = ClusterModeTracker()
         self._brokers = BrokerRegistry()
@@ -116,6 +118,8 @@ class SnapshotReducer:
         for event in events:
             identity = self._apply_event(event, identity)
         self.snapshot = self._build_snapshot(identity, before, seen_at)
+        if self.snapshot.is_unanswered:
+            self._may_have_missed_election = True
         self.settle()
         return self.snapshot
 
@@ -181,9 +185,13 @@ class SnapshotReducer:
         """
         report = self._controllers.get("quorum")
         if report is not None and report.controller is not None:
-            self._controllers["quorum"] = replace(report, controller=replace(report.controller, epoch=None))
+            self._controllers["quorum"] = replace(
+                report, controller=replace(report.controller, epoch=None, since=None)
+            )
+        self._last_controller = None
         self._brokers.keep_only(())
         self._candidates = {}
+        self._may_have_missed_election = True
         self._observer.cluster_replaced(stamp)
 
     def _apply_brokers(self, event: BrokersChanged, mode: Mode) -> None:
@@ -300,9 +308,8 @@ class SnapshotReducer:
             and _is_outdated(event.controller, previous.controller)
         ):
             return
-        self._controllers[origin] = _ControllerReport(
-            event.controller, event.reason, event.is_absent, event.kind
-        )
+        controller = event.controller and self._dated(event.controller, (previous or _NO_REPORT).controller)
+        self._controllers[origin] = _ControllerReport(controller, event.reason, event.is_absent, event.kind)
         if (
             origin == "metadata"
             and (quorum_report := self._controllers.get("quorum"))
@@ -314,6 +321,15 @@ class SnapshotReducer:
             self._observer.leaderless(event.stamp.seen_at - event.leaderless_s)
         if not event.is_electing:
             self._observer.controller(event.stamp, report.controller, is_absent=report.is_absent)
+
+    def _dated(self, reported: Controller, previous: Controller | None) -> Controller:
+        """Return a report with the start that its origin gave earlier, or marked if ktui may have missed that."""
+        was_blind, self._may_have_missed_election = self._may_have_missed_election, False
+        if reported.since is not None:
+            return reported
+        if previous is not None and previous.since is not None and _is_same_controller(previous, reported):
+            return replace(reported, since=previous.since)
+        return replace(reported, _may_be_earlier=True) if was_blind else reported
 
     def _build_snapshot(
         self, identity: ClusterSnapshot, before: ClusterSnapshot, seen_at: float
@@ -402,10 +418,12 @@ class SnapshotReducer:
             broker = next((b for b in brokers if b.id == controller.id and b.host), None)
             endpoint = f"{broker.host}:{broker.port}" if broker else None
         if previous is not None and _is_same_controller(previous, controller):
-            since = controller.since or previous.since
+            since, may_be_earlier = controller.since or previous.since, previous._may_be_earlier
         else:
             since = controller.since or (seen_at if previous is not None else None)
-        return replace(controller, endpoint=endpoint, since=since)
+            may_be_earlier = controller._may_be_earlier
+        may_be_earlier = may_be_earlier and controller.since is None
+        return replace(controller, endpoint=endpoint, since=since, _may_be_earlier=may_be_earlier)
 
 
 def _is_permission_change(diff: TopicDiff, names: Collection[str]) -> bool:

@@ -227,6 +227,8 @@ class BrokersPoller(Poller):
         successor = identity.replaced_by(cluster_id)
         for pool in {self.state.pool, self.state.controllers}:
             pool.switch_cluster(successor)
+        # Another poller may report first, and its differences would be taken for events.
+        self.state.emit(ClusterIdentified(self.state.stamp(), cluster_id, None))
         return True
 
     async def _describe_cluster(self) -> ClusterDescription:

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from ktui.adapters.cluster import events
+from ktui.adapters.cluster.model import Controller
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.groups.model import GroupDetail
@@ -37,8 +38,11 @@ STORED_NAMES: Final[Mapping[type, str]] = {event_class: name for name, event_cla
 
 PORTABLE_BYTES: Final = frozenset({(events.TopicState, "id"), (Topic, "id")})
 """The `bytes` fields that have the same meaning in every process. No other `bytes` field can be recorded."""
-NEVER_WRITTEN: Final = frozenset({(Connector, "config"), (GroupDetail, "_activity")})
+NEVER_WRITTEN: Final = frozenset(
+    {(Connector, "config"), (GroupDetail, "_activity"), (Controller, "_may_be_earlier")}
+)
 """The fields that are left out of recordings. Any connector config can hold a password, whatever its name.
 
-A group's activity only serves to detect problems, and those are recorded.
+A group's activity only serves to detect problems, and those are recorded. A replay derives how exact a
+controller's start is.
 """

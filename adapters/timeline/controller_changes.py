@@ -29,6 +29,10 @@ class ControllerChangeDetector:
         """Accept a lower epoch from the next controller, because the cluster was unreachable or has been replaced."""
         self._allows_epoch_reset = True
 
+    def _start_over(self) -> None:
+        """Take the next controller as the first one. It still ends a loss of the quorum."""
+        self._controller = None
+
     def update(self, controller: Controller | None, *, is_absent: bool) -> Iterator[ControllerTransition]:
         """Yield the controller and quorum events since the previous report. Reports with an outdated epoch are
         ignored.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import accumulate
 
@@ -38,6 +38,8 @@ class EventGroup:
     """The latest return of the group's broker."""
     dropped: int = 0
     """The number of entries that were dropped to save memory, and appear only in `counts`."""
+    _is_missing: bool = field(default=False, kw_only=True)
+    """Whether the broker was down, although the cause may only say that it was fenced."""
 
     @property
     def size(self) -> int:

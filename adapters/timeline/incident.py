@@ -60,6 +60,8 @@ class Incident:
     """The cached immutable form of the incident, or None after a change."""
     _failed_at: float | None = None
     """When the broker stopped responding, if that was before the cluster reported it."""
+    _is_missing: bool = False
+    """Whether the broker was last seen down, although the cluster may only have reported it as fenced."""
 
     def add(self, held: IncidentItem) -> None:
         """Add a batch of entries, and update the counts and times."""
@@ -116,7 +118,7 @@ class Incident:
             first = head.at if head is not None and is_outage else min(part.at for part in parts)
             self.frozen = EventGroup(
                 self.id, head, parts, dict(self.counts), self._failed_at or first, self.last_at,
-                self.is_open, self.healed_at, back, self.dropped,
+                self.is_open, self.healed_at, back, self.dropped, _is_missing=self._is_missing,
             )  # fmt: skip
         return self.frozen
 

@@ -246,6 +246,18 @@ class IncidentTracker:
             incident._failed_at, incident.frozen = failed_at, None
             self.store.put(incident)
 
+    def _set_missing(self, broker: int, *, is_missing: bool) -> None:
+        """Note in a broker's ongoing incident whether the broker is down, or only fenced."""
+        incident = self._brokers.get(broker)
+        if (
+            incident is not None
+            and incident.is_away
+            and incident._is_missing != is_missing
+            and self.store.contains(incident)
+        ):
+            incident._is_missing, incident.frozen = is_missing, None
+            self.store.put(incident)
+
     def _attribute_to_broker(
         self, incident: Incident, broker: int, at: float, *, has_left: bool, back: bool
     ) -> None:

@@ -11,7 +11,7 @@ from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.events import SourceName, Stamp
-from ktui.adapters.cluster.model import Broker, Controller, Quorum
+from ktui.adapters.cluster.model import Broker, BrokerState, Controller, Quorum
 from ktui.adapters.cluster.source_topics import TopicDiff
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
 from ktui.adapters.common.ui_priority import ScreenPriority
@@ -37,6 +37,8 @@ LIMIT_BYTES: Final = 32 * 1024 * 1024
 BURST_S: Final = 1.0
 """The longest gap between config, ACL or feature changes that still form one event group."""
 QUORUM: Final = "quorum"
+_FIRST_READ_S: Final = 30.0
+"""The time in which the topics of a replacement cluster are read. Later differences are real changes."""
 
 
 @method_aliases(forget="clear", moves_listed="reassignments_listed", topics_told_by="topics_source")
@@ -62,6 +64,8 @@ class Timeline:
         self._controller = ControllerChangeDetector()
         self._leaderless_since: float | None = None
         self._quorum: Quorum | None = None
+        self._replaced_at: float | None = None
+        """When another cluster took over, until its topics have been read."""
         self._connectors = ConnectorIncidentTracker()
         self._reassignments = ReassignmentDetector()
         self.elections = ElectionTracker()
@@ -125,6 +129,10 @@ class Timeline:
         differ = TopicDiffer(stamp, self._reassignments, unclean, self.elections)
         for pair in self._screen.iterate(pairs):
             differ.add_topic(pair)
+        replaced_at, self._replaced_at = self._replaced_at, None
+        if replaced_at is not None and stamp.seen_at - replaced_at <= _FIRST_READ_S:
+            self._incidents.end_reassignments(differ.gone_moving)
+            return  # Nobody has deleted the other cluster's topics.
         self.elections.drop_topics(differ.gone)
         self.elections.record(differ.unclean)
         self._new_topics.update(differ.fresh)
@@ -159,8 +167,10 @@ class Timeline:
             self._incidents.add_broker_event(TimelineEntry(kind, stamp, broker=broker, detail=detail), state)
 
     def _date_outages(self, brokers: Iterable[Broker]) -> None:
-        """Give each broker's incident the same start as its problem."""
+        """Give each broker's incident the same start and state as its problem."""
         for broker in brokers:
+            if broker.state is not BrokerState.UP:
+                self._incidents._set_missing(broker.id, is_missing=broker.state is BrokerState.MISSING)
             if broker.first_failed_at is not None:
                 self._incidents._date_outage(broker.id, broker.first_failed_at)
 
@@ -169,8 +179,9 @@ class Timeline:
         self._incidents.end_brokers(brokers)
 
     def cluster_replaced(self, stamp: Stamp) -> None:
-        """Record a gap because a different cluster is responding, and discard the previous epochs and elections."""
-        self._controller.allow_epoch_reset()
+        """Record a gap because a different cluster is responding, and take its state as the new baseline."""
+        self._controller._start_over()
+        self._replaced_at = stamp.seen_at
         self._quorum = None
         self.elections = ElectionTracker()
         self.gap(stamp, "a different cluster is now responding at this address")

@@ -12,6 +12,7 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot, Quorum, QuorumReplica
+from ktui.adapters.cluster.problems.quorum_lag import MAX_VOTER_LAG_S
 
 MAX_FETCH_AGE_S: Final = 5.0
 """The time within which a running node fetches the metadata log. It normally does so twice per second."""
@@ -88,3 +89,12 @@ def controllers_to_add(snapshot: ClusterSnapshot) -> Iterator[int]:
 
 def _fetch_age_s(replica: QuorumReplica) -> float:
     return inf if replica.fetch_age_s is None else replica.fetch_age_s
+
+
+def just_failed_voters(snapshot: ClusterSnapshot) -> frozenset[int]:
+    """Return the combined nodes whose broker has just failed. The quorum still reports their voters as caught up."""
+    if snapshot.quorum is None:
+        return frozenset()
+    since = snapshot.taken_at - 2 * MAX_VOTER_LAG_S
+    failed = [each.id for each in snapshot.brokers if (each.outage_since or since) > since]
+    return frozenset([voter.id for voter in snapshot.quorum.voters if voter.id in failed])

@@ -25,6 +25,7 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.cluster.problems._quorum_replicas import (
     MAX_FETCH_AGE_S,
     is_fetching,
+    just_failed_voters,
     replacement_of,
     replicas_of,
 )
@@ -156,7 +157,8 @@ def voter_health(snapshot: ClusterSnapshot, voter: QuorumReplica) -> NodeHealth:
         return NodeHealth(NodeCondition.LEADER)
     replication = _replication_health(snapshot, voter)
     if replication.condition is NodeCondition.CAUGHT_UP:
-        return replication  # A combined node votes long before its broker has recovered its logs.
+        # A combined node votes long before its broker has recovered its logs.
+        return NodeHealth(NodeCondition.UNKNOWN) if voter.id in just_failed_voters(snapshot) else replication
     probe = next((probe for probe in snapshot.controllers if probe.id == voter.id), None)
     is_lagging = replication.condition is NodeCondition.LAGGING
     broker = snapshot.broker(voter.id)

@@ -173,10 +173,10 @@ def test_leader_change_record_sets_the_active_controller_and_its_endpoint() -> N
     fields = {"controller": 101, "incarnation": bytes(16), "migration_ready": False}
     log.append(Record(27, {**fields, "endpoints": [endpoint], "features": []}))
     event = only(log.raw(leader_change(101, log.next, epoch=7)), ControllerChanged)
-    assert event.controller == Controller(101, 7, "quorum", "c1:9093")
+    assert event.controller == Controller(101, 7, "quorum", "c1:9093", since=1.0)
     log.append(Record(29, {"controller": 101}))
-    event = only(log.raw(leader_change(101, log.next, epoch=8)), ControllerChanged)
-    assert event.controller == Controller(101, 8, "quorum")
+    event = only(log.raw(leader_change(101, log.next, epoch=8, at_ms=9_000)), ControllerChanged)
+    assert event.controller == Controller(101, 8, "quorum", since=9.0)
 
 
 def test_feature_and_migration_records_set_the_metadata_version_and_cluster_mode() -> None:

@@ -14,6 +14,7 @@ from ktui.adapters.cluster.model import (
     Quorum,
     QuorumReplica,
 )
+from ktui.adapters.cluster.problems._quorum_replicas import just_failed_voters
 from ktui.adapters.cluster.problems.controllers import check_controllers
 from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
@@ -33,6 +34,7 @@ from ktui.tui.problems.descriptions import (
     problem_title,
 )
 from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.text._controllers import controller_since
 from ktui.tui.text.formats import UNKNOWN, age, number
 from ktui.tui.text.labels import BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL
 from ktui.tui.text.migration import migration_lines
@@ -272,8 +274,9 @@ def _iter_summary_lines(
             "Leader      ",
             TextRun(f"{CONTROLLER_SYMBOL} {quorum.leader_id}", Tone.ACCENT),
             f"   epoch {quorum.leader_epoch}",
+            controller_since(snapshot, times, now).replace(" ", "   ", 1),
         )
-        yield line("Quorum      ", majority_status(quorum))
+        yield line("Quorum      ", majority_status(quorum, _unconfirmed=just_failed_voters(snapshot)))
         yield line(
             "Committed   ", f"up to offset {number(quorum.high_watermark)} (metadata log high watermark)"
         )
