@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -218,11 +219,15 @@ def change_topics(hands: KeyCounter, real: Real) -> None:
 
 
 def is_busiest(topic: str) -> Callable[[list[str]], bool]:
-    """Return a check that the topic heads the list of busiest topics."""
+    """Return a check that the topic heads the busiest topics or, once its start is marked, the changed ones."""
 
     def is_first(lines: list[str]) -> bool:
-        heading = next((at for at, line in enumerate(lines) if "Busiest topics" in line), -2)
-        return lines[heading + 1].lstrip("│ ").startswith(topic)
+        headings = ((at, re.search("Changed|Busiest topics", line)) for at, line in enumerate(lines))
+        return any(
+            lines[at + 1][found.start() - 1 :].startswith(topic)
+            for at, found in headings
+            if found is not None
+        )
 
     return is_first
 

@@ -388,11 +388,11 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self.call_after_refresh(self._fit_subject_line)
 
     def _fit_subject_line(self) -> None:
-        self._subject_line.follow(self.pages.view._current_subject(), may_shrink=True)
+        self._subject_line.follow(self.pages.view._spelled_out_subject(), may_shrink=True)
 
     @on(_SubjectChanged)
     def _show_subject(self) -> None:
-        self._subject_line.follow(self.pages.view._current_subject())
+        self._subject_line.follow(self.pages.view._spelled_out_subject())
 
     # Navigation
 

@@ -212,6 +212,10 @@ class View(Vertical):
         """Return what the selected row, or else the screen, stands for. The keys of its type follow from this."""
         return NO_SUBJECT
 
+    def _spelled_out_subject(self) -> Subject:
+        """Return the subject whose full name the line above the key bar shows."""
+        return self._current_subject()
+
     def _filtered_subject(self) -> Subject:
         """Return the subject with only those related objects that pass the filter."""
         return self._current_subject()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from textual import events
 from textual.message import Message
@@ -27,7 +28,7 @@ class Tab:
     short: str
     news: TextRun | None = None
     keeps_title: bool = False
-    """Whether the title stays when other tabs shrink to their keys, unless badges need its cells."""
+    """Whether this is the last tab, which stands for those that do not fit. They then fold instead of shrinking."""
 
 
 @frozen
@@ -38,6 +39,8 @@ class _TabFormat:
     is_short: bool = False
     has_title: bool = True
     has_badge: bool = True
+    badge_width: int = 0
+    """The cells that are kept free for a badge, so that no tab moves when one appears."""
 
 
 _TAB_FORMATS = (
@@ -49,32 +52,44 @@ _TAB_FORMATS = (
 )
 """The formats from most to least detailed. The first that fits is used."""
 _KEY_ONLY = _TabFormat(0, has_title=False, has_badge=False)
+_ROOMY = _TabFormat(0, badge_width=len(" ▲12"))
+_TIGHT = _TabFormat(0, has_badge=False, badge_width=1)
 
 
 def arrange(tabs: Sequence[Tab], current: str | None, width: int) -> tuple[tuple[str, Line], ...]:
     """Return the name and text of each tab, left to right, in the most detailed format that fits `width`."""
     layout: tuple[tuple[str, Line], ...] = ()
-    for layout in _layouts(tabs, current, width):
+    layouts = _folded_layouts if tabs and tabs[-1].keeps_title else _layouts
+    for layout in layouts(tabs, current):
         if sum(cell_width(runs) for _, runs in layout) <= width:
             break
     return layout
 
 
-def _layouts(tabs: Sequence[Tab], current: str | None, width: int) -> Iterator[tuple[tuple[str, Line], ...]]:
+def _layouts(tabs: Sequence[Tab], current: str | None) -> Iterator[tuple[tuple[str, Line], ...]]:
     """Yield ever narrower layouts. In the end, tabs shrink to their keys one by one, from the right."""
     for tab_format in _TAB_FORMATS:
         layout = [_format_tab(tab, tab.name == current, tab_format) for tab in tabs]
         yield tuple(layout)
     for index, tab in reversed(list(enumerate(tabs))):
-        if tab.name != current and not tab.keeps_title:
+        if tab.name != current:
             layout[index] = _format_tab(tab, False, _KEY_ONLY)
             yield tuple(layout)
-            # Badges take their cells from such a tab, so that titles do not come and go with the problems.
-            if sum(cell_width(runs) for _, runs in layout) - sum(bool(each.news) for each in tabs) <= width:
-                yield tuple(
-                    _format_tab(each, False, _KEY_ONLY) if each.keeps_title else shown
-                    for each, shown in zip(tabs, layout, strict=True)
-                )
+
+
+def _folded_layouts(tabs: Sequence[Tab], current: str | None) -> Iterator[tuple[tuple[str, Line], ...]]:
+    """Yield ever narrower layouts, in which every tab has its title or is folded into the last one."""
+    *others, more = tabs
+    for shown, tab_format in ((tabs, _ROOMY), (tabs, _TIGHT), (others, _TIGHT)):
+        yield tuple(_format_tab(tab, tab.name == current, tab_format) for tab in shown)
+    for count in reversed(range(len(others))):
+        folded = [tab for tab in others[count:] if tab.name != current]
+        kept = [tab for tab in others if tab not in folded]
+        is_tail = len(folded) > 1 and folded == others[-len(folded) :]
+        badges = [tab.news for tab in folded if tab.news is not None]
+        news = max(badges, key=lambda badge: badge.tone is Tone.BAD, default=None)
+        entry = replace(more, key=f"{folded[0].key}-{folded[-1].key}" if is_tail else more.key, news=news)
+        yield tuple(_format_tab(tab, tab.name == current, _TIGHT) for tab in (*kept, entry))
 
 
 def _format_tab(tab: Tab, is_current: bool, tab_format: _TabFormat) -> tuple[str, Line]:
@@ -89,7 +104,11 @@ def _tab_runs(tab: Tab, is_current: bool, tab_format: _TabFormat) -> Iterator[Te
     yield TextRun(f" {tab.key}", key)
     if tab_format.has_title:
         yield TextRun(f" {title}", label)
-    if tab_format.has_badge:
+    if tab_format.badge_width:
+        badge = tab.news or TextRun("")
+        text = f" {badge.text}" if tab_format.has_badge else _short_badge(badge.text)
+        yield TextRun(text.ljust(tab_format.badge_width), badge.tone)
+    elif tab_format.has_badge:
         yield TextRun(" ", Tone.CURRENT if is_current else Tone.NORMAL)
         if tab.news is not None:
             yield tab.news

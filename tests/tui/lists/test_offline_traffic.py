@@ -33,7 +33,7 @@ def test_traffic_that_stops_when_a_topic_goes_offline_is_reported_as_interrupted
     assert find_interrupted_topics(TopicMap.of([topic("audit")]), RATES) == []
 
 
-async def test_busy_topic_that_goes_offline_stays_in_the_busiest_topics_list_marked_offline() -> None:
+async def test_busy_topic_that_goes_offline_stays_on_the_overview_marked_offline() -> None:
     async with console(kraft(TOPICS), size=(120, 40)) as ui:
         await ui.move(RATES)
         assert ui.line_with("Busiest topics")
@@ -49,5 +49,5 @@ async def test_outage_lists_the_topics_that_lost_the_most_traffic_first() -> Non
     moved = {"audit": (2.0,) * 40 + (None,) * 2, "half": (500.0,) * 40 + (0.0,) * 2, "orders": (5.0,) * 42}
     async with console(kraft(TOPICS), size=(80, 45)) as ui:
         await ui.move(rates(moved))
-        rows = ui.lines[ui.lines.index(ui.line_with("Busiest topics")) + 1 :][:3]
-        assert [row.split()[0] for row in rows] == ["half", "audit", "orders"]
+        rows = ui.lines[ui.lines.index(ui.line_with("Changed")) + 1 :][:4]
+        assert [row.strip("─ ").split()[0] for row in rows] == ["half", "audit", "Busiest", "orders"]

@@ -264,8 +264,9 @@ async def test_sink_connectors_are_sorted_by_lag(stub: StubWorker, ui: Console) 
 
 
 async def test_connectors_tab_appears_only_when_a_worker_is_configured(ui: Console) -> None:
-    await ui.until(lambda: "0▲" in ui.lines[1])
+    await ui.until(lambda: "9-0 more▲" in ui.lines[1])
     await ui.press("0")
+    assert "0 Connectors▲" in ui.lines[1]
     await ui.until(lambda: CAUSE in ui.text)
     async with console(small(), size=(120, 30)) as without:
         assert "Con" not in without.lines[1]

@@ -140,7 +140,7 @@ async def test_small_overview_folds_the_groups_that_need_no_attention() -> None:
     calm = tuple(each for each in groups.listed if groups.details[each.name].status.name == "OK")
     async with console(production_builders.snapshot()) as ui:
         ui.feed.publish(groups=view(*calm, details={each.name: groups.details[each.name] for each in calm}))
-        await ui.pass_time(1)
+        await ui.move(production_builders.rates())
         assert ui.line_with("keeping up").split()[:2] == [str(len(calm)), "groups:"]
 
 

@@ -77,6 +77,8 @@ async def test_backfilled_rates_are_charted_but_kept_separate_from_live_samples(
         await ui.move(LIVE, 0)
         await ui.until(state.past_traffic._request.done)
         await ui.move(rates(LIVE.samples, revision=2))
+        await ui.until(lambda: "▅" * 14 in ui.line_with("Messages per second"))
+        await ui.pilot.resize_terminal(80, 30)
         await ui.until(lambda: "⡇" * 60 in ui.text)
         assert "⡇ past" in ui.text
         assert sparkline_samples(state.rates, "orders", 8) == (*[PastRate(2.0)] * 6, 5.0, 5.0)

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import re
+
+import pytest
+
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
@@ -9,8 +13,8 @@ from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import NUMBERED, SCREEN_COMMANDS, SCREENS
 from ktui.tui.views.screen_menu import screen_menu_lines
 from ktui.tui.views.tabs import build_tabs, current_tab, tab_badges
-from ktui.widgets.bars.tab_bar import arrange
-from ktui.widgets.text.cells import Tone, plain
+from ktui.widgets.bars.tab_bar import Tab, arrange
+from ktui.widgets.text.cells import TextRun, Tone, plain
 from tests.tui.builders import small
 from tests.tui.harness import console
 
@@ -38,6 +42,31 @@ def test_tab_bar_highlights_the_tab_that_the_current_page_belongs_to() -> None:
     assert current_tab((Location("topics"), Location("chart"))) == "topics"
 
 
+def folded(width: int, current: str = "overview", **news: TextRun) -> str:
+    tabs = build_tabs({screen.name for screen in NUMBERED}, {}, news)
+    more = Tab("command", ":", "more", "more", keeps_title=True)
+    return "".join(plain(runs) for _, runs in arrange((*tabs, more), current, width))
+
+
+def test_tabs_that_do_not_fit_fold_into_one_with_their_worst_badge() -> None:
+    warning, critical = TextRun("▲1", Tone.WARN), TextRun("✕1", Tone.BAD)
+    assert folded(80).split()[-4:] == ["6", "Groups", "7-0", "more"]
+    assert folded(80, events=warning).endswith("more▲")
+    assert folded(80, events=warning, quorum=critical).endswith("more✕")
+    assert folded(80, "quorum", quorum=critical).endswith("9 Quorum✕ : more ")
+
+
+@pytest.mark.parametrize("width", [60, 80, 100, 120, 160])
+def test_every_shown_tab_has_its_name_and_keeps_its_place_when_badges_appear(width: int) -> None:
+    news = dict.fromkeys((screen.name for screen in NUMBERED), TextRun("▲12", Tone.WARN))
+    for screen in NUMBERED:
+        calm = folded(width, screen.name)
+        assert re.sub(r"▲\d*", lambda badge: " " * len(badge[0]), folded(width, screen.name, **news)) == calm
+        assert all(title.isalpha() for title in calm.split()[1::2])
+        assert screen.label in calm
+        assert len(calm) <= width
+
+
 def test_tab_bar_shows_every_shortcut_and_never_truncates_a_title_at_any_width() -> None:
     tabs = build_tabs({screen.name for screen in NUMBERED}, {}, {})
     keys, titles = {tab.key for tab in tabs}, {tab.title for tab in tabs}
@@ -50,7 +79,7 @@ def test_tab_bar_shows_every_shortcut_and_never_truncates_a_title_at_any_width()
 
 async def test_clicking_the_overflow_tab_opens_a_menu_of_all_screens() -> None:
     async with console(small()) as ui:
-        await ui.pilot.click("ScreenTabs", offset=(ui.lines[1].index(": more"), 0))
+        await ui.pilot.click("ScreenTabs", offset=(ui.lines[1].index("more"), 0))
         await ui.until(lambda: "Screens" in ui.text)
         listed = set(ui.text.partition("Screens")[2].split())
         assert [command.name for command in SCREEN_COMMANDS if listed.isdisjoint(command.aliases)] == []

@@ -27,7 +27,7 @@ async def test_changed_topics_stay_visible_beside_the_busiest(is_recorded: bool)
         await ui.move(replace(rates, changes=None) if is_recorded else rates, 0)
         for screen in "13":
             await ui.press(screen)
-            marks = re.findall(r"(?m)^▌? *(\w+) .*[▁-█] (stop|drop|surge)\w* 2m", ui.text)
+            marks = re.findall(r"(?m)^▌? *(\w+) .* (stop|drop|surge)\w* 2m", ui.text)
             assert dict(marks) == {"refunds": "stop", "scans": "drop", "checkins": "surge"}
             assert "busy-0" in ui.text
             assert "5 min" in ui.text.lower()
@@ -55,7 +55,7 @@ async def test_late_small_stop_comes_before_many_large_starts() -> None:
         await ui.move(marked(STARTS | {"refunds": STOP}, 21), 11)
         await ui.until(lambda: "refunds" in ui.lines[4])
         await ui.press("1")
-        await ui.until(lambda: "stopped 7m" in ui.text and "refunds stopped" in ui.text)
+        await ui.until(lambda: re.search(r"Changed .*\n refunds +stopped 7m", ui.text))
         await ui.press("7")
         await ui.until(lambda: ":stopped" in ui.text and ":topics" in ui.text)
 

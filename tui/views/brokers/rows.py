@@ -381,7 +381,7 @@ def title(snapshot: ClusterSnapshot, problems: Sequence[Problem] = ()) -> Line:
     return line(TextRun("Brokers", Tone.TITLE), TextRun(f"  {', '.join(parts)}", tone))
 
 
-def controllers_line(snapshot: ClusterSnapshot) -> Line:
+def controllers_line(snapshot: ClusterSnapshot, *, _since: str = "") -> Line:
     """Return a line that shows the quorum leader and whether each other voter has caught up.
 
     The line is empty if there is no quorum.
@@ -393,7 +393,10 @@ def controllers_line(snapshot: ClusterSnapshot) -> Line:
     for voter in quorum.voters:
         if voter.id == quorum.leader_id:
             runs.append(
-                TextRun(f"  {voter.id} {CONTROLLER_SYMBOL} leader (epoch {quorum.leader_epoch})", Tone.ACCENT)
+                TextRun(
+                    f"  {voter.id} {CONTROLLER_SYMBOL} leader{_since} (epoch {quorum.leader_epoch})",
+                    Tone.ACCENT,
+                )
             )
             continue
         label = node_label(voter_health(snapshot, voter))

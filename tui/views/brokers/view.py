@@ -10,8 +10,11 @@ from textual import events, on
 from textual.widget import Widget
 
 from ktui.adapters.cluster._cordons import is_broker_cordoned
+from ktui.adapters.cluster._displaced_leaders import count_displaced_leaders
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui._subject import Kind, Ref, Subject, subject_of
@@ -23,7 +26,9 @@ from ktui.tui.cells.response_times import response_cell, response_column
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.problems._election_advice import due_election, election_advice
 from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.text._controllers import controller_since
 from ktui.tui.text.labels import CORDONED_LABEL
 from ktui.tui.text.latency import slow_brokers_text
 from ktui.tui.views.balance.banner import BalanceBanner
@@ -112,6 +117,7 @@ class BrokersView(DetailedTableView):
         self._unhealthy: frozenset[int] = frozenset()
         """The brokers that were not up or had a full disk when the screen was last opened."""
         self._should_select_unhealthy = False
+        self._displaced: tuple[TopicMap | None, Mapping[int, int]] = None, {}
 
     def show_location(self, place: Location) -> None:
         """Show the list, and select a broker that has gone down or filled its disk since the last visit."""
@@ -339,11 +345,12 @@ class BrokersView(DetailedTableView):
         self._unhealthy = unhealthy
 
     def update_view(self) -> None:
-        """Refresh the status of a balance, the controller summary and the table."""
+        """Refresh the status of a balance, the notes on leaders and controllers, and the table."""
         self._balance.update_status()
-        line = brokers.controllers_line(self.state.snapshot)
-        self._controllers.display = bool(line)
-        self._controllers.show((line,) if line else ())
+        since = controller_since(self.state.snapshot, self.state.times, self.state.now())
+        lines = self._election_advice(), brokers.controllers_line(self.state.snapshot, _since=since)
+        self._controllers.display = any(lines)
+        self._controllers.show([line for line in lines if line])
         super().update_view()
 
     def title(self) -> Line:
@@ -352,6 +359,17 @@ class BrokersView(DetailedTableView):
             *brokers.title(self.state.snapshot, self.state.problems.problems),
             TextRun(slow and f"  {slow}", Tone.WARN),
         )
+
+    def _election_advice(self) -> Line:
+        """Advise an election once all brokers are back. On this screen, the key covers only the selected broker."""
+        state = self.state
+        if (note := due_election(state.snapshot, state.problems)) is None:
+            return ()
+        if self._displaced[0] is not state.snapshot.topics:
+            self._displaced = state.snapshot.topics, count_displaced_leaders(state.snapshot.topics)
+        ids = sorted(self._displaced[1])
+        where = f" on broker {ids[0]}{and_more(len(ids) - 1)}" if ids else ""
+        return election_advice(note, state.hint("elect"), where)
 
     def empty_text(self, model: RowModel) -> str:
         return "No brokers found yet."

@@ -1,11 +1,17 @@
-"""Each broker's part of the message rate that the header shows."""
+"""The message rate that the header shows, as a sparkline, and each broker's part of it."""
 
 from __future__ import annotations
 
+from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.past.model import APPLICATIONS
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.cells._rate_sparklines import draw, rate_cells
 from ktui.widgets.charts.sparklines import Values
+
+
+def cluster_sparkline(rates: RatesSnapshot, width: int) -> str:
+    """Draw the messages per second that applications send to the cluster. Older recordings have only its total."""
+    return draw(rates._of_applications or rates.with_lower_bounds, CLUSTER, width, None, APPLICATIONS)
 
 
 def broker_rate(rates: RatesSnapshot, broker: int) -> float | None:

@@ -2,10 +2,29 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.busiest import BusyTopic
 from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.frozen import frozen
 from ktui.lower_bound import LowerBound
+from ktui.tui.views.overview.layout import PanelFactory
+
+
+@frozen
+class PanelBand:
+    """A horizontal strip of panels, each with its share of the width.
+
+    `least` is the minimum number of rows and `wanted` is the preferred number.
+    """
+
+    panels: Sequence[tuple[float, PanelFactory]]
+    least: int
+    wanted: int
+    rank: int
+    below: PanelFactory | None = None
+    enough: int = 0
 
 
 def surge_label(busy: BusyTopic) -> str:

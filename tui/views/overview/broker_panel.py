@@ -16,10 +16,12 @@ from ktui.adapters.cluster.model import (
     QuorumReplica,
     broker_location,
 )
+from ktui.adapters.cluster.problems._quorum_replicas import just_failed_voters
 from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth, broker_health, voter_health
 from ktui.frozen import frozen
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells._rate_sparklines import span_label
+from ktui.tui.text._controllers import controller_since, needs_controller_row
 from ktui.tui.text._stale_figures import marked_if_stale
 from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.formats import UNKNOWN, number, rate
@@ -32,6 +34,7 @@ from ktui.tui.text.sources import POLLING_FALLBACK_LABEL, describe_metadata_sour
 from ktui.tui.text.unsupported import CONTROLLER_UNSUPPORTED
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES, is_controller, total_disk_space
 from ktui.tui.views.overview._broker_rates import broker_rate, broker_samples, broker_sparkline
+from ktui.tui.views.overview._topic_panels import spark_width
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.charts.sparklines import peak
 from ktui.widgets.panels.panel import Panel, PanelRow
@@ -43,11 +46,11 @@ _MIN_DISK_WIDTH: Final = 6
 _MAX_RACK_WIDTH: Final = 12
 _STATE_WIDTH: Final = len("up, controller ◆")
 _MIN_SPARK_WIDTH: Final = 4
-_MAX_SPARK_WIDTH: Final = 12
 _TITLE_GAPS: Final = 4
 """The cells around the title in the top border, which the column headings share."""
 _NEARLY_FULL: Final = 0.85
 BROKERS: Final = Location(ScreenName.BROKERS)
+PROBLEMS: Final = Location(ScreenName.PROBLEMS)
 QUORUM: Final = Location(ScreenName.QUORUM)
 
 
@@ -62,40 +65,59 @@ class _Widths:
     disk: int
 
 
-def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
-    """Build the Brokers panel. If not all brokers fit, those that are not up come first."""
+def broker_panel(
+    facts: OverviewFacts, width: int, rows: int, *, _advice: Line = (), _is_compact: bool = False
+) -> Panel:
+    """Build the Brokers panel. If not all brokers fit, those that are not up come first.
+
+    `_advice` follows the brokers. With `_is_compact`, only dedicated controllers get a row of their own.
+    """
     snapshot = facts.snapshot
     if not snapshot.brokers_loaded:
         return Panel((TextRun("Brokers", Tone.TITLE),), rows=(PanelRow((TextRun("loading…", Tone.MUTED),)),))
-    cluster_rows = [
-        PanelRow(line, RowLink(QUORUM, index))
-        for index, line in enumerate(_controller_lines(snapshot, width))
-    ]
-    cluster_rows += [PanelRow(line) for line in _cluster_info_lines(snapshot, is_replay=facts.is_replay)]
-    brokers = snapshot.brokers
+    advice = [PanelRow(_advice, RowLink(PROBLEMS, "elect"))] if _advice and rows > 1 else []
+    brokers, rows = snapshot.brokers, rows - len(advice)
     if len(brokers) > rows:
         brokers = tuple(sorted(brokers, key=lambda broker: _health(facts, broker).is_up))[: rows - 1]
-    has_controller = bool(cluster_rows) and max(1, len(snapshot.brokers)) < rows
-    title = (TextRun("Brokers", Tone.TITLE), *(() if has_controller else _controller_summary(snapshot)))
+    spare = rows - max(1, len(snapshot.brokers))
+    details = _detail_rows(facts, width, spare, is_compact=_is_compact) if spare > 0 else []
+    is_named = _is_compact and any(_shows_controller(facts, broker) for broker in brokers)
+    summary = _controller_summary(snapshot, has_row=bool(details), is_named=is_named or bool(details))
+    title = (TextRun("Brokers", Tone.TITLE), *(summary if _is_compact or not details else ()))
     widths = _column_widths(snapshot, brokers, width, title)
     cells = max(1, widths.spark - 1)
     peaks = (peak(broker_samples(facts.rates, broker.id, cells), cells) for broker in brokers)
     top = max(peaks, default=None) if facts.has_common_scale else None
-    spare = rows - max(1, len(brokers)) - len(cluster_rows) - 1
     shown = [
-        PanelRow(_broker_line(facts, broker, widths, top, width), RowLink(_broker_location(broker)))
+        PanelRow(
+            _broker_line(facts, broker, widths, top, width, has_since=not details),
+            RowLink(_broker_location(broker)),
+        )
         for broker in brokers
     ] or [PanelRow((TextRun("no brokers yet", Tone.MUTED),))]
-    omitted = len(snapshot.brokers) - len(brokers)
-    if omitted:
+    if omitted := len(snapshot.brokers) - len(brokers):
         shown.append(PanelRow((TextRun(f"and {omitted:,} more", Tone.MUTED),), RowLink(BROKERS)))
-    if spare >= 0:
-        shown += [PanelRow(_internal_note(facts, width)), *cluster_rows]
-    else:
-        shown += cluster_rows[: max(0, rows - len(shown))]
     span = f" {span_label(facts.rates, cells)}" if widths.spark else ""
-    headings = f"leaders{'msg/s':>{_NUMBER_WIDTH}}{span:<{widths.spark}}{'disk':>{widths.disk}}"
-    return Panel(title, (TextRun(headings, Tone.MUTED),), tuple(shown))
+    headings = f"leaders{'disk':>{widths.disk}}{'msg/s':>{_NUMBER_WIDTH}}{span:<{widths.spark}}"
+    return Panel(title, (TextRun(headings, Tone.MUTED),), (*shown, *advice, *details))
+
+
+def _detail_rows(facts: OverviewFacts, width: int, rows: int, *, is_compact: bool) -> list[PanelRow]:
+    """Return up to `rows` rows about the controllers and the cluster, which follow the brokers."""
+    snapshot = facts.snapshot
+    if is_compact and not needs_controller_row(snapshot):
+        return []
+    lines = enumerate(_controller_lines(facts, width))
+    details = [PanelRow(line, RowLink(QUORUM, index)) for index, line in lines]
+    if is_compact:  # The title counts the quorum.
+        return details[: min(rows, max(1, len(details) - 1))]
+    details += [PanelRow(line) for line in _cluster_info_lines(snapshot, is_replay=facts.is_replay)]
+    return [PanelRow(_internal_note(facts, width)), *details] if rows > len(details) else details[:rows]
+
+
+def _shows_controller(facts: OverviewFacts, broker: Broker) -> bool:
+    """Return whether a broker's row says that it is the active controller."""
+    return is_controller(facts.snapshot, broker.id) and _health(facts, broker).is_up
 
 
 def _internal_note(facts: OverviewFacts, width: int) -> Line:
@@ -122,16 +144,16 @@ def _column_widths(snapshot: ClusterSnapshot, brokers: Sequence[Broker], width: 
     longest_rack = max((text_width(safe(broker.rack or "")) for broker in brokers), default=0)
     rack = min(longest_rack + 2, _MAX_RACK_WIDTH, free // 2) if longest_rack else 0
     free -= rack
-    state = _STATE_WIDTH if free >= _STATE_WIDTH + _MIN_SPARK_WIDTH else 1
+    state = _STATE_WIDTH if free >= _STATE_WIDTH + 2 * _MIN_SPARK_WIDTH else 1
     beside_title = max(_MIN_SPARK_WIDTH, width - cell_width(title) - _TITLE_GAPS - 2 * _NUMBER_WIDTH - disk)
-    spark = min(_MAX_SPARK_WIDTH, free - state, beside_title) if free - state >= _MIN_SPARK_WIDTH else 0
+    spark = min(1 + spark_width(width), free - state, beside_title) if free - state >= _MIN_SPARK_WIDTH else 0
     return _Widths(id_width, rack, free - spark, spark, disk)
 
 
 def _broker_line(
-    facts: OverviewFacts, broker: Broker, widths: _Widths, top: float | None, width: int
+    facts: OverviewFacts, broker: Broker, widths: _Widths, top: float | None, width: int, *, has_since: bool
 ) -> Line:
-    """Format a broker, such as `● 1 r1  up   11   749 ▂▂▃▇   69%`. `top` is the sparklines' shared scale, if any."""
+    """Format a broker, such as `● 1 r1  up   11   69%   749 ▂▂▃▇`. `top` is the sparklines' shared scale, if any."""
     snapshot = facts.snapshot
     share = snapshot.shares.get(broker.id, BrokerShare())
     health = _health(facts, broker)
@@ -141,7 +163,7 @@ def _broker_line(
         TextRun(fit(safe(broker.rack or ""), widths.rack - 1) + " " if widths.rack else "", Tone.MUTED),
     )
     state = (
-        _healthy_state(snapshot, broker, widths.state)
+        _healthy_state(snapshot, broker, widths.state, _since(facts) if has_since else "")
         if health.is_up
         else (broker_label(broker, health, facts.now),)
     )
@@ -161,13 +183,14 @@ def _broker_line(
     return (
         *name,
         *fit_line(state, widths.state),
-        TextRun(f"{leaders:>{_NUMBER_WIDTH}}{per_s:>{_NUMBER_WIDTH}}"),
-        TextRun(f"{spark:>{widths.spark}}", Tone.ACCENT),
+        TextRun(f"{leaders:>{_NUMBER_WIDTH}}"),
         TextRun(f"{disk.text:>{widths.disk}}", disk.tone),
+        TextRun(f"{per_s:>{_NUMBER_WIDTH}}"),
+        TextRun(f"{spark:>{widths.spark}}", Tone.ACCENT),
     )
 
 
-def _healthy_state(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Line:
+def _healthy_state(snapshot: ClusterSnapshot, broker: Broker, width: int, since: str) -> Line:
     """Format the state of a broker that is up, or only the controller's symbol if the words do not fit."""
     is_active = is_controller(snapshot, broker.id)
     symbol = TextRun(CONTROLLER_SYMBOL if is_active else "", Tone.ACCENT)
@@ -177,7 +200,14 @@ def _healthy_state(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Lin
         return (TextRun(f"{CORDONED_LABEL} " if width >= _STATE_WIDTH else "cordoned", Tone.WARN), symbol)
     if width < _STATE_WIDTH:
         return (symbol,)
-    return (TextRun("up, controller " if is_active else "up", Tone.MUTED), symbol)
+    if not is_active:
+        return (TextRun("up", Tone.MUTED),)
+    dated = (TextRun(since, Tone.MUTED),) if since and width >= _STATE_WIDTH + len(since) else ()
+    return TextRun("up, controller ", Tone.MUTED), symbol, *dated
+
+
+def _since(facts: OverviewFacts) -> str:
+    return controller_since(facts.snapshot, facts.times, facts.now)
 
 
 def _has_failed_log_dir(snapshot: ClusterSnapshot, broker: Broker) -> bool:
@@ -204,51 +234,62 @@ def _disk_usage(snapshot: ClusterSnapshot, broker: Broker) -> TextRun:
     return marked_if_stale(usage, broker.id in brokers_with_stale_sizes(snapshot))
 
 
-def _controller_lines(snapshot: ClusterSnapshot, width: int) -> Iterator[Line]:
+def _controller_lines(facts: OverviewFacts, width: int) -> Iterator[Line]:
     """Yield lines that describe the quorum's voters and health, or only the controller if there is no quorum."""
+    snapshot, since = facts.snapshot, _since(facts)
     quorum = snapshot.quorum
     if quorum is None:
-        yield (TextRun("Controller  ", Tone.TITLE), _controller_label(snapshot))
+        line = TextRun("Controller  ", Tone.TITLE), _controller_label(snapshot), TextRun(since, Tone.MUTED)
+        yield line if cell_width(line) <= width else line[:-1]
         return
-    voters = [_voter_label(snapshot, voter, quorum.leader_id) for voter in quorum.voters]
-    wide, narrow = (
-        (TextRun("Controllers", Tone.TITLE), *(run for voter in voters for run in (TextRun(gap), *voter)))
-        for gap in ("  ", " ")
-    )
-    yield wide if cell_width(wide) <= width else narrow
+    for gap, dated in (("  ", since), (" ", since), ("  ", ""), (" ", "")):
+        labels = (_voter_label(snapshot, voter, quorum.leader_id, dated) for voter in quorum.voters)
+        voters = (
+            TextRun("Controllers", Tone.TITLE),
+            *(run for each in labels for run in (TextRun(gap), *each)),
+        )
+        if cell_width(voters) <= width:
+            break
+    yield voters
     lagging = lagging_voters(snapshot)
     if lagging:
         yield (TextRun("; ".join(_describe_voter(snapshot, voter) for voter in lagging), Tone.WARN),)
-    majority = majority_status(quorum)
-    is_complete = majority.tone is Tone.NORMAL
-    yield (TextRun(f"quorum {len(voters)}/{len(voters)}", Tone.MUTED) if is_complete else majority,)
+    majority = majority_status(quorum, _unconfirmed=just_failed_voters(snapshot))
+    count = len(quorum.voters)
+    yield (TextRun(f"quorum {count}/{count}", Tone.MUTED) if majority.tone is Tone.NORMAL else majority,)
 
 
-def _controller_summary(snapshot: ClusterSnapshot) -> Line:
-    """Format the active controller and the number of caught-up voters for the panel title.
-
-    This is used when the controller rows do not fit.
-    """
-    quorum = snapshot.quorum
+def _controller_summary(snapshot: ClusterSnapshot, *, has_row: bool, is_named: bool) -> Line:
+    """Format the number of caught-up voters for the panel's title, and the controller unless a row names it."""
+    quorum, controller = snapshot.quorum, snapshot.controller
     if snapshot.has_no_controller:
         return (TextRun("  no controller", Tone.BAD),)
-    if snapshot.controller is None and not snapshot.is_controller_unsupported:
+    if quorum is None and has_row:
+        return ()
+    if controller is None and not snapshot.is_controller_unsupported:
         return (TextRun("  controller "), TextRun("unknown", _controller_label(snapshot).tone))
-    if quorum is None or snapshot.controller is None:
+    if quorum is None and is_named and controller is not None:
+        return (
+            ()
+            if controller.epoch is None
+            else (TextRun(f"  controller epoch {controller.epoch}", Tone.MUTED),)
+        )
+    if quorum is None or controller is None:
         return (TextRun("  controller "), _controller_label(snapshot))
-    voters = len(quorum.voters)
-    caught_up = voters - len(lagging_voters(snapshot))
-    tone = Tone.MUTED if caught_up == voters else Tone.WARN
+    lagging, voters = {voter.id for voter in lagging_voters(snapshot)}, len(quorum.voters)
+    unconfirmed = just_failed_voters(snapshot) - lagging
+    caught_up = voters - len(lagging) - len(unconfirmed)
+    count = f"  quorum {'≥' if unconfirmed else ''}{caught_up}/{voters}"
     return (
-        TextRun(f"  {CONTROLLER_SYMBOL} controller {quorum.leader_id}", Tone.ACCENT),
-        TextRun(f"  quorum {caught_up}/{voters}", tone),
+        TextRun("" if is_named else f"  {CONTROLLER_SYMBOL} controller {quorum.leader_id}", Tone.ACCENT),
+        TextRun(count, Tone.MUTED if caught_up == voters else Tone.WARN),
     )
 
 
-def _voter_label(snapshot: ClusterSnapshot, voter: QuorumReplica, leader_id: int) -> Line:
+def _voter_label(snapshot: ClusterSnapshot, voter: QuorumReplica, leader_id: int, since: str) -> Line:
     """Format a quorum voter's ID with a symbol for its status."""
     if voter.id == leader_id:
-        return (TextRun(f"{CONTROLLER_SYMBOL} {voter.id} leader", Tone.ACCENT),)
+        return TextRun(f"{CONTROLLER_SYMBOL} {voter.id} leader", Tone.ACCENT), TextRun(since, Tone.MUTED)
     return node_symbol(voter_health(snapshot, voter)), TextRun(f" {voter.id}")
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console._saved.history import Gap, TimelineWithHistory
@@ -18,6 +19,7 @@ from ktui.tui.text.events import (
 )
 from ktui.tui.text.formats import rate
 from ktui.tui.text.names import short_name
+from ktui.tui.views.overview._event_rows import MAX_SCANNED_GROUPS, is_ongoing_outage
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text._names_in_text import shorten_names
@@ -27,10 +29,9 @@ from ktui.widgets.text.fitting import fit, text_width
 _MAX_TITLE_WIDTH: Final = 26
 _MIN_NAME_WIDTH: Final = 16
 _ACTIVITY_WIDTH: Final = len(" 12:00:00   slowed down  was 1,000 msg/s")
-_RECENT_S: Final = 300.0
+_BROKER_OUTAGES: Final = (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED)
 _BRIEF_GAP_S: Final = 60.0
 """A shorter gap in the history is a restart of the console, which only the Events screen lists."""
-_MAX_SCANNED_GROUPS: Final = 50
 EVENTS: Final = Location(ScreenName.EVENTS)
 
 
@@ -44,16 +45,32 @@ class _PanelEvent(NamedTuple):
     sort_at: float
     """The time that orders the event. It differs from `at` if the clock has since been set back."""
     is_observed: bool = False
-    priority: int = 0
-    """The claim to a row: 3 for an ongoing outage, 2 for another recent change to the cluster, 1 for a stop."""
+    is_outage: bool = False
 
 
-def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
-    """Build the Events panel from the `rows` most important events, newest first."""
+def event_panel(
+    facts: OverviewFacts, width: int, rows: int, *, _omitted: frozenset[str] = frozenset()
+) -> Panel:
+    """Build the Events panel from the `rows` most important events, newest first.
+
+    The traffic changes of the `_omitted` topics are already on the screen.
+    """
+    title = (TextRun("Events", Tone.TITLE),)
+    if not rows:
+        text = "  no others" if notable_changes(facts.rates, facts.snapshot.topics) else "  none yet"
+        note = TextRun("" if facts.timeline.stories else text, Tone.MUTED)
+        return Panel((*title, note), key=RowLink(EVENTS))
     ranked = sorted(
-        _recent_events(facts, rows, width), key=lambda event: (-event.priority, -int(event.sort_at))
+        _cluster_events(facts, rows), key=lambda event: (not event.is_outage, -int(event.sort_at))
     )
-    events = sorted(ranked[:rows], key=lambda event: -int(event.sort_at))
+    if (
+        rows > 1
+        and ranked[rows:]
+        and (latest := max(ranked, key=lambda event: event.sort_at)) in ranked[rows:]
+    ):
+        ranked[rows - 1] = latest
+    ranked[rows:] = _traffic_events(facts, rows - len(ranked), width, _omitted)
+    events = sorted(ranked, key=lambda event: -int(event.sort_at))
     since = facts.timeline.since
     if since is not None and events and (isinstance(facts.timeline, TimelineWithHistory) or facts.rates.past):
         since = min(since, events[-1].at)
@@ -64,44 +81,49 @@ def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         for event in events
     ]
     if not shown:
-        shown = [PanelRow((TextRun("No events yet.", Tone.MUTED),), RowLink(EVENTS))]
-    return Panel((TextRun("Events", Tone.TITLE),), notes, tuple(shown))
+        text = "No other events." if notable_changes(facts.rates, facts.snapshot.topics) else "No events yet."
+        shown = [PanelRow((TextRun(text, Tone.MUTED),), RowLink(EVENTS))]
+    return Panel(title, notes, tuple(shown))
 
 
-def _recent_events(facts: OverviewFacts, limit: int, width: int) -> Iterator[_PanelEvent]:
-    """Yield the latest event groups, then the topics whose traffic changed.
-
-    Each category contributes at most `limit` events, besides older outages that have not ended.
-    """
+def _cluster_events(facts: OverviewFacts, limit: int) -> Iterator[_PanelEvent]:
+    """Yield the latest `limit` event groups, and older outages that have not ended."""
+    worst = facts.problems.worst
+    described = worst.about.broker if worst is not None and worst.kind in _BROKER_OUTAGES else None
     sort_at = facts.now
     for position, group in enumerate(
-        reversed(with_milestones(facts.timeline)[-max(limit, _MAX_SCANNED_GROUPS) :])
+        reversed(with_milestones(facts.timeline)[-max(limit, MAX_SCANNED_GROUPS) :])
     ):
         sort_at = min(sort_at, group.started_at)
         if isinstance(group, Gap) and (group.healed_at or 0.0) - group.started_at < _BRIEF_GAP_S:
             continue
-        is_outage = group.is_open and event_group_tone(group) is not Tone.NORMAL
+        is_outage = is_ongoing_outage(group)
         if position >= limit and not is_outage:
             continue
-        priority = 3 if is_outage else 2 * (facts.now - sort_at < _RECENT_S)
-        effects = ", ".join(
-            part for part in (describe_consequences(group), describe_outcome(group, facts.now)) if part
-        )
+        # The health panel already says for how long its broker has been down.
+        is_timed = is_outage and described is not None and group.broker == described
+        outcome = "" if is_timed else describe_outcome(group, facts.now)
+        effects = ", ".join(filter(None, (describe_consequences(group), outcome)))
         label = TextRun(event_group_title(group), event_group_tone(group))
         yield _PanelEvent(
-            group.started_at, label, effects, RowLink(EVENTS, group.id), sort_at, group.is_observed, priority
+            group.started_at, label, effects, RowLink(EVENTS, group.id), sort_at, group.is_observed, is_outage
         )
-    changes = notable_changes(facts.rates, facts.snapshot.topics)
-    ranked = sorted(changes, key=lambda name: (changes[name].kind != "stop", -changes[name].at))
-    names = tuple(ranked[: max(0, limit)])
+
+
+def _traffic_events(
+    facts: OverviewFacts, limit: int, width: int, omitted: frozenset[str]
+) -> Iterator[_PanelEvent]:
+    """Yield up to `limit` topics whose traffic changed, stops first."""
+    changes = notable_changes(facts.rates, facts.snapshot.topics) if limit > 0 else {}
+    others = (name for name in changes if name not in omitted)
+    names = tuple(sorted(others, key=lambda name: (changes[name].kind != "stop", -changes[name].at))[:limit])
     for topic in names:
         change = changes[topic]
         before = f"was {rate(change.before)} msg/s" if change.before and change.kind != "pause" else ""
         name = short_name(topic, names, max(_MIN_NAME_WIDTH, width - _ACTIVITY_WIDTH))
         link = RowLink(Location(ScreenName.TOPIC, topic), change.kind)
         label = TextRun(f"{name} {describe_change(change)}")
-        priority = int(change.kind == "stop")
-        yield _PanelEvent(change.at, label, before, link, change.at, change.may_be_earlier, priority)
+        yield _PanelEvent(change.at, label, before, link, change.at, change.may_be_earlier)
 
 
 def _event_line(facts: OverviewFacts, event: _PanelEvent, title_width: int) -> Line:

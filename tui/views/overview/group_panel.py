@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import lru_cache
 from typing import Final, NamedTuple
 
@@ -45,9 +46,11 @@ from ktui.widgets.text.fitting import fit
 
 MAX_POLLED_GROUPS: Final = 50
 """The maximum number of groups whose members and lag are requested. A cluster may have thousands."""
-_MIN_LAG_WIDTH: Final = 6
+_LAG_WIDTHS: Final = (len(" 999,999"), len(" 99,999,999"))
+_STATUS_WIDTHS: Final = (len("falling behind"), len("stuck: no commits"), len("falling behind, +999/s"))
 _TIME_LAG_WIDTH: Final = 5
 _MIN_NAME_WIDTH: Final = 8
+_ROOMY_NAME_WIDTH: Final = 20
 GROUPS: Final = Location(ScreenName.GROUPS)
 _STATUS_LABELS: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
     LagStatus.BEYOND_END: ("offset beyond log end", Tone.BAD),
@@ -107,8 +110,13 @@ def groups_to_poll(view: GroupsSnapshot) -> GroupInterest:
     return GroupInterest(has_list=True, groups=frozenset(names))
 
 
-def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
-    """Build the Consumer groups panel, with a row for each group that fits, worst first."""
+def group_panel(
+    facts: OverviewFacts, width: int, rows: int, *, _omitted: frozenset[str] = frozenset()
+) -> Panel:
+    """Build the Consumer groups panel, with a row for each group that fits, worst first.
+
+    The `_omitted` groups are already on the screen, so only the title counts them.
+    """
     groups = facts.groups
     title = TextRun("Consumer groups", Tone.TITLE)
     if not groups.listed:
@@ -116,7 +124,11 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
             (title,), rows=(PanelRow((TextRun(_no_groups_message(facts), Tone.MUTED),), RowLink(GROUPS)),)
         )
     lagging = _urgent_groups(groups, facts.problems)
-    shown = _panel_rows(_ranked_rows(facts, rows), len(groups.listed), len(lagging), width, rows)
+    omitted = _omitted.intersection(detail.name for detail in lagging)
+    omitted = omitted if len(omitted) < len(groups.listed) else frozenset()
+    ranked = [row for row in _ranked_rows(facts, rows + len(omitted)) if row.name not in omitted]
+    total, urgent = len(groups.listed) - len(omitted), len(lagging) - len(omitted)
+    shown = _panel_rows(ranked, total, urgent, width, rows, "other group" if omitted else "group")
     has_columns = any(row.key != RowLink(GROUPS) for row in shown)
     if not shown:
         text = f"{counted(len(groups.listed), 'group')}, {_no_lag_reason(facts)}"
@@ -137,11 +149,13 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     return Panel((title, *counts), (headings,) if has_columns else (), tuple(shown))
 
 
-def folded_group_rows(facts: OverviewFacts, limit: int) -> int:
+def folded_group_rows(facts: OverviewFacts, limit: int, *, _omitted: frozenset[str] = frozenset()) -> int:
     """Return the rows that the panel needs, up to `limit`, if the groups that need no attention share one."""
-    lagging = len(_urgent_groups(facts.groups, facts.problems))
-    doubtful = sum(row.status.tone in (Tone.WARN, Tone.BAD) for row in _ranked_rows(facts, limit)[lagging:])
-    return max(1, min(limit, lagging + doubtful + 1, len(facts.groups.listed)))
+    lagging = _urgent_groups(facts.groups, facts.problems)
+    others = _ranked_rows(facts, limit)[len(lagging) :]
+    doubtful = sum(row.status.tone in (Tone.WARN, Tone.BAD) for row in others)
+    unnamed = sum(detail.name not in _omitted for detail in lagging)
+    return max(1, min(limit, unnamed + doubtful + 1, len(facts.groups.listed) - len(lagging) + unnamed))
 
 
 def _ranked_rows(facts: OverviewFacts, limit: int) -> list[_GroupRow]:
@@ -176,7 +190,7 @@ def _calm_rank(detail: GroupDetail | None) -> tuple[int, float]:
 
 
 def _panel_rows(
-    ranked: Sequence[_GroupRow], total: int, lagging: int, width: int, rows: int
+    ranked: Sequence[_GroupRow], total: int, lagging: int, width: int, rows: int, noun: str
 ) -> list[PanelRow]:
     """Format the groups that fit. The last row counts the others, unless a lagging group needs it."""
     if not ranked or rows < 1:
@@ -193,7 +207,7 @@ def _panel_rows(
         if others and (unread := total - len(listed) - others.total()):
             others[TextRun("other", Tone.MUTED)] = unread
         states = (TextRun(f"  {count} {status.text}", status.tone) for status, count in others.items())
-        count = f"and {number(total - len(listed))} more" if listed else counted(total, "group")
+        count = f"and {number(total - len(listed))} more" if listed else counted(total, noun)
         if len(others) == 1:
             states = (TextRun(f" {status.text}", status.tone) for status in others)
         more = TextRun(f"{count}{':' if others else ''}", Tone.MUTED)
@@ -203,9 +217,14 @@ def _panel_rows(
 
 def _group_lines(rows: Sequence[_GroupRow], names: tuple[str, ...], width: int) -> Iterator[Line]:
     """Yield a line for each group. Its name gets the cells that the status and the numbers leave free."""
-    lag_width = max(_MIN_LAG_WIDTH, *(len(row.lag.text) + 1 for row in rows))
+    lag_width = _stepped(max(len(row.lag.text) + 1 for row in rows), _LAG_WIDTHS)
     free = width - lag_width - _TIME_LAG_WIDTH - 2
-    name_width = max(_MIN_NAME_WIDTH, free - max(len(row.status.text) for row in rows))
+    if free - _STATUS_WIDTHS[-1] < _ROOMY_NAME_WIDTH:  # The name matters more than the trend.
+        rows = [
+            row._replace(status=replace(row.status, text=row.status.text.partition(", +")[0])) for row in rows
+        ]
+    status_width = _stepped(max(len(row.status.text) for row in rows), _STATUS_WIDTHS)
+    name_width = max(_MIN_NAME_WIDTH, free - status_width)
     for row in rows:
         yield (
             TextRun(fit(short_name(row.name, names, name_width), name_width) + " "),
@@ -213,6 +232,11 @@ def _group_lines(rows: Sequence[_GroupRow], names: tuple[str, ...], width: int) 
             TextRun(fit(row.lag.text, lag_width, Align.RIGHT), row.lag.tone),
             TextRun(f" {row.time_lag.text:>{_TIME_LAG_WIDTH}}", row.time_lag.tone),
         )
+
+
+def _stepped(needed: int, widths: Sequence[int]) -> int:
+    """Round a column's width up, so that the column does not move whenever a number gains a digit."""
+    return next((width for width in widths if width >= needed), needed)
 
 
 def _unmeasured_groups(facts: OverviewFacts) -> Iterator[str]:

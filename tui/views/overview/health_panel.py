@@ -31,8 +31,9 @@ from ktui.tui.text.verdict import OK_SYMBOL
 from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.panels.panel import Panel, PanelRow
+from ktui.widgets.text._names_in_text import shorten_names
 from ktui.widgets.text.cells import Line, TextRun, Tone
-from ktui.widgets.text.fitting import text_width
+from ktui.widgets.text.fitting import ELLIPSIS, text_width
 
 MAX_OTHER_PROBLEMS: Final = 4
 """The maximum number of lines for problems other than the worst."""
@@ -40,6 +41,7 @@ _MAX_NODE_ROWS: Final = 2
 PROBLEMS: Final = Location(ScreenName.PROBLEMS)
 _TITLE_MARGIN: Final = 28
 """The number of cells reserved next to the title for the problem's duration and the border."""
+_BRIEF_TITLE_MARGIN: Final = len("▲  ─ for ≥59m ")
 
 
 def has_no_problems(facts: OverviewFacts) -> bool:
@@ -51,13 +53,16 @@ def health_panel(facts: OverviewFacts, width: int) -> Panel:
     """Build the panel that describes the worst problem and lists the others, or says that there are none."""
     worst = facts.problems.worst
     if worst is None:
-        return _no_problems_panel(facts)
+        return _no_problems_panel(facts, width)
     tone = SEVERITY_TONE[worst.severity]
     broker_id = worst.about.broker if _is_broker_down(worst) else None
     broker = None if broker_id is None else facts.snapshot.broker(broker_id)
-    title: Line = (
-        TextRun(f"{SEVERITY_SIGN[worst.severity]} {_panel_title(facts, worst, broker, width)}", tone),
-    )
+    words, note = _panel_title(facts, worst, broker, width - _TITLE_MARGIN), _duration_note(facts, worst)
+    if ELLIPSIS in words:  # A whole name is worth more than the long form of the duration.
+        whole = _panel_title(facts, worst, broker, width - _BRIEF_TITLE_MARGIN)
+        if ELLIPSIS not in whole:
+            words, note = whole, _duration_note(facts, worst, is_brief=True)
+    title: Line = (TextRun(f"{SEVERITY_SIGN[worst.severity]} {words}", tone),)
     if broker is not None:
         title = (*title, TextRun(f"  {address_and_rack(broker)}".rstrip(), Tone.MUTED))
     elif worst.kind is ProblemKind.BROKER_NOT_RESPONDING and worst.since and not worst.is_at_least:
@@ -65,7 +70,7 @@ def health_panel(facts: OverviewFacts, width: int) -> Panel:
     rows, listed = _essential_rows(facts, worst, width)
     others = [problem for problem in facts.problems.counted_problems[1:] if problem not in listed]
     rows += tuple(_other_problem_rows(facts, others, width))
-    return Panel(title, _duration_note(facts, worst), rows, RowLink(problem_location(worst), "all"), tone)
+    return Panel(title, note, rows, RowLink(problem_location(worst), "all"), tone)
 
 
 def essential_row_count(facts: OverviewFacts, width: int) -> int:
@@ -116,20 +121,22 @@ def _is_broker_down(problem: Problem) -> bool:
 def _panel_title(facts: OverviewFacts, worst: Problem, broker: Broker | None, width: int) -> str:
     """Return the worst problem's title, or describe the absence of `broker` if one is given."""
     if broker is None and worst.about.broker is not None:  # Its headline may give only the impact.
-        return fit_problem_title(worst, width - _TITLE_MARGIN)
+        return fit_problem_title(worst, width)
     if broker is None:
-        return headline(worst, facts.times, facts.now, width - _TITLE_MARGIN)
+        return headline(worst, facts.times, facts.now, width)
     outage = describe_broker_outage(broker, facts.times, facts.now, _faults=facts.snapshot.faults)
     return f"Broker {broker.id} {outage}"
 
 
-def _duration_note(facts: OverviewFacts, worst: Problem) -> Line:
+def _duration_note(facts: OverviewFacts, worst: Problem, *, is_brief: bool = False) -> Line:
     """Format how long the problem has lasted, or return an empty line if that is unknown."""
     if worst.since is None:
         return ()
     elapsed = facts.now - worst.since
     if worst.is_at_least and elapsed < 1:
         return ()
+    if is_brief:
+        return (TextRun(f"for {'≥' if worst.is_at_least else ''}{age(elapsed)}", Tone.MUTED),)
     return (TextRun(f"ongoing for {'at least ' if worst.is_at_least else ''}{age(elapsed)}", Tone.MUTED),)
 
 
@@ -164,7 +171,7 @@ def _other_problem_rows(facts: OverviewFacts, others: Sequence[Problem], width: 
         yield PanelRow((TextRun(facts.key("problems"), Tone.KEY), more), RowLink(PROBLEMS, "more"))
 
 
-def _no_problems_panel(facts: OverviewFacts) -> Panel:
+def _no_problems_panel(facts: OverviewFacts, width: int) -> Panel:
     """Build the one-line panel that is shown while loading or when no problem was found."""
     snapshot = facts.snapshot
     if not snapshot.is_loaded or not snapshot.brokers_loaded:
@@ -174,4 +181,5 @@ def _no_problems_panel(facts: OverviewFacts) -> Panel:
         Tone.TITLE,
     )
     is_clear = facts.problems.is_healthy and not (facts.is_stale or stopped_groups_notice(facts.problems))
-    return Panel((TextRun(f"{OK_SYMBOL} ", Tone.GOOD), message) if is_clear else (message,))
+    title = (TextRun(f"{OK_SYMBOL} ", Tone.GOOD), message) if is_clear else (message,)
+    return Panel(shorten_names(title, width - 1))

@@ -1,179 +1,211 @@
 """The layout of the overview panels.
 
-The panels fill the terminal. If they do not all fit, the least important ones are dropped.
+The panels fill the terminal. If they do not all fit, the least important ones shrink or are dropped.
+A panel is told what the panels before it show, so that it does not repeat them.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
+from functools import partial
 from typing import Final
 
 from textual.geometry import Region, Size
 
-from ktui.adapters.timeline.milestones import with_milestones
-from ktui.frozen import frozen
-from ktui.tui.text._traffic_changes import leading_changes, notable_changes
-from ktui.tui.views.overview._changed_topics import changed_topics
+from ktui.tui.actions.page_stack import ScreenName
+from ktui.tui.problems._election_advice import due_election, election_advice
+from ktui.tui.problems.descriptions import problem_title
+from ktui.tui.text._controllers import needs_controller_row
+from ktui.tui.views.overview._event_rows import essential_event_rows, preferred_event_rows
+from ktui.tui.views.overview._heights import Area, Claim, divide_height
+from ktui.tui.views.overview._topic_lists import TopicLists, topic_lists
+from ktui.tui.views.overview._topic_panels import busiest_panel, changed_panel
 from ktui.tui.views.overview.broker_panel import broker_panel, preferred_broker_rows
 from ktui.tui.views.overview.event_panel import event_panel
-from ktui.tui.views.overview.facts import OverviewFacts
+from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.tui.views.overview.group_panel import folded_group_rows, group_panel
 from ktui.tui.views.overview.health_panel import essential_row_count, health_panel
-from ktui.tui.views.overview.traffic import busiest_topics_panel, chart_panel, largest_topics_panel
+from ktui.tui.views.overview.traffic import chart_panel, largest_topics_panel
 from ktui.widgets.panels.panel import Panel, PlacedPanel, inner_width
+from ktui.widgets.text.cells import plain
 
 BOXED_MIN_WIDTH: Final = 100
 """The terminal width from which panels are drawn side by side in boxes."""
-WIDE_MIN_WIDTH: Final = 140
-"""The terminal width from which the chart gets a larger share of its band."""
-MIN_BELOW_HEIGHT: Final = 5
-"""The minimum height of a band's `below` panel, including its border."""
+CHART_MIN_LINES: Final = 30
+"""The terminal height below which the chart becomes one sparkline."""
 MAX_BROKER_ROWS: Final = 30
-PREFERRED_CHART_ROWS: Final = 14
-PREFERRED_EVENT_ROWS: Final = 8
-PREFERRED_LIST_ROWS: Final = 10
+_CHROME_LINES: Final = 3
+"""The header, the tabs and the key bar."""
+_USUAL_TOPICS: Final = 8
+"""The number of topics that take precedence over the details of a healthy cluster."""
+_LEFT_SHARE: Final = 0.44
+_RULE: Final = 1
+_BOX: Final = 2
 
 PanelFactory = Callable[[OverviewFacts, int, int], Panel]
 """A function that builds a panel from the facts, a width in cells and a number of rows."""
 
 
-@frozen
-class PanelBand:
-    """A horizontal strip of panels, each with its share of the width.
-
-    `least` is the minimum number of rows and `wanted` is the preferred number.
-    """
-
-    panels: Sequence[tuple[float, PanelFactory]]
-    least: int
-    wanted: int
-    rank: int
-    """The drop priority. The band with the highest rank is dropped first when space runs out."""
-    below: PanelFactory | None = None
-    """An extra panel that is shown under the last panel if the band is taller than `enough` rows."""
-    enough: int = 0
-
-
-def lay_out_panels(facts: OverviewFacts, size: Size) -> tuple[PlacedPanel, ...]:
+def lay_out_panels(
+    facts: OverviewFacts, size: Size, *, _terminal_lines: int | None = None
+) -> tuple[PlacedPanel, ...]:
     """Build the overview panels and position them in an area of the given size."""
-    is_boxed = size.width >= BOXED_MIN_WIDTH
-    bands = list(_wide_bands(facts, size.width) if is_boxed else _narrow_bands(facts, size))
-    frames = [2 if is_boxed and band.wanted else 1 for band in bands]
-    has_traffic = any(value for _, value in facts.curve)
-    heights = _allocate_heights(bands, frames, size.height, growing=1 if has_traffic or not is_boxed else 2)
-    placed: list[PlacedPanel] = []
-    y = 0
-    for band, frame, rows in zip(bands, frames, heights, strict=True):
-        if rows is not None:
-            placed += _place_band(facts, band, Region(0, y, size.width, rows + frame), is_boxed=frame == 2)
-            y += rows + frame
-    return tuple(placed)
+    has_chart = (_terminal_lines or size.height + _CHROME_LINES) >= CHART_MIN_LINES
+    board = _Board(facts, size, has_chart=has_chart)
+    if size.width >= BOXED_MIN_WIDTH:
+        board.place_in_columns()
+    else:
+        board.place_in_stack()
+    return tuple(board.placed)
 
 
-def _build_health_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
-    """Adapt `health_panel` to the `PanelFactory` signature by ignoring `rows`."""
-    return health_panel(facts, width)
+class _Board:
+    """Places the panels of one frame. Panels that share a line are added from left to right."""
 
+    def __init__(self, facts: OverviewFacts, size: Size, *, has_chart: bool) -> None:
+        self.placed: list[PlacedPanel] = []
+        self._facts, self._size, self._has_chart = facts, size, has_chart
+        self._frame = _BOX if size.width >= BOXED_MIN_WIDTH else _RULE
+        self._topics: TopicLists = topic_lists(facts)
+        width = inner_width(size.width, is_boxed=self._frame == _BOX)
+        self._health = health_panel(facts, width)
+        election = due_election(facts.snapshot, facts.problems)
+        is_said = election is None or problem_title(election) in plain(self._health.title)
+        self._advice = () if election is None or is_said else election_advice(election, facts.hint("elect"))
+        rows = len(self._health.rows)
+        essential = min(rows, max(3, essential_row_count(facts, width)))
+        self._least_health, self._whole_health = (n + self._frame if n else _RULE for n in (essential, rows))
 
-def _health_band(facts: OverviewFacts, width: int) -> PanelBand:
-    """Return the full-width band that holds the health panel."""
-    rows = len(health_panel(facts, width).rows)
-    return PanelBand(
-        [(1.0, _build_health_panel)], min(rows, max(3, essential_row_count(facts, width))), rows, 0
-    )
-
-
-def _wide_bands(facts: OverviewFacts, width: int) -> Iterator[PanelBand]:
-    """Yield the bands for a wide terminal, where panels are side by side."""
-    yield _health_band(facts, width)
-    broker_rows = min(preferred_broker_rows(facts.snapshot.brokers), MAX_BROKER_ROWS)
-    chart_share = 0.58 if width < WIDE_MIN_WIDTH else 0.62
-    columns = [(chart_share, chart_panel), (1 - chart_share, broker_panel)]
-    yield PanelBand(
-        columns,
-        5,
-        PREFERRED_CHART_ROWS,
-        1,
-        below=largest_topics_panel if facts.busiest else None,
-        enough=broker_rows,
-    )
-    topics = {*leading_changes(facts.rates, facts.snapshot.topics), *(busy.name for busy in facts.busiest)}
-    list_rows = max(len(topics or facts.largest), len(facts.groups.listed), 3)
-    yield PanelBand(
-        [(0.56, busiest_topics_panel), (0.44, group_panel)], 3, min(PREFERRED_LIST_ROWS, list_rows), 2
-    )
-    yield PanelBand([(1.0, event_panel)], 1, _preferred_event_rows(facts), 3)
-
-
-def _narrow_bands(facts: OverviewFacts, size: Size) -> Sequence[PanelBand]:
-    """Return the bands for a narrow terminal, with one panel per band. Changed topics get the first spare rows."""
-    health, group_rows = _health_band(facts, size.width), folded_group_rows(facts, 3)
-    above = [
-        PanelBand([(1.0, chart_panel)], 3, 4, 2),
-        PanelBand([(1.0, broker_panel)], min(3, max(1, len(facts.snapshot.brokers))), 4, 1),
-        PanelBand([(1.0, group_panel)], min(2, group_rows), group_rows, 3),
-    ]
-    events = PanelBand([(1.0, event_panel)], 1, 3, 5)
-    room = size.height - health.wanted - 2 - sum(band.least + 1 for band in (*above, events))
-    changed = min(3, len(changed_topics(facts)))
-    if changed and not with_milestones(facts.timeline):  # The Events panel would only repeat them.
-        room += events.least + 1
-    topics = PanelBand([(1.0, busiest_topics_panel)], max(2, min(room, 2 + changed)), 4 + changed, 4)
-    return health, *above, topics, events
-
-
-def _preferred_event_rows(facts: OverviewFacts) -> int:
-    """Return the preferred number of rows for the events panel."""
-    changes = notable_changes(facts.rates, facts.snapshot.topics)
-    return max(2, min(PREFERRED_EVENT_ROWS, len(with_milestones(facts.timeline)) + len(changes)))
-
-
-def _allocate_heights(
-    bands: Sequence[PanelBand], frames: Sequence[int], height: int, *, growing: int
-) -> list[int | None]:
-    """Return the number of rows for each band, or None for a band that does not fit.
-
-    Once every band has its preferred height, the band at position `growing` gets the remaining rows.
-    """
-    rows: list[int | None] = [band.least for band in bands]
-
-    def remaining() -> int:
-        taken = (
-            band_rows + frame for band_rows, frame in zip(rows, frames, strict=True) if band_rows is not None
+    def place_in_stack(self) -> None:
+        """Place the panels one below the other, under rules."""
+        fillers = (Area.TRAFFIC,) if self._has_chart else ()
+        heights = divide_height(self._size.height, self._stack_claims(), (*fillers, Area.TOPICS, Area.EVENTS))
+        order = Area.HEALTH, Area.TRAFFIC, Area.BROKERS, Area.GROUPS, Area.TOPICS, Area.EVENTS
+        health, traffic, brokers, groups, topics, events = _stacked(
+            self._size.region, *map(heights.get, order)
         )
-        return height - sum(taken)
+        self._add(lambda *_: self._health, health)
+        named = self._linked(ScreenName.GROUP)
+        self._add(chart_panel, traffic)
+        self._add(partial(broker_panel, _advice=self._advice, _is_compact=True), brokers)
+        self._add(partial(group_panel, _omitted=named), groups)
+        self._add_topics_and_events(topics, events)
 
-    for index in sorted(range(len(bands)), key=lambda position: -bands[position].rank):
-        if remaining() < 0 and index:
-            rows[index] = None
-    shown = [position for position, band_rows in enumerate(rows) if band_rows is not None]
-    while remaining() > 0:
-        too_short = [position for position in shown if (rows[position] or 0) < bands[position].wanted]
-        for position in too_short or shown[growing : growing + 1] or shown:
-            if remaining() > 0:
-                rows[position] = (rows[position] or 0) + 1
-    return rows
+    def _stack_claims(self) -> Iterator[Claim]:
+        """Yield what an outage needs, then the usual topics, and then the details."""
+        facts, topics = self._facts, self._topics
+        groups = partial(folded_group_rows, facts, _omitted=_subjects(self._health, None, ScreenName.GROUP))
+        count, advice = max(1, len(facts.snapshot.brokers)), bool(self._advice)
+        brokers = count + advice + needs_controller_row(facts.snapshot)
+        yield Claim(Area.HEALTH, self._least_health, 1)
+        yield Claim(Area.BROKERS, _RULE + min(4, count) + advice, 2)
+        yield Claim(Area.EVENTS, _RULE + essential_event_rows(facts), 1)
+        yield Claim(Area.TRAFFIC, 5 if self._has_chart else _RULE, 1)
+        yield Claim(Area.GROUPS, 2, 2)
+        yield Claim(Area.TOPICS, topics.height(2, _RULE), 2)
+        yield Claim(Area.HEALTH, self._whole_health)
+        if facts.problems.worst is not None:
+            yield Claim(Area.GROUPS, _RULE + groups(2))
+        yield Claim(Area.TOPICS, topics.height(_USUAL_TOPICS, _RULE))
+        yield Claim(Area.EVENTS, 2)
+        yield Claim(Area.GROUPS, _RULE + groups(3))
+        yield Claim(Area.BROKERS, _RULE + min(brokers, 8))
+        yield Claim(Area.EVENTS, _RULE + min(3, preferred_event_rows(facts)))
+        yield Claim(Area.TRAFFIC, 8 if self._has_chart else _RULE)
+        yield Claim(Area.TOPICS, topics.height(len(topics), _RULE))
+        yield Claim(Area.BROKERS, _RULE + min(brokers, MAX_BROKER_ROWS))
+        yield Claim(Area.GROUPS, _RULE + min(10, len(facts.groups.listed)))
+        yield Claim(Area.EVENTS, _RULE + preferred_event_rows(facts))
+
+    def place_in_columns(self) -> None:
+        """Place the brokers and the groups beside the topics, in boxes."""
+        facts = self._facts
+        heights = divide_height(self._size.height, self._column_claims(), (Area.COLUMNS,))
+        order = Area.HEALTH, Area.TRAFFIC, Area.COLUMNS, Area.EVENTS
+        health, traffic, columns, events = _stacked(self._size.region, *map(heights.get, order))
+        self._add(lambda *_: self._health, health)
+        self._add(chart_panel, traffic)
+        left, right = columns.split_vertical(int(columns.width * _LEFT_SHARE))
+        count = len(facts.snapshot.brokers) + bool(self._advice)
+        claims = (
+            Claim(Area.BROKERS, _BOX + max(1, min(count, 4)), 3),
+            Claim(Area.GROUPS, _BOX + 2, 3),
+            Claim(Area.BROKERS, _BOX + min(count + 1, 9)),
+            Claim(Area.GROUPS, _BOX + min(3, len(facts.groups.listed))),
+            Claim(Area.BROKERS, _BOX + self._broker_rows),
+        )
+        heights = divide_height(left.height, claims, (Area.GROUPS, Area.BROKERS))
+        brokers, groups = _stacked(left, heights[Area.BROKERS], heights[Area.GROUPS])
+        self._add(partial(broker_panel, _advice=self._advice), brokers)
+        self._add(group_panel, groups)
+        self._add_topics_and_events(right.shrink((0, 0, 0, 1)), events)
+
+    @property
+    def _broker_rows(self) -> int:
+        return min(preferred_broker_rows(self._facts.snapshot.brokers), MAX_BROKER_ROWS)
+
+    def _column_claims(self) -> Iterator[Claim]:
+        """Yield what an outage needs, then the usual topics and groups, and then a taller chart."""
+        facts = self._facts
+        has_curve = self._has_chart and any(value for _, value in facts.curve)
+        left = 2 * _BOX + self._broker_rows
+        yield Claim(Area.HEALTH, self._least_health, 1)
+        yield Claim(Area.COLUMNS, _BOX + 3, 3)
+        yield Claim(Area.EVENTS, _BOX + max(1, essential_event_rows(facts)), 3)
+        yield Claim(Area.TRAFFIC, _RULE, 1)
+        yield Claim(Area.HEALTH, self._whole_health)
+        yield Claim(Area.COLUMNS, 10)
+        if self._has_chart:
+            yield Claim(Area.TRAFFIC, _BOX + (4 if has_curve else 1))
+        yield Claim(Area.COLUMNS, min(left + 3, 17))
+        yield Claim(Area.EVENTS, _BOX + min(4, preferred_event_rows(facts)))
+        yield Claim(Area.TRAFFIC, _BOX + 7 if has_curve else 0)
+        yield Claim(Area.COLUMNS, left + min(len(facts.groups.listed), 9))
+        yield Claim(Area.EVENTS, _BOX + preferred_event_rows(facts))
+        yield Claim(Area.TRAFFIC, max(_BOX + 7, self._size.height // 3) if has_curve else 0)
+
+    def _add_topics_and_events(self, region: Region, events: Region) -> None:
+        """Add the changed, the busiest and, if they leave room, the largest topics. Then add the events."""
+        facts, lists, frame, first = self._facts, self._topics, self._frame, len(self.placed)
+        height = lists.height(len(lists), frame) if lists else 0
+        has_room = (self._has_chart or frame == _BOX) and region.height - height >= frame + 3
+        has_largest = not lists or (has_room and bool(facts.largest))
+        height = height if has_largest else region.height
+        changed, busiest = lists.fitted(height, frame)
+        above = (frame + len(changed) if busiest else height) if changed else 0
+        regions = _stacked(region, above, height - above, region.height - height)
+        self._add(lambda facts, width, _: changed_panel(facts, lists, changed, busiest, width), regions[0])
+        self._add(lambda facts, width, _: busiest_panel(facts, lists, busiest, width), regions[1])
+        shown = self._linked(ScreenName.TOPIC, first)
+        self._add(largest_topics_panel, regions[2])
+        self._add(partial(event_panel, _omitted=shown), events)
+
+    def _add(self, factory: PanelFactory, region: Region) -> None:
+        """Build the panel of a region, unless that is empty. A region that is too low for a box gets a rule."""
+        if region.height:
+            is_boxed = self._frame == _BOX < region.height
+            rows = region.height - (_BOX if is_boxed else _RULE)
+            panel = factory(self._facts, inner_width(region.width, is_boxed=is_boxed), rows)
+            self.placed.append(PlacedPanel(panel, region, is_boxed))
+
+    def _linked(self, screen: ScreenName, first: int = 0) -> frozenset[str]:
+        """Return the objects on `screen` that the visible rows open, from the panel at index `first`."""
+        panels = ((each.panel, each.row_count) for each in self.placed[first:])
+        return frozenset([name for panel, rows in panels for name in _subjects(panel, rows, screen)])
 
 
-def _place_band(
-    facts: OverviewFacts, band: PanelBand, region: Region, *, is_boxed: bool
-) -> Iterator[PlacedPanel]:
-    """Build the panels of a band and yield each with its part of `region`."""
+def _subjects(panel: Panel, rows: int | None, screen: ScreenName) -> frozenset[str]:
+    """Return the objects on `screen` that a panel's title and its first `rows` rows open."""
+    keys = panel.key, *[row.key for row in panel.rows[:rows]]
+    return frozenset(
+        [str(key.place.subject) for key in keys if isinstance(key, RowLink) and key.place.screen is screen]
+    )
 
-    def build(factory: PanelFactory, area: Region) -> PlacedPanel:
-        rows = area.height - (2 if is_boxed else 1)
-        return PlacedPanel(factory(facts, inner_width(area.width, is_boxed=is_boxed), rows), area, is_boxed)
 
-    x = 0
-    for share, factory in band.panels[:-1]:
-        width = int(region.width * share)
-        yield build(factory, Region(x, region.y, width, region.height))
-        x += width + 1
-    last = Region(x, region.y, region.width - x, region.height)
-    spare = region.height - band.enough - 2
-    if band.below is None or spare < MIN_BELOW_HEIGHT:
-        yield build(band.panels[-1][1], last)
-        return
-    above, below = last.split_horizontal(last.height - spare)
-    yield build(band.panels[-1][1], above)
-    yield build(band.below, below)
+def _stacked(region: Region, *heights: int | None) -> list[Region]:
+    """Cut parts of the given heights off the top of a region."""
+    parts, y = [], region.y
+    for height in heights:
+        parts.append(Region(region.x, y, region.width, height or 0))
+        y += height or 0
+    return parts

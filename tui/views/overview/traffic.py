@@ -15,16 +15,10 @@ from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.lower_bound import LowerBound
 from ktui.past_rate import PastEstimate, PastRate
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.cells._rate_sparklines import span_label, sparkline
 from ktui.tui.cells.byte_rates import format_byte_rate
-from ktui.tui.cells.rates import SparkWidths, shared_scale_max, sparkline_samples
-from ktui.tui.lists.offline_traffic import find_interrupted_topics
+from ktui.tui.cells.rates import SparkWidths, sparkline_samples
 from ktui.tui.text._traffic_changes import (
-    MARK_WIDTH,
-    SHORT_MARK_WIDTH,
-    change_mark,
     leading_changes,
-    marked_changes,
 )
 from ktui.tui.text.application_rate import application_history, split_produce_rate
 from ktui.tui.text.chart_marks import timeline_markers
@@ -33,14 +27,17 @@ from ktui.tui.text.names import short_name
 from ktui.tui.text.past_traffic import backfilled_history
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views._small_charts import chart_gap_s, chart_span_s
-from ktui.tui.views.overview._changed_topics import changed_topics
+from ktui.tui.views.overview._broker_rates import cluster_sparkline
+from ktui.tui.views.overview._topic_lists import topic_lists
+from ktui.tui.views.overview._topic_panels import busiest_panel, spark_width
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.charts.area_chart import AreaData, Points, area_chart
 from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.marks import ChartEvent
+from ktui.widgets.charts.sparklines import colour_sparkline
 from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone
-from ktui.widgets.text.fitting import fit, text_width
+from ktui.widgets.text.fitting import cell_width, fit, text_width
 
 CLUSTER_SPARK_WIDTHS: Final = SparkWidths(15, 30, 60)
 _VISIBLE_SHARE: Final = 0.1
@@ -52,11 +49,10 @@ The shortest span that covers all the data is used, so that a short history also
 """
 MAX_EVENT_MARKS: Final = 3
 LARGEST: Final = "largest"
-_NUMBER_WIDTH: Final = 8
+_MIN_CHART_ROWS: Final = 2
 _SIZE_WIDTH: Final = 11
 """The width of the size column, which fits `1,005 bytes`."""
 _TITLE_PADDING: Final = 6
-_MIN_NAME_WIDTH: Final = 24
 CHART: Final = Location(ScreenName.CHART)
 TOPICS: Final = Location(ScreenName.TOPICS, aspect="busiest")
 
@@ -72,31 +68,43 @@ def message_rate_history(rates: RatesSnapshot, before: Points) -> Points:
 
 
 def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
-    """Build the panel with the chart of the cluster's messages per second."""
+    """Build the panel with the cluster's messages per second. Without rows, its title line has a sparkline."""
     rates = facts.rates
     name = TextRun("Messages per second", Tone.TITLE)
     if rates is EMPTY_RATES or facts.snapshot.sees_no_topic:
-        return Panel((name,), rows=(PanelRow((TextRun("no data yet", Tone.MUTED),)),), key=RowLink(CHART))
+        no_data = (TextRun("no data yet", Tone.MUTED),)
+        return Panel((name,), () if rows else no_data, (PanelRow(no_data),)[:rows], RowLink(CHART))
+    title = name, TextRun(f"  {spaced_rate(split_produce_rate(rates).by_applications)}", Tone.KEY)
+    room = width - cell_width(title) - _TITLE_PADDING
+    has_traffic = any(value for _, value in facts.curve)
+    if rows < _MIN_CHART_ROWS and has_traffic:
+        cells = spark_width(width)
+        note = _rate_note(rates, "", room - cells)
+        drawn = colour_sparkline(cluster_sparkline(rates, cells))
+        return Panel(title, (TextRun(note and f"{note}  ", Tone.MUTED), *drawn), key=RowLink(CHART))
+    note = _rate_note(rates, _past_legend(facts.curve), room)
+    lines: Sequence[Line] = ((TextRun(_no_traffic_message(rates), Tone.MUTED),),)
+    if has_traffic:
+        lines = area_chart(_chart_data(facts), width, rows, facts.glyphs)
+    elif not rows:
+        note, lines = _no_traffic_message(rates), ()
+    shown = tuple(PanelRow(line) for line in lines)
+    return Panel(title, (TextRun(note, Tone.MUTED),) if note else (), shown, RowLink(CHART))
+
+
+def _rate_note(rates: RatesSnapshot, legend: str, width: int) -> str:
+    """Return what the rate lacks, or else as much as fits of a legend, the byte rates and the internal rate."""
+    by_applications, internal = split_produce_rate(rates)
+    if isinstance(by_applications, LowerBound):
+        return _unmeasured_note(rates, width)
     notes = [format_byte_rate(rates.with_lower_bounds.bytes_per_s(CLUSTER))]
     bytes_out = rates.bytes_out_per_s(CLUSTER)
     notes += [f"out {format_throughput(bytes_out)}"] if bytes_out is not None else []
-    by_applications, internal = split_produce_rate(rates)
     notes += [f"+{rate(internal)} internal"] if internal else []
-    current_rate = TextRun(f"  {spaced_rate(by_applications)}", Tone.KEY)
-    note_text = "   ".join(filter(None, notes))
-    room = width - text_width(name.text + current_rate.text) - _TITLE_PADDING
-    if isinstance(by_applications, LowerBound):
-        note_text = _unmeasured_note(rates, room)
-    elif legend := _past_legend(facts.curve):
-        forms = ("   ".join(filter(None, (legend, *kept))) for kept in (notes, notes[:1]))
-        note_text = next((form for form in forms if text_width(form) <= room), note_text)
-    lines: Sequence[Line] = ((TextRun(_no_traffic_message(rates), Tone.MUTED),),)
-    if any(value for _, value in facts.curve):
-        lines = area_chart(_chart_data(facts), width, rows, facts.glyphs)
-    shown = tuple(PanelRow(line) for line in lines)
-    return Panel(
-        (name, current_rate), (TextRun(note_text, Tone.MUTED),) if note_text else (), shown, RowLink(CHART)
+    forms = (
+        "   ".join(filter(None, parts)) for parts in ((legend, *notes), (legend, notes[0]), notes, notes[:1])
     )
+    return next((form for form in forms if text_width(form) <= width), "")
 
 
 def _past_legend(curve: Points) -> str:
@@ -160,50 +168,11 @@ def _chart_data(facts: OverviewFacts) -> AreaData:
 
 
 def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
-    """Build the Busiest topics panel, after the topics whose traffic was cut off by an outage or has changed.
-
-    If no topic has traffic, build the Largest topics panel instead.
-    """
-    rates, topics = facts.rates.with_lower_bounds, facts.snapshot.topics
-    offline = {change.topic: change.before for change in find_interrupted_topics(topics, facts.rates)}
-    changes, leading = marked_changes(rates, topics), leading_changes(rates, topics)
-    rows_for_busiest = max(1, 2 * rows // 5)
-    changed = changed_topics(facts)[: rows - rows_for_busiest]
-    listed = tuple(dict.fromkeys((*offline, *changed, *(busy.name for busy in facts.busiest), *leading)))
-    if not listed:
+    """Build one list of the changed and then the busiest topics, or the Largest topics panel if there are none."""
+    if not (lists := topic_lists(facts)):
         return largest_topics_panel(facts, width, rows)
-    # An outage also stops topics that are not fully offline, and those can be far larger.
-    silent = [
-        busy for busy in facts.busiest if not busy.per_s and (offline or isinstance(busy.per_s, LowerBound))
-    ]
-    lost = {busy.name: busy.before or 0.0 for busy in silent} | offline
-    names = sorted(listed, key=lambda name: -lost.get(name, 0.0) if offline else 0.0)[:rows]
-    free = width - _NUMBER_WIDTH - _MIN_NAME_WIDTH
-    has_marks = bool(leading) or not changes.keys().isdisjoint(names)
-    mark_width = (
-        MARK_WIDTH if has_marks and free >= MARK_WIDTH + 15 else SHORT_MARK_WIDTH if has_marks or lost else 0
-    )
-    spark_width = 30 if free - mark_width >= 50 else 15 if free - mark_width >= 15 else 10
-    name_width = max(0, width - _NUMBER_WIDTH - spark_width - mark_width)
-    top = shared_scale_max(rates, listed, spark_width) if facts.has_common_scale else None
-
-    def line(name: str) -> Line:
-        label = fit(short_name(name, tuple(sorted(listed)), name_width), name_width)
-        mark = TextRun(f" was {rate(lost[name])}" if lost.get(name) else "", Tone.MUTED)
-        if name in offline:
-            return TextRun(f"{label}{'0 ':>{_NUMBER_WIDTH}}{'offline':<{spark_width}}", Tone.BAD), mark
-        return (
-            TextRun(label),
-            TextRun(f"{rate(rates.per_s(name))} ".rjust(_NUMBER_WIDTH), Tone.TITLE),
-            *sparkline(rates, name, spark_width, top),
-            change_mark(changes[name], rates.at, mark_width) if name in changes else mark,
-        )
-
-    shown = tuple(PanelRow(line(name), RowLink(Location(ScreenName.TOPIC, name))) for name in names)
-    hidden = len(leading.keys() - names)
-    more = f" +{hidden} changed" if hidden else ""
-    headings = f"msg/s {span_label(rates, spark_width):<{spark_width}}{more:<{mark_width}}"
-    return Panel((TextRun("Busiest topics", Tone.TITLE),), (TextRun(headings, Tone.MUTED),), shown)
+    changed, busiest = lists.fitted(rows, 0)
+    return busiest_panel(facts, lists, (*changed, *busiest), width)
 
 
 def largest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:

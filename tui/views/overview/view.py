@@ -18,6 +18,7 @@ from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.resource_types import resource_at, troubleshooting_commands
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists._steady_order import SteadyOrder
 from ktui.tui.lists.impact import NO_IMPACT, ImpactScanner, PartitionImpact
 from ktui.tui.lists.ordering import NameAndBytes, largest_topics
 from ktui.tui.lists.rebuild import IncrementalRebuilder
@@ -25,6 +26,7 @@ from ktui.tui.problems.descriptions import next_step
 from ktui.tui.problems.locations import problem_location
 from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.read_failures import group_by_cause, is_zookeeper_outage
+from ktui.tui.text.sanitise import safe
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
@@ -35,12 +37,12 @@ from ktui.tui.views.overview.traffic import message_rate_history
 from ktui.tui.views.view import View
 from ktui.widgets.charts.area_chart import Points
 from ktui.widgets.panels.board import PanelBoard
-from ktui.widgets.text.cells import Line
+from ktui.widgets.text.cells import Line, plain
 
 _PAGES: Final = (ScreenName.TOPIC, ScreenName.BROKER, ScreenName.GROUP, ScreenName.CONNECTOR)
 DEFAULT_LIMIT: Final = 5
 MAX_LISTED_TOPICS: Final = 15
-"""The number of busiest and largest topics to find, which is more than any terminal shows."""
+"""The number of busiest and largest topics to find."""
 
 
 def find_largest_topics(sizes: DiskSizes, limit: int = DEFAULT_LIMIT) -> Steps[tuple[NameAndBytes, ...]]:
@@ -61,7 +63,7 @@ class OverviewView(View):
             ("? ≥ ≈ est.", "unknown, at least, approximate time, estimated"),
             ("Bright blue", "the newest part of a curve"),
             ("Brokers", "● up, ▲ failing, ▼ shutting down, ✕ down, ◆ controller"),
-            ("Busiest topics", "1-minute average; how the traffic changed, and when"),
+            ("Changed", "topics whose traffic changed; msg/s is a 1-minute mean"),
             ("Groups", "groups with problems first, with their lag and time lag"),
         ),
         (
@@ -90,6 +92,7 @@ class OverviewView(View):
         self._largest: Sequence[NameAndBytes] = ()
         self._sizes_revision = -1
         self._busiest: tuple[BusyTopic, ...] = ()
+        self._order = SteadyOrder()
         self._curve: Points = ()
         self._shown_problems = state.problems
         self._rebuild: IncrementalRebuilder[None] = IncrementalRebuilder(
@@ -138,15 +141,21 @@ class OverviewView(View):
         unmeasured = yield from unmeasured_topics(rates, MAX_LISTED_TOPICS)
         by_name = {busy.name: busy for busy in (*busiest, *unmeasured)}
         usual = {busy.name: busy.before for busy in unmeasured}
-        ranked = sorted(by_name.values(), key=lambda busy: -(busy.per_s or usual.get(busy.name) or 0.0))
-        self._busiest = tuple(busy for busy in ranked if not is_internal(snapshot.topics, busy.name))
+        levels = {
+            name: busy.per_s or usual.get(name) or 0.0
+            for name, busy in by_name.items()
+            if not is_internal(snapshot.topics, name)
+        }
+        self._busiest = tuple([by_name[name] for name in self._order.arrange(levels)])
         self._curve = message_rate_history(rates, self._curve)
 
     def _show_panels(self, _: None) -> None:
         """Lay out and draw the panels, unless the board has no size yet."""
         size, self._shown_problems = self._board.size, self.state.problems
         if size.width and size.height:
-            self._board.show(lay_out_panels(self._collect_facts(), size))
+            self._board.show(
+                lay_out_panels(self._collect_facts(), size, _terminal_lines=self.app.size.height)
+            )
 
     def _collect_facts(self) -> OverviewFacts:
         """Collect the console state and the derived values that the panels are built from."""
@@ -232,6 +241,13 @@ class OverviewView(View):
         return (
             subject_of(Kind(place.screen), place.subject) if place and place.screen in _PAGES else NO_SUBJECT
         )
+
+    def _spelled_out_subject(self) -> Subject:
+        """Return no subject while the health panel's title is selected and already has the whole name."""
+        subject, placed = self._current_subject(), self._board.placed
+        if subject.chain and self._board.selected == placed[0].panel.key:
+            return NO_SUBJECT if safe(subject.chain[0].name) in plain(placed[0].panel.title) else subject
+        return subject
 
     def current_selection(self) -> Selection:
         """Return the selected group or connector, which troubleshooting commands act on."""

@@ -215,9 +215,9 @@ def test_broker_panel_says_no_brokers_yet_if_the_cluster_has_none() -> None:
 
 def test_broker_panel_shows_leader_counts_and_disk_usage() -> None:
     assert lines(broker_panel(facts(without_broker_2(small())), 60, 5)) == [
-        "● 1 a up 14 ? 41%",
+        "● 1 a up 14 41% ?",
         "✕ 2 b down 41s 30 out of sync",
-        "● 3 c up 16 ? 43%",
+        "● 3 c up 16 43% ?",
         "Controllers ◆ 101 leader ● 102 ● 103",
         "quorum 3/3",
     ]
@@ -237,7 +237,7 @@ def test_broker_panel_shows_all_column_headings_at_widths_of_40_and_more(rack: s
     for width in range(40, 90):
         panel = broker_panel(cluster, inner_width(width, is_boxed=True), 8)
         *_, headings = top_border(PlacedPanel(panel, Region(0, 0, width, 10)))
-        assert plain(headings).split()[1:-1] == ["leaders", "msg/s", "disk"], width
+        assert plain(headings).split()[1:-1] == ["leaders", "disk", "msg/s"], width
 
 
 def test_broker_panel_has_room_for_both_its_title_and_its_column_headings() -> None:
@@ -246,7 +246,7 @@ def test_broker_panel_has_room_for_both_its_title_and_its_column_headings() -> N
         panel = broker_panel(cluster, inner_width(width, is_boxed=True), 8)
         *_, headings = top_border(PlacedPanel(panel, Region(0, 0, width, 10)))
         assert "controller" in plain(panel.title)
-        assert plain(headings).split()[1:-1] == ["leaders", "msg/s", "disk"], width
+        assert plain(headings).split()[1:-1] == ["leaders", "disk", "msg/s"], width
 
 
 def test_broker_panel_lists_down_brokers_first_when_not_all_fit() -> None:
@@ -269,7 +269,7 @@ def test_broker_panel_keeps_a_space_before_the_word_denied_in_the_disk_column(wi
     )
     denied = facts(replace(small(), sizes=DiskSizes(), faults=faults), rates=rates({1: (749.0,) * 30}))
     row = plain(broker_panel(denied, width, 5).rows[0].line)
-    assert row.endswith(" denied")
+    assert " denied " in row
     assert len(row) == width
 
 
@@ -428,7 +428,7 @@ def test_overview_shows_message_rates_as_lower_bounds_while_some_partitions_are_
     assert plain(chart.title).endswith("≥ 104")
     assert "payments-0 and 1 more" in plain(chart.notes)
     rows = [row.split() for row in lines(busiest_topics_panel(outage, 76, 6))]
-    assert [(row[0], row[1]) for row in rows] == [("payments", "≥104"), ("orders", "?")]
+    assert [row[:-1] for row in rows] == [["payments", "≥104"], ["orders", "was", "5.0", "?"]]
 
 
 def test_broker_sparklines_can_share_one_scale() -> None:
