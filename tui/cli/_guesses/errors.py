@@ -97,6 +97,7 @@ def is_profile(name: str) -> bool:
 def check_short_option(context: click.Context, flag: str, value: str) -> None:
     """Raise UsageError if `-p` or `-c` has a value that only makes sense in rpk or kcat."""
     flags = {each for option in context.command.params for each in option.opts}
+    meant: list[str]
     if flag == "-p":
         meant = [each for each in ("--partitions", "--partition") if each in flags and not is_profile(value)]
         kind = "a profile"

@@ -15,7 +15,7 @@ from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.polling.scope import WHOLE_CLUSTER
 from ktui.adapters.problems.model import Problem
 from ktui.tui.cli.cluster.status_json import Json, fault_documents, status_document
-from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines, print_text
@@ -32,7 +32,7 @@ _CSV_COLUMNS: Final = (
     "id", "host", "port", "rack", "state", "health", "displayed_state", "controller", "cordoned", "version",
     "leaders", "replicas", "in_sync", "size_bytes", "disk_total_bytes", "disk_free_bytes",
 )  # fmt: skip
-_FIGURES: Final = ("LEADERS", "REPLICAS", "IN SYNC", "SIZE", "DISK")
+_FIGURES: Final = ("LEADERS", "IN SYNC", "SIZE", "DISK")
 
 
 async def list_brokers(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> int:
@@ -133,27 +133,22 @@ def _list_lines(
 ) -> Iterator[str]:
     brokers = list(zip(snapshot.brokers, documents, strict=True))
     states = [_state(snapshot, problems, broker, facts) for broker, facts in brokers]
+    is_coloured = supports_colour()
     rows = [
         (
             str(broker.id),
             broker_address(broker),
-            safe(broker.rack or "-"),
-            safe(facts["version"] or UNKNOWN),
-            *(number(facts[name]) for name in ("leaders", "replicas", "in_sync")),
+            colourise(state.text, state.tone, is_coloured=is_coloured),
+            number(facts["leaders"]),
+            f"{number(facts['in_sync'])}/{number(facts['replicas'])}",
             size(facts["size_bytes"]),
             _used_percent(facts["disk_total_bytes"], facts["disk_free_bytes"]),
-            state.text,
+            safe(broker.rack or "-"),
         )
         for (broker, facts), state in zip(brokers, states, strict=True)
     ]
-    return table_lines(
-        ("ID", "ADDRESS", "RACK", "VERSION", *_FIGURES, "STATE"),
-        rows,
-        right=("ID", *_FIGURES),
-        tones=[state.tone for state in states],
-        is_coloured=supports_colour(),
-        essential=("STATE",),
-    )
+    titles = ("ID", "ADDRESS", "STATE", *_FIGURES, "RACK")
+    return table_lines(titles, rows, right=("ID", *_FIGURES), is_coloured=is_coloured, essential=("STATE",))
 
 
 def _detail_lines(
@@ -171,14 +166,15 @@ def _detail_lines(
         "Replicas": f"{number(facts['replicas'])}, of which {number(facts['in_sync'])} in sync",
         "Size": size_with_unit(facts["size_bytes"]),
         "Disk": UNKNOWN if total is None else used,
-        "Partitions": suggest("partition", "list", "--broker", str(broker.id)),
-        "Configs": suggest("config", "get", "--broker", str(broker.id)),
     }
     yield from (f"{label:<12}{value}" for label, value in details.items())
     if directories := _directories(snapshot, broker):
         yield ""
         titles = ("LOG DIRECTORY", "DISK", "FREE", "STATE")
         yield from table_lines(titles, [*map(_directory_row, directories)], right=titles[1:3])
+    yield ""
+    yield f"For its partitions, run `{suggest('partition', 'list', '--broker', str(broker.id))}`."
+    yield f"For its configs, run `{suggest('config', 'get', '--broker', str(broker.id))}`."
 
 
 def _directory_row(directory: LogDirUsage) -> tuple[str, ...]:
