@@ -32,7 +32,7 @@ def save_names(target: ConnectionConfig, kind: Kind, names: Iterable[str]) -> No
     A name with control characters is left out: a shell would print it raw, or split it into several.
     """
     path, data = _path(target, kind), "\n".join(filter(str.isprintable, names)).encode()
-    with suppress(OSError):
+    with suppress(OSError, ImportError):
         if not path.exists():
             path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
             for old in sorted(path.parent.iterdir(), key=lambda each: -each.stat().st_mtime)[MAX_FILES - 1 :]:
@@ -40,7 +40,7 @@ def save_names(target: ConnectionConfig, kind: Kind, names: Iterable[str]) -> No
         elif path.read_bytes() == data:
             path.touch()
             return
-        from ktui.adapters.common.atomic_file import write_atomically
+        from ktui.adapters.common.atomic_file import write_atomically  # Most runs have nothing to write.
 
         write_atomically(path, data, mode=0o600, sync=False)
 

@@ -27,6 +27,7 @@ from ktui.tui.tty.splash import first_frame
 if TYPE_CHECKING:
     from ktui.adapters.changes.lock import WriteLock
     from ktui.adapters.live.feed import Feed
+    from ktui.tui.application.app import KtuiApp
     from ktui.tui.cli.choose_cluster import ClusterPicker
     from ktui.tui.console.settings import ConsoleSettings
     from ktui.tui.tty.base_app import BaseApp
@@ -138,9 +139,7 @@ def run_console(
             app = KtuiApp(feed, settings._for_cluster(feed.picture.snapshot.cluster_id))
         app.state.take(feed.picture)  # Include the state received so far in the first frame.
         _show_connection_notes(app, target)
-        with naming_cluster(() if terminal.is_served() else options_with_zookeeper(target)):
-            app = run_with_replays(app)
-        _save_for_completion(target, feed)
+        app = _run_app(app, target, feed)
         if app.failure is not None or ask is None or not app.wants_another_cluster:
             exit_console(app, feed if others is None else others.stoppable_for(feed))
         if others is None:
@@ -149,18 +148,17 @@ def run_console(
         screen = topic = None
 
 
-def _save_for_completion(target: ConnectionConfig, feed: Feed) -> None:
-    """Save the names of the topics and groups, unless the console belongs to a visitor's browser."""
-    if terminal.is_served():
-        return
-    try:
-        from ktui.tui.cli._saved_names import save_names, save_topics
-    except ImportError:  # ktui was upgraded or removed while the console was open.
-        return
-    state = feed.picture
-    save_topics(target, state.snapshot)
-    if state.groups.listed:
-        save_names(target, "groups", (group.name for group in state.groups.listed))
+def _run_app(app: KtuiApp, target: ConnectionConfig, feed: Feed) -> KtuiApp:
+    """Run the console, and then save the names that it has read for shell completion, unless it is served."""
+    from ktui.tui.cli._saved_names import save_names, save_topics  # Now, in case ktui is upgraded meanwhile.
+
+    with naming_cluster(() if terminal.is_served() else options_with_zookeeper(target)):
+        app = run_with_replays(app)
+    if not terminal.is_served():
+        save_topics(target, feed.picture.snapshot)
+        if groups := feed.picture.groups.listed:
+            save_names(target, "groups", (group.name for group in groups))
+    return app
 
 
 def _with_profiles(target: ConnectionConfig, config: Config) -> ConnectionConfig:

@@ -10,7 +10,7 @@ from typing import Any, ClassVar, Final
 import click
 
 from ktui.tui.cli._option_values import given_values
-from ktui.tui.cli.context_keys import FORWARDED_ARG_COUNT
+from ktui.tui.cli.context_keys import COMPLETION_HOOK, FORWARDED_ARG_COUNT
 from ktui.tui.cli.exits import print_note, write_error
 
 CONNECTION_FLAGS: Final = (
@@ -52,9 +52,7 @@ class CliCommand(click.Command):
     """The shared options that the help shows, by heading. `ktui help connection` has the others."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        if ctx.resilient_parsing:
-            from ktui.tui.cli._completing.values import add_completions
-
+        if add_completions := ctx.meta.get(COMPLETION_HOOK):
             add_completions(ctx)
         forwarded = 0 if isinstance(self, click.Group) else ctx.meta.get(FORWARDED_ARG_COUNT, 0)
         typed = self.native_args(ctx, args[forwarded:])
@@ -67,7 +65,7 @@ class CliCommand(click.Command):
             if rest and not takes_extra:
                 from ktui.tui.cli._guesses.errors import extra_arguments_error
 
-                raise extra_arguments_error(ctx, rest)
+                raise extra_arguments_error(ctx, command_path(ctx), rest)
             self._check_repeats(ctx, typed)
         return rest
 

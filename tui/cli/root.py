@@ -16,9 +16,9 @@ from click.core import ParameterSource
 from ktui import __version__
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.gc_tuning import collect_rarely, collect_with_short_pauses
-from ktui.tui.cli.context_keys import FORWARDED_ARG_COUNT, ROOT_ARGUMENTS
+from ktui.tui.cli.context_keys import COMPLETION_HOOK, FORWARDED_ARG_COUNT, ROOT_ARGUMENTS
 from ktui.tui.cli.exits import exit_code_for, exit_process, print_error, report_internal_error
-from ktui.tui.cli.help_pages import CommandGroup, write_section
+from ktui.tui.cli.help_pages import CommandGroup, command_path, write_section
 from ktui.tui.cli.metrics_option import metrics_option
 from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
 from ktui.tui.cli.screens import SCREENS, SYNONYMS
@@ -126,6 +126,10 @@ class LazyGroup(CommandGroup):
         return list(_MODULES)
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        if ctx.resilient_parsing:
+            from ktui.tui.cli._completing.values import add_completions
+
+            ctx.meta[COMPLETION_HOOK] = add_completions
         ctx.meta[ROOT_ARGUMENTS] = self.native_args(ctx, list(args))
         return super().parse_args(ctx, args)
 
@@ -297,4 +301,4 @@ def _format_click_error(error: click.ClickException) -> str:
 
     context = getattr(error, "ctx", None)
     hint = f" (see {context.command_path} --help)" if context is not None else ""
-    return " ".join(explain(error).split()) + hint
+    return " ".join(explain(error, command_path(context) if context else "").split()) + hint

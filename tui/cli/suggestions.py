@@ -23,6 +23,16 @@ GUARD_OPTIONS: Final = frozenset({
 })  # fmt: skip
 """Options that lift a safeguard. They are never suggested: `--no-writes` looks a lot like `--allow-writes`."""
 
+CHANGE_VERBS: Final = (
+    ("create", "register", "set", "add", "new", "grant", "apply"),
+    ("delete", "remove", "rm", "del", "drop", "revoke", "unset", "unregister"),
+    ("alter", "edit", "set", "update", "modify", "patch"),
+    ("send-back", "redrive", "retry", "replay"),
+    ("up", "start"),
+    ("down", "stop"),
+)
+"""Words that different tools use for the same change."""
+
 
 def did_you_mean(suggestions: Iterable[str]) -> str:
     """Return a "Did you mean" question for the suggestions, or an empty string if there are none."""
@@ -32,8 +42,6 @@ def did_you_mean(suggestions: Iterable[str]) -> str:
 
 def unknown_command_message(typed: str, names: Mapping[str, str], group: str) -> str:
     """Return the error for an unknown command of `group`. `names` maps each accepted name to the documented one."""
-    from ktui.tui.cli._guesses.vocabulary import CHANGE_VERBS
-
     word = typed.lower()
     synonyms = [name for words in CHANGE_VERBS if word in words for name in words if name in names]
     close = synonyms[:1] or get_close_matches(word, names, n=1, cutoff=_COMMAND_SIMILARITY)

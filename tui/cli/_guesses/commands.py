@@ -13,7 +13,6 @@ import click
 from ktui.tui.cli._guesses.errors import address_hint, is_profile
 from ktui.tui.cli._guesses.vocabulary import (
     ACTION_FLAGS,
-    CHANGE_VERBS,
     LIST_VERBS,
     NAMESPACES,
     NOUNS,
@@ -23,7 +22,7 @@ from ktui.tui.cli._guesses.vocabulary import (
 )
 from ktui.tui.cli.kafka_hints import equivalent_hint
 from ktui.tui.cli.screens import SCREENS, SYNONYMS
-from ktui.tui.cli.suggestions import did_you_mean, unknown_command_message
+from ktui.tui.cli.suggestions import CHANGE_VERBS, did_you_mean, unknown_command_message
 
 _LONGEST_PHRASE: Final = 3
 _NAMING_FLAGS: Final = frozenset({"--topic", "-t", "--group", "-g", "--id", "--name", "--subject"})

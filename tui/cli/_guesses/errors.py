@@ -13,7 +13,6 @@ import click
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli._option_help import with_limits_in_words
 from ktui.tui.cli.examples import EXAMPLES
-from ktui.tui.cli.help_pages import command_path
 from ktui.tui.cli.suggestions import GUARD_OPTIONS
 
 _ADDRESS: Final = re.compile(r"localhost|[\d.]{7,15}|\S{1,255}:\d{3,5}")
@@ -33,8 +32,8 @@ _ARGUMENT_HINTS: Final = {
 """What to do about an argument too many, where the command's example would not say it."""
 
 
-def explain(error: click.ClickException) -> str:
-    """Return the message of a usage error, with a pointer to what works."""
+def explain(error: click.ClickException, path: str) -> str:
+    """Return the message of a usage error, with a pointer to what works. `path` names the command."""
     context: click.Context | None = getattr(error, "ctx", None)
     if isinstance(error, click.NoSuchOption) and context is not None:
         error.possibilities = _similar_options(error.option_name, context)  # type: ignore[misc]
@@ -42,8 +41,8 @@ def explain(error: click.ClickException) -> str:
     if isinstance(error, click.MissingParameter) and context is not None and message.endswith("."):
         group = context.parent.command if context.parent else None
         if context.command.name in ("describe", "show") and "list" in getattr(group, "commands", ()):
-            return f"{message} To see all, use 'ktui {command_path(context).split()[0]} list'."
-        return f"{message} {example(context)}"
+            return f"{message} To see all, use 'ktui {path.split()[0]} list'."
+        return f"{message} {example(path)}"
     return message
 
 
@@ -63,15 +62,15 @@ def _similar_options(typed: str, context: click.Context) -> list[str]:
     return [flags[each] for each in related or get_close_matches(name, flags, cutoff=_OPTION_SIMILARITY)]
 
 
-def example(context: click.Context) -> str:
+def example(path: str) -> str:
     """Return a sentence with the command's first example."""
-    lines = EXAMPLES.get(command_path(context), ())
+    lines = EXAMPLES.get(path, ())
     return next((f"Example: {line}" for line in lines if not line.startswith("#")), "")
 
 
-def extra_arguments_error(context: click.Context, extra: Sequence[str]) -> click.UsageError:
+def extra_arguments_error(context: click.Context, path: str, extra: Sequence[str]) -> click.UsageError:
     """Return the error for arguments that the command does not take."""
-    hints = (*map(address_hint, extra), _ARGUMENT_HINTS.get(command_path(context)), example(context))
+    hints = (*map(address_hint, extra), _ARGUMENT_HINTS.get(path), example(path))
     start = f"Got unexpected extra argument{'s' * (len(extra) > 1)} ({' '.join(extra)})."
     return click.UsageError(f"{start} {next(filter(None, hints), '')}", context)
 

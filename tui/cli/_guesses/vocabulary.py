@@ -118,15 +118,5 @@ POINTERS: Final = _by_word({
 })  # fmt: skip
 """Phrases that ktui does not run, because the arguments or the meaning differ, and what to use instead."""
 
-CHANGE_VERBS: Final = (
-    ("create", "register", "set", "add", "new", "grant", "apply"),
-    ("delete", "remove", "rm", "del", "drop", "revoke", "unset", "unregister"),
-    ("alter", "edit", "set", "update", "modify", "patch"),
-    ("send-back", "redrive", "retry", "replay"),
-    ("up", "start"),
-    ("down", "stop"),
-)
-"""Words that different tools use for the same change."""
-
 ACTION_FLAGS: Final = {"--list": "list", "--describe": "describe"}
 """The flags that select a read in Kafka's scripts."""

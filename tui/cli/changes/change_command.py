@@ -14,6 +14,7 @@ import click
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.context_keys import CHANGE_JSON, VALIDATE_ONLY
 from ktui.tui.cli.exits import print_note, run_command
+from ktui.tui.cli.help_pages import command_path
 from ktui.tui.cli.options import connection_options, dry_run_option, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
 
@@ -253,7 +254,8 @@ def _exactly_one_message(alternatives: tuple[Field, ...]) -> str:
 
     *others, last = (_option_flags(field)[0] for field in alternatives)
     context = click.get_current_context(silent=True)
-    return f"Specify exactly one of {', '.join(others)} or {last}. {example(context) if context else ''}".rstrip()
+    shown = example(command_path(context)) if context else ""
+    return f"Specify exactly one of {', '.join(others)} or {last}. {shown}".rstrip()
 
 
 # Secrets come from a file, a command or a prompt. They are never arguments, which other users can see.
