@@ -138,7 +138,7 @@ class StartupPreview:
         rows = TopicRows(initial_topic_index(topics), look)
         names = TableNames(rows)
         placed = lay_out_names(
-            keeping_optional_columns(columns(spark_width, held), self._columns, held),
+            keeping_optional_columns(columns(spark_width, held), self._columns, held, column),
             width - GUTTER,
             column,
             names,

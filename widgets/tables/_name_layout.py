@@ -12,7 +12,7 @@ from ktui.widgets.text.cells import ColumnSpec
 from ktui.widgets.text.fitting import text_width
 
 LONG_NAME: Final = 32
-_READABLE_WIDTH: Final = 26
+READABLE_WIDTH: Final = 26
 """The width that long names need to be recognised, even if fewer cells would tell them apart."""
 _MAX_WANTED_SHARE: Final = 0.4
 _MAX_NEEDED_SHARE: Final = 0.6
@@ -54,7 +54,7 @@ def _lay_out_names(
     for column in placed:
         if column.spec.holds_names and (labels := names.labels(column)).index.longest > column.width:
             usual = min(labels.full_width, labels.index.usual_length)
-            readable = min(usual, _READABLE_WIDTH) if labels.index.usual_length > LONG_NAME else 0
+            readable = min(usual, READABLE_WIDTH) if labels.index.usual_length > LONG_NAME else 0
             needed = min(max(labels.needed_width, readable), int(width * _MAX_NEEDED_SHARE))
             wanted = min(usual, max(column.width, int(width * _MAX_WANTED_SHARE)))
             claims[column.index] = _Claim(needed, max(needed, wanted))
@@ -119,7 +119,7 @@ def _make_room(
     # A column of rank 0 is worth more than the last letters of a long label.
     while optional and not fits(width if columns[optional[-1]].rank else LONG_NAME):
         del specs[optional.pop()]
-    return specs if fits(_READABLE_WIDTH) else _without_sparklines(specs, sorted_by)
+    return specs if fits(READABLE_WIDTH) else _without_sparklines(specs, sorted_by)
 
 
 def _spare(specs: Mapping[int, ColumnSpec], widths: Mapping[int, int], width: int) -> int:

@@ -13,7 +13,7 @@ from typing import Final
 
 from ktui.tui.cells.rates import IN_TABLES, NUMBER_WIDTH, RATE, SparkWidths
 from ktui.tui.views.topics.rows import TopicColumnWidths, columns
-from ktui.widgets.tables._name_layout import LONG_NAME
+from ktui.widgets.tables._name_layout import LONG_NAME, READABLE_WIDTH
 from ktui.widgets.tables.columns import GAP, lay_out_with
 from ktui.widgets.tables.table_lines import GUTTER
 from ktui.widgets.text.cells import ColumnSpec
@@ -35,27 +35,36 @@ def fitting_spark_width(
         replace(spec, width=number + _PREFERRED, min_width=spec.width, max_width=number + _WIDEST, grow=True)
         if spec.key == RATE
         else spec
-        for spec in columns(_least_spark_width(width, held), held, has_counters=has_counters)
+        for spec in columns(_least_spark_width(width, held, sorted_by), held, has_counters=has_counters)
     ]
     placed = lay_out_with(flexible, width - GUTTER - _SCROLLBAR, sorted_by)
     return next(column.width for column in placed if column.spec.key == RATE) - number
 
 
 def keeping_optional_columns(
-    specs: Sequence[ColumnSpec], width: int, held: TopicColumnWidths
+    specs: Sequence[ColumnSpec], width: int, held: TopicColumnWidths, sorted_by: str
 ) -> tuple[ColumnSpec, ...]:
     """Return the columns, of which none is dropped for the spare width that the sparklines have taken."""
     return tuple(
-        replace(spec, leaves=_least_spark_width(width, held) - spec.spark_width) if spec.key == RATE else spec
+        replace(spec, leaves=_least_spark_width(width, held, sorted_by) - spec.spark_width)
+        if spec.key == RATE
+        else spec
         for spec in specs
     )
 
 
 @lru_cache(maxsize=4)
-def _least_spark_width(width: int, held: TopicColumnWidths) -> int:
-    """Return the width that leaves room for a mark, or less if that alone would cost the sizes."""
+def _least_spark_width(width: int, held: TopicColumnWidths, sorted_by: str) -> int:
+    """Return the width that leaves room for a mark, or less if that alone would cost the sizes or the sparklines."""
     _, *others = columns(0, held)
-    needed = min(held.name, LONG_NAME) + sum(spec.narrowest_width + GAP for spec in others if not spec.rank)
+    kept = [spec for spec in others if not spec.rank]
+    name_width = LONG_NAME
+    if extra := [spec for spec in others if spec.rank and spec.key == sorted_by]:
+        kept, name_width = (
+            [spec for spec in kept if not spec.yields_to_names] + extra,
+            READABLE_WIDTH + len("↓"),
+        )
+    needed = min(held.name, name_width) + sum(spec.narrowest_width + GAP for spec in kept)
     free = width - GUTTER - _SCROLLBAR - needed - GAP
     if width < _STANDARD_TERMINAL or free >= IN_TABLES.narrow:
         return max(IN_TABLES.narrow, min(free, _LEAST.at(width)))

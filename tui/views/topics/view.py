@@ -429,7 +429,7 @@ class TopicsView(DetailedTableView):
         held = rows.TopicColumnWidths.from_snapshot(self.state.snapshot)
         specs = rows.columns(spark_width, held, has_counters=bool(self.state.rates.exact))
         return keeping_optional_columns(
-            with_span(specs, self.state.rates, spark_width), self.available_width, held
+            with_span(specs, self.state.rates, spark_width), self.available_width, held, self.sort[0]
         )
 
     def _spark_width_at(self, width: int) -> int:
