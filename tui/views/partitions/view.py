@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
 from typing import ClassVar, Final
 
 from textual import on
@@ -59,7 +59,9 @@ from ktui.tui.views.partitions.sorting import (
 )
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.columns import GAP
 from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.tables.table_lines import GUTTER
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone, line
 
 _BROKER_FILTERS: Final = {
@@ -67,6 +69,16 @@ _BROKER_FILTERS: Final = {
     "out-of-sync": BrokerPartitionFilter.OUT_OF_SYNC,
 }
 """The filters of a broker's page, by the name of their command. A location's aspect can name one too."""
+_WIDEST_SPARKLINE: Final = 30
+_MARGINS: Final = GUTTER + 13
+"""The cells for the table's gutter, its scrollbar, and the spare that the layout needs to widen its gaps."""
+
+
+@lru_cache(maxsize=4)
+def _widened_spark_width(least: int, width: int, name_width: int) -> int:
+    """Return the width of the sparklines, which take what remains once every column is whole."""
+    spare = width - _MARGINS - sum(column.width + GAP for column in partitions.columns(least, name_width))
+    return least and min(_WIDEST_SPARKLINE, least + max(0, spare))
 
 
 @method_aliases(
@@ -215,9 +227,17 @@ class PartitionTableView(TableView):
         return ((topic.name, index) for topic, index in self._visible_partitions())
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        longest = max([8, *(chunk.longest_name for chunk in self.state.snapshot.topics.chunks)])
-        columns = partitions.columns(spark_width, longest, is_healthy=are_all_ok(self.state.snapshot))
+        columns = partitions.columns(
+            spark_width, self._longest_name, is_healthy=are_all_ok(self.state.snapshot)
+        )
         return with_span(columns, self.state.rates, spark_width, of_partitions=True)
+
+    @property
+    def _longest_name(self) -> int:
+        return max([8, *(chunk.longest_name for chunk in self.state.snapshot.topics.chunks)])
+
+    def _spark_width_at(self, width: int) -> int:
+        return _widened_spark_width(super()._spark_width_at(width), width, self._longest_name)
 
     def show_model(self, model: RowModel) -> None:
         self._fit_columns()  # A topic with a longer name may have appeared.
