@@ -110,5 +110,6 @@ def _describe_healthy_topic(topic: Topic) -> str:
     if health.moving:
         text = "all partitions have a leader, and new replicas are catching up"
     if health.not_preferred_leader:
-        text += f"; {health.not_preferred_leader:,} with a non-preferred leader"
+        replicas = "new replicas are catching up" if health.moving else "all partitions are fully replicated"
+        text = f"{replicas}; {health.not_preferred_leader:,} with a non-preferred leader"
     return text
