@@ -57,9 +57,12 @@ def test_busy_topic_shows_its_rate_with_a_sparkline(console: Terminal, witness: 
 
     sparkline = "[ ▁-█·]{7,}[▂-█]"  # The past stays blank if the brokers are too busy for a backfill.
     console.press("1")
-    eventually(console, lambda: is_right(rf"{CLICKS.name} +(\d+) +{sparkline}"))
+    eventually(
+        console, lambda: is_right(rf"{CLICKS.name} +(?:(?:new|started) \S+ (?:ago )? *)?(\d+) +{sparkline}")
+    )
     console.press("3", "home")
-    eventually(console, lambda: is_right(rf"{CLICKS.name} .* ok +(\d+) +{sparkline}"))
+    beside_mark = "[▁-█·]+[▂-█] (?:new|started) "  # The traffic began with the cluster.
+    eventually(console, lambda: is_right(rf"{CLICKS.name} .* ok +(\d+) +(?:{sparkline}|{beside_mark})"))
 
 
 def test_tail_by_key_shows_the_newest_records_of_only_that_key(console: Terminal, witness: Witness) -> None:

@@ -15,7 +15,7 @@ from ktui.widgets.text.cells import TextRun, Tone
 MARK_WIDTH: Final = len(" stopped 14m ago, was 1.2k")
 SHORT_MARK_WIDTH: Final = len(" stopped 14m")
 TINY_MARK_WIDTH: Final = len(" stop 14m")
-_WIDTHS: Final = ((MARK_WIDTH, 12), (SHORT_MARK_WIDTH, 8), (TINY_MARK_WIDTH, 3))
+_WIDTHS: Final = ((MARK_WIDTH, 12), (SHORT_MARK_WIDTH, 8), (TINY_MARK_WIDTH, 3), (len(" stop 4m"), 2))
 """The widths of marks, each with the cells that it must leave to a sparkline."""
 _MARK_VERBS: Final = {"surge": "surged", "drop": "dropped", "stop": "stopped", "new": "started"}
 _RANKS: Final = {"stop": 0, "drop": 1, "surge": 1, "new": 2, "pause": 3}

@@ -6,13 +6,14 @@ from collections.abc import Callable, Collection, Hashable, Iterable, Mapping
 from dataclasses import field, replace
 from functools import lru_cache
 from typing import Final, NamedTuple, Protocol
+from weakref import WeakKeyDictionary
 
 from ktui.adapters.cluster._partition_states import are_all_ok
 from ktui.adapters.cluster._stale_sizes import brokers_with_stale_sizes, has_stale_size
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems._spare_replicas import has_no_spare_replica, topics_without_spare_replica
 from ktui.adapters.cluster.problems.stalls import Stalls
-from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
 from ktui.adapters.problems.model import ProblemKind, ProblemSubject, problem_key
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.rates._long_means import bytes_per_day
@@ -50,6 +51,7 @@ SINGLE_REPLICA_LABEL: Final = "RF 1"
 LAST_WRITE_COLUMN: Final = "written"
 """The key of the last write column. Last writes are requested for all visible rows only while it is shown."""
 _NO_SPARE: Final = "no spare"
+_NO_SPARE_LABELS: Final[WeakKeyDictionary[TopicChunk, bool]] = WeakKeyDictionary()
 _OK: Final = TextRun("ok", Tone.MUTED)
 _URGENCY_STEP: Final = 1 << 60
 _OTHER_SINGLE_REPLICA_KEY: Final = problem_key(ProblemKind.ONE_COPY, ProblemSubject(place="*"))
@@ -67,12 +69,22 @@ class TopicColumnWidths(NamedTuple):
     def from_snapshot(snapshot: ClusterSnapshot) -> TopicColumnWidths:
         """Compute the column widths for the topics in a snapshot."""
         chunks = snapshot.topics.chunks
-        has_label = len(snapshot.brokers) > 1 and any(map(topics_without_spare_replica, chunks))
+        has_label = len(snapshot.brokers) > 1 and any(map(_has_no_spare_label, chunks))
         return TopicColumnWidths(
             max([8, *(chunk.longest_name for chunk in chunks)]),
             len(_NO_SPARE if has_label else "HEALTH") if are_all_ok(snapshot) else 18,
             max(6, len(missing_value_text(snapshot, LOG_DIRECTORIES))),
         )
+
+
+def _has_no_spare_label(chunk: TopicChunk) -> bool:
+    """Return whether a topic is labelled `no spare`. The label for a single replica is shorter."""
+    if chunk not in _NO_SPARE_LABELS:
+        names = set(topics_without_spare_replica(chunk))
+        _NO_SPARE_LABELS[chunk] = bool(names) and any(
+            topic.replication_factor != 1 for topic in chunk.topics if topic.name in names
+        )
+    return _NO_SPARE_LABELS[chunk]
 
 
 DEFAULT_WIDTHS: Final = TopicColumnWidths()

@@ -14,7 +14,7 @@ from ktui.tui.lists.topic_order import sort_topics
 from ktui.tui.views.topics import rows
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.text.cells import plain
-from tests.tui.builders import DAY_MS, NOW, kraft, large, partition, small, topic, without_broker_2
+from tests.tui.builders import DAY_MS, NOW, SETTINGS, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.rate_builders import busy
 
 RATE_UNKNOWN = "?"
@@ -97,9 +97,11 @@ def test_single_replica_topic_has_no_warning_symbol_if_no_problem_is_reported() 
 def test_topic_columns_are_no_wider_than_their_content() -> None:
     calm, long = kraft([topic("orders")]), kraft([topic("a" * 70), topic("b")])
     assert rows.TopicColumnWidths.from_snapshot(calm) == (8, 6, 6)
-    assert rows.TopicColumnWidths.from_snapshot(kraft([topic("orders", 1, brokers=(1,))])).health == len(
-        "no spare"
-    )
+    for brokers, label in (((1,), "HEALTH"), ((1, 2), "no spare")):
+        fragile = kraft(
+            [topic("orders", 1, brokers=brokers, settings=replace(SETTINGS, min_isr=len(brokers)))]
+        )
+        assert rows.TopicColumnWidths.from_snapshot(fragile).health == len(label)
     assert rows.TopicColumnWidths.from_snapshot(long).name == 70
     assert rows.TopicColumnWidths.from_snapshot(without_broker_2(small())).health == len("1 under-replicated")
     placed = lay_out(rows.columns(24, rows.TopicColumnWidths.from_snapshot(calm)), 300)
