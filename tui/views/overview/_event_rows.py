@@ -21,7 +21,8 @@ def is_ongoing_outage(group: EventGroup) -> bool:
 def essential_event_rows(facts: OverviewFacts) -> int:
     """Return the rows that show the cluster's latest event and, if that is another one, an ongoing outage."""
     groups = with_milestones(facts.timeline)[-MAX_SCANNED_GROUPS:]
-    return bool(groups) + any(map(is_ongoing_outage, groups[:-1]))
+    latest = max(reversed(groups), key=lambda group: group.started_at, default=None)
+    return bool(groups) + any(is_ongoing_outage(group) for group in groups if group is not latest)
 
 
 def preferred_event_rows(facts: OverviewFacts) -> int:

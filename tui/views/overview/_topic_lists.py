@@ -51,7 +51,8 @@ class TopicLists:
         rows = height - 2 * frame
         if not self.changed:
             return (), self.busiest[: max(0, height - frame)]
-        if rows >= 2:
+        # The traffic that an outage has cut off matters more than what is left.
+        if rows >= 2 and not (self.offline and rows <= len(self.changed)):
             for count in range(min(len(self.changed), (rows + 1) // 2), len(self.changed) + 1):
                 changed = self.changed[:count]
                 busiest = [name for name in self.busiest if name not in changed][: rows - count]

@@ -63,11 +63,7 @@ def event_panel(
     ranked = sorted(
         _cluster_events(facts, rows), key=lambda event: (not event.is_outage, -int(event.sort_at))
     )
-    if (
-        rows > 1
-        and ranked[rows:]
-        and (latest := max(ranked, key=lambda event: event.sort_at)) in ranked[rows:]
-    ):
+    if rows > 1 and ranked[rows:] and (latest := max(ranked, key=lambda event: event.at)) in ranked[rows:]:
         ranked[rows - 1] = latest
     ranked[rows:] = _traffic_events(facts, rows - len(ranked), width, _omitted)
     events = sorted(ranked, key=lambda event: -int(event.sort_at))

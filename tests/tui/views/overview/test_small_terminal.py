@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.cluster.events import ControllerChanged
 from ktui.adapters.cluster.model import ClusterSnapshot, Controller, QuorumReplica
 from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.rates._change_rule import TrafficChange
@@ -103,6 +104,25 @@ async def test_outage_comes_first_and_traffic_changes_do_not_displace_its_events
         facts = "Broker 2 down", "at min ISR", "Next:", "controller 101", "Changed", "latest", "broker 2 down"
         places = [below_header(ui).index(fact) for fact in facts]
         assert places == sorted(places)
+
+
+async def test_failover_after_a_broker_died_is_shown_although_it_was_reported_first() -> None:
+    scripted = scripted_cluster.ScriptedCluster()
+    scripted.now = NOW - 60
+    scripted.load(scripted_cluster.topic("orders"))
+    for node in (101, 102):
+        scripted.apply(ControllerChanged(scripted.stamp(), Controller(node, node, "quorum")))
+    scripted.wait(6)
+    scripted.apply(scripted.brokers(1, 3))
+    scripted.wait(20)
+    timeline = scripted.reducer.timeline.view
+    failover, outage = timeline.stories
+    stories = failover, replace(outage, started_at=failover.started_at - 3)
+    async with console(without_broker_2(kraft(TOPICS))) as ui:
+        ui.feed.publish(timeline=replace(timeline, stories=stories))
+        await ui.move(traffic())
+        assert "broker 2 down" in ui.text
+        assert "controller 101 → 102" in ui.text
 
 
 @pytest.mark.parametrize(("silent_s", "count"), [(1, "≥1/3"), (60, "3/3")])
