@@ -9,15 +9,27 @@ from __future__ import annotations
 import multiprocessing
 import os
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import partial
 from math import inf
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from threading import Thread
 from typing import Any, Final
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, NewPartitions
+from confluent_kafka.admin import (
+    AdminClient,
+    AlterConfigOpType,
+    ConfigEntry,
+    ConfigResource,
+    NewPartitions,
+    ResourceType,
+)
+
+from tests.support.programs.kafka_java import java
 
 FAULT_AT: Final = 120
 REPAIR_AT: Final = 1080
@@ -26,6 +38,8 @@ _KIP_848: Final = {"group.protocol": "consumer"}
 _LONG_POLL: Final = {"max.poll.interval.ms": 1_800_000}
 _FINDS_PARTITIONS: Final = {"topic.metadata.refresh.interval.ms": 10_000}
 _NO_PREFETCH: Final = {"queued.min.messages": 1, "max.partition.fetch.bytes": 300}
+_BACK_OFF_S: Final = (10, 20, 40, 80, 160, 300, 300, 300, 300, 300)
+"""The delays after which Kubernetes restarts a container that keeps failing."""
 _SHORT_RETENTION: Final = {"retention.ms": "120000", "segment.ms": "30000"}
 
 
@@ -48,6 +62,11 @@ class Stage:
         time.sleep(max(0.0, at - self.now()))
 
 
+def _consumer(stage: Stage, settings: Mapping[str, Any] = {}) -> Consumer:
+    own = {"group.id": stage.name, "auto.offset.reset": "earliest", "enable.auto.offset.store": False}
+    return Consumer({**stage.client, **own, "fetch.wait.max.ms": 2000, **settings})
+
+
 def consume(
     stage: Stage,
     until: float = inf,
@@ -61,8 +80,7 @@ def consume(
     since: float = FAULT_AT,
 ) -> None:
     """Consume, and then "close", "hang" or "crash". `rate` and the `stuck` partition apply from `since`."""
-    own = {"group.id": stage.name, "auto.offset.reset": "earliest", "enable.auto.offset.store": False}
-    consumer = Consumer({**stage.client, **own, "fetch.wait.max.ms": 2000, **settings})
+    consumer = _consumer(stage, settings)
     if assigns:
         consumer.assign([TopicPartition(stage.name, index) for index in range(assigns)])
     else:
@@ -84,7 +102,10 @@ def consume(
 
 
 def _crash(stage: Stage, at: float, **options: Any) -> None:
-    run = partial(consume, stage, at, then="crash", **options)
+    _in_process(partial(consume, stage, at, then="crash", **options))
+
+
+def _in_process(run: Callable[[], None]) -> None:
     process = multiprocessing.get_context("spawn").Process(target=run, daemon=True)
     process.start()
     process.join()
@@ -192,6 +213,152 @@ def _rare_commits(stage: Stage, seconds: int, **options: Any) -> None:
     consume(stage, settings=_commits_every(seconds), **options)
 
 
+def _records(stage: Stage, consumer: Consumer, *topics: str) -> Iterator[Any]:
+    """Subscribe, and yield each record, or None after a second without one."""
+    consumer.subscribe([stage.name, *topics])
+    while True:
+        record = consumer.poll(1)
+        yield None if record is None or record.error() else record
+
+
+def _write(stage: Stage, jobs: Mapping[int, int], *, topic: str = "{}", partition: int = 0) -> None:
+    """Write a record at each of the times. Its value is the number of seconds that a share consumer needs."""
+    producer = Producer(stage.client)
+    for at, seconds in jobs.items():
+        stage.wait_until(at)
+        timestamp = int(1000 * (stage.epoch + at))
+        producer.produce(topic.format(stage.name), str(seconds), partition=partition, timestamp=timestamp)
+        producer.flush()
+
+
+def _transact(
+    stage: Stage, *, commits: Iterable[int] = (), aborts: Iterable[int] = (), partition: int = 0
+) -> None:
+    producer = Producer({**stage.client, "transactional.id": stage.name})
+    producer.init_transactions()
+    for at, is_committed in sorted((dict.fromkeys(commits, True) | dict.fromkeys(aborts, False)).items()):
+        stage.wait_until(at)
+        producer.begin_transaction()
+        producer.produce(stage.name, b"0", partition=partition)
+        producer.flush()
+        (producer.commit_transaction if is_committed else producer.abort_transaction)()
+
+
+def _aborted_without_offset(stage: Stage) -> None:
+    _beside(stage)
+    _transact(stage, aborts=(FAULT_AT,), partition=1)
+
+
+def _marker_tail(stage: Stage, until: float = inf) -> None:
+    _beside(stage, until)
+    _transact(stage, commits=range(-60, FAULT_AT - 20, 10), aborts=(FAULT_AT + 30, 600))
+
+
+def _never_committed_topic(stage: Stage) -> None:
+    consumer = _consumer(stage)
+    for record in _records(stage, consumer, f"{stage.name}.other"):
+        if record and record.topic() == stage.name:
+            consumer.store_offsets(record)
+
+
+def _cold_partition(stage: Stage) -> None:
+    """Flush the busy partition at once, and the other one seven minutes after its first unflushed record."""
+    times = dict.fromkeys(range(FAULT_AT, END_AT, 60), 0)
+    Thread(target=partial(_write, stage, times, partition=1), daemon=True).start()
+    consumer, held, due = _consumer(stage), None, inf
+    for record in _records(stage, consumer):
+        if record and record.partition() == 0:
+            consumer.store_offsets(record)
+        elif record:
+            held, due = record, min(due, stage.now() + 420)
+        if stage.now() >= due:
+            consumer.store_offsets(held)
+            due = inf
+
+
+def _fail_on_first_record(stage: Stage, then: str, settings: Mapping[str, Any] = {}) -> None:
+    consumer = _consumer(stage, settings)
+    next(filter(None, _records(stage, consumer)))
+    if then == "crash":
+        os._exit(1)
+    if then == "hang":
+        stage.wait_until(2 * END_AT)
+    consumer.close()
+
+
+def _back_off(stage: Stage, then: str, settings: Mapping[str, Any] = {}) -> None:
+    _in_process(partial(consume, stage, FAULT_AT, then=then, settings=settings))
+    for delay_s in _BACK_OFF_S:
+        time.sleep(delay_s)
+        _in_process(partial(_fail_on_first_record, stage, then, settings))
+
+
+def _hangs_in_turn(stage: Stage) -> None:
+    """Run three members, of which each hangs on the record that its predecessor left."""
+    _beside(stage, FAULT_AT, then="hang")
+    stage.wait_until(0)
+    for _ in range(2):
+        # The range assignor prefers the first member ID, which begins with the client ID.
+        Thread(
+            target=_fail_on_first_record, args=(stage, "hang", {"client.id": "spare"}), daemon=True
+        ).start()
+
+
+def _slow_deployment(stage: Stage) -> None:
+    """Stay away for three minutes, and then need another minute before the first commit."""
+    consume(stage, FAULT_AT)
+    stage.wait_until(FAULT_AT + 180)
+    consume(stage, settings=_commits_every(60))
+
+
+def _periodic_job(stage: Stage) -> None:
+    for at in range(FAULT_AT - 480, END_AT, 480):
+        stage.wait_until(at)
+        consume(stage, max(0, at + 20))
+
+
+def _delayed(stage: Stage, due: Callable[[float], float]) -> None:
+    """Process each record at the time that `due` returns for its timestamp."""
+    consumer = _consumer(stage)
+    for record in filter(None, _records(stage, consumer)):
+        stage.wait_until(due(record.timestamp()[1] / 1000 - stage.epoch))
+        consumer.store_offsets(record)
+
+
+def _after_pauses(at: float) -> float:
+    return next((start + 200 for start in (FAULT_AT, 440) if start <= at < start + 200), at)
+
+
+@contextmanager
+def _java_clients(stage: Stage, *arguments: str) -> Iterator[None]:
+    program = str(Path(__file__).with_name("RealClients.java"))
+    with TemporaryDirectory() as directory:
+        filled = (each.format(directory) for each in arguments)
+        with java(Path(directory), program, stage.address, stage.name, *filled):
+            yield
+            stage.wait_until(2 * END_AT)
+
+
+def _queue(stage: Stage, jobs: Mapping[int, int] = {}) -> None:
+    admin = AdminClient(stage.client)
+    entry = ConfigEntry("share.auto.offset.reset", "earliest", incremental_operation=AlterConfigOpType.SET)
+    group = ConfigResource(ResourceType.GROUP, stage.name, incremental_configs=[entry])
+    admin.incremental_alter_configs([group])[group].result()
+    with _java_clients(stage, "share"):
+        _write(stage, jobs)
+
+
+def _streams(stage: Stage, replication_factor: int = 1) -> None:
+    with _java_clients(stage, "streams", "{}", str(replication_factor)):
+        pass
+
+
+def _streams_not_ready(stage: Stage) -> None:
+    """Replace a consumer with an application whose internal topics need more brokers than there are."""
+    consume(stage, FAULT_AT)
+    _streams(stage, replication_factor=3)
+
+
 @dataclass(frozen=True)
 class Case:
     """What a group does, and the traffic on each partition of its topic."""
@@ -204,6 +371,10 @@ class Case:
     other_rate: int = 0
     """The records per second on a second topic, NAME.other."""
     config: Mapping[str, str] = field(default_factory=dict)
+    quiet: tuple[int, ...] = ()
+    """The partitions that get only what the case itself writes."""
+    job_s: int = 0
+    """The time that a share consumer needs for each record."""
 
 
 _hang = partial(consume, until=FAULT_AT, then="hang")
@@ -252,4 +423,25 @@ CASES: Final = {
     "fast-short-retention": Case(consume, config=_SHORT_RETENTION),
     "reset-to-latest": Case(_reset, config=_SHORT_RETENTION),
     "purging": Case(_purging),
+    "aborted-without-offset": Case(_aborted_without_offset, 2, quiet=(1,)),
+    "never-committed-topic": Case(_never_committed_topic, other_rate=1),
+    "cold-partition": Case(_cold_partition, 2, quiet=(1,)),
+    "marker-tail": Case(_marker_tail, quiet=(0,)),
+    "marker-tail-finished": Case(partial(_marker_tail, until=FAULT_AT), quiet=(0,)),
+    "new-group": Case(partial(consume, rate=11, since=-inf), 6, every_s=10, backlog_s=21_600),
+    "back-off-killed": Case(partial(_back_off, then="crash")),
+    "back-off-killed-848": Case(partial(_back_off, then="crash", settings=_KIP_848)),
+    "back-off-clean": Case(partial(_back_off, then="close")),
+    "hangs-in-turn": Case(_hangs_in_turn),
+    "slow-deployment": Case(_slow_deployment),
+    "periodic-job": Case(_periodic_job),
+    "two-pauses": Case(partial(_delayed, due=_after_pauses)),
+    "retry-delay": Case(partial(_delayed, due=lambda at: at + 180), every_s=20),
+    "share-quiet-queue": Case(partial(_queue, jobs={-7200: 0, FAULT_AT: 120, 900: 120}), quiet=(0,)),
+    "share-long-job": Case(partial(_queue, jobs={FAULT_AT: 1000})),
+    "share-lone-job": Case(partial(_queue, jobs={-60: 0, FAULT_AT: 600}), quiet=(0,)),
+    "share-stuck": Case(partial(_queue, jobs={FAULT_AT: 9000, FAULT_AT + 1: 9000})),
+    "share-slow": Case(_queue, job_s=10),
+    "streams": Case(_streams),
+    "streams-not-ready": Case(_streams_not_ready),
 }
