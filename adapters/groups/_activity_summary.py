@@ -44,6 +44,8 @@ class ActivitySummary(NamedTuple):
     needs_members: bool = False
     """Whether only the assignments can show if there are such partitions."""
     loss: Loss | None = None
+    overdue_s: float = 0.0
+    """The longest stall that began before monitoring did, if it exceeds the usual commit interval."""
 
 
 NO_ACTIVITY: Final = ActivitySummary()

@@ -60,5 +60,9 @@ def _cached_selection(detail: GroupDetail) -> tuple[GroupPartition, ...] | None:
 def _is_read_by(detail: GroupDetail) -> Callable[[GroupPartition], bool]:
     seen, topics = detail.seen, frozenset(detail.assigned_topics or ())
     if seen is not None and seen._is_assigned and (not topics or any(each.assigned for each in seen.members)):
-        return lambda part: part.member is not None
+        is_waiting = not any(
+            each.assigned for each in seen.members
+        )  # As in a Streams group that is NotReady.
+        subscribed = {topic for each in seen.members for topic in each.subscribed or ()} if is_waiting else ()
+        return lambda part: part.member is not None or part.topic in subscribed
     return lambda part: not topics or part.topic in topics

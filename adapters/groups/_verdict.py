@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from dataclasses import replace
 from enum import Enum, auto
 from typing import Final, NamedTuple
 
@@ -100,6 +101,12 @@ def as_stalled(wait: FirstCommitWait) -> GroupPartition:
     """Describe a partition without an offset so that the rules for stalls apply to it."""
     stall = Stall(wait.for_s, wait.pause_s, is_whole=True)
     return GroupPartition(*wait.key, None, None, None, status=LagStatus.STALLED, standing=stall)
+
+
+def overdue_stall_s(part: GroupPartition, stall: Stall) -> float:
+    """Return a stall's length if that alone makes it overdue, or else 0. An old record may only be a backlog."""
+    is_unusual = part.is_off_by_one is not None and is_overdue(replace(part, standing=stall, behind_s=None))
+    return stall.for_s if is_unusual else 0.0
 
 
 def absent_s(detail: GroupDetail) -> float | None:

@@ -20,13 +20,14 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, StepTimer, step_chunks
 from ktui.adapters.groups._activity.progress import Interruptions, Progress
-from ktui.adapters.groups._activity.skips import Offsets, count_skipped
+from ktui.adapters.groups._activity.skips import Offsets, count_skipped, usual_step
 from ktui.adapters.groups._record_search import POSTPONED, FirstRecord
 from ktui.adapters.groups.health import FAR_BEHIND_S, adjust_status
 from ktui.adapters.groups.model import (
     CLOCK_SKEW_S,
     NO_THROUGHPUT,
     NORMAL_TIME_LAG_S,
+    Committed,
     GroupPartition,
     GroupThroughput,
     LagStatus,
@@ -142,7 +143,7 @@ class LagSeries:
 
     __slots__ = (
         "_fetch_offset", "_has_backlog", "_is_late", "_numbers", "_progress", "_read", "_rested_ms", "_seen_end",
-        "_seen_ms", "_step", "_was_at_end", "_watched_at", "first_unread", "is_off_by_one",
+        "_seen_ms", "_share_start", "_step", "_was_at_end", "_watched_at", "first_unread", "is_off_by_one",
     )  # fmt: skip
 
     def __init__(self, progress: Progress | None = None) -> None:
@@ -158,6 +159,8 @@ class LagSeries:
         """Whether the latest time lag was too high for the time between two commits."""
         self._step = 0.0
         """The number of records by which a commit usually advances, or 0 if unknown."""
+        self._share_start: int | None = None
+        """The latest start offset of a share group, whose samples hold its position instead."""
         self._was_at_end = False
         self._rested_ms: int | None = None
         """The time when the offset was last seen resting on the last record."""
@@ -191,11 +194,24 @@ class LagSeries:
             numbers[0] = max(numbers[0], window_from)
         self._update_first_unread()
 
+    def _share_position(self, commit: Committed, end: int) -> int:
+        """Return a share group's position. Call this before adding the sample.
+
+        The end offset is read after the lag, so the records written in between would look like progress.
+        """
+        before, self._share_start = self._share_start, commit.offset
+        position = commit._position(end)
+        if before is None or commit.offset < before or not commit.told_lag or end <= self.committed:
+            return position
+        written = max(0, end - self._numbers[_END - _WIDTH])
+        has_moved = position - self.committed > (written + 1) // 2
+        return position if has_moved else max(self.committed, commit.offset)
+
     def _track_off_by_one(self, sample: Sample, now_ms: int) -> None:
         """Update the evidence on whether commits reach the end offset. Call this before adding the sample."""
         if sample.committed == sample.end > 0:
             self._was_at_end, self.is_off_by_one, self._rested_ms = True, False, None
-        elif self._numbers and self._is_resting_on_last_record:
+        elif self._numbers and self._share_start is None and self._is_resting_on_last_record:
             self._rested_ms = self._numbers[-_WIDTH]
         has_rested = self._rested_ms is not None and now_ms - self._rested_ms <= 1000 * _OFF_BY_ONE_FOLLOW_S
         if has_rested and self._numbers and self.committed < sample.committed == sample.end - 1:
@@ -251,8 +267,7 @@ class LagSeries:
                 )
                 skipped = count_skipped(before, after, self._step, was_interrupted=was_interrupted)
         if not skipped:
-            step = sample.committed - committed
-            self._step = max(step, (self._step + step) / 2)
+            self._step = usual_step(self._step, sample.committed - committed)
         return skipped
 
     def set_commit_pattern(self, offset: int, moved_at: float, paused_s: float | None) -> None:

@@ -38,12 +38,12 @@ class Committed(NamedTuple):
         """
         return max(0, end - max(self.offset, first)) if self.told_lag is None else self.told_lag
 
-    def _offset_for_loss(self, first: int) -> int:
-        """Return the offset from which the records before the log start offset `first` count as lost.
+    def _position(self, end: int) -> int:
+        """Return how far the group has read.
 
-        A share group without lag has acknowledged them all, even if its start offset trails behind.
+        A share group's start offset trails its acknowledgements, and stays put while any one record is in progress.
         """
-        return max(self.offset, first) if self.told_lag == 0 else self.offset
+        return self.offset if self.told_lag is None else max(self.offset, end - self.told_lag)
 
     def is_beyond(self, end: int) -> bool:
         """Return whether the offset is beyond `end`, as happens when a topic is recreated or loses records.

@@ -267,7 +267,9 @@ class GroupReader(GroupLister):
 
     async def _read_first_unread(self, store: GroupStore, records: EarlyRecords) -> None:
         """Fetch and store the first unread records of the groups with the most lag."""
-        lagging = [detail for detail in store.view.details.values() if detail.lag != 0]
+        lagging = [
+            detail for detail in store.view.details.values() if detail.lag != 0 or detail._activity.unstarted
+        ]
         lagging.sort(key=lambda detail: detail.lag or 0, reverse=True)
         names = [detail.name for detail in lagging[:MAX_TIME_LAG_GROUPS]]
         positions = await store.write(store.offsets_to_fetch_in_steps(names))

@@ -6,6 +6,7 @@ The work is incremental, because a group may have thousands of partitions.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
+from dataclasses import replace
 from operator import itemgetter
 from typing import Final
 
@@ -62,7 +63,8 @@ def build_group_partitions(
         if key in offsets and known is not None and key in ranges.ends:
             # Use the sampled offset: a newer commit would show no lag against an older end offset.
             is_assigned = owner is not None or (has_members and not has_assignments)
-            parts.append(known.part(key, owner, ranges, is_held=is_assigned, reaches_end=reaches_end))
+            part = known.part(key, owner, ranges, is_held=is_assigned, reaches_end=reaches_end)
+            parts.append(part if known._share_start is None else replace(part, committed=known._share_start))
         else:
             committed = offsets[key].offset if key in offsets else None
             parts.append(_partition_without_lag(key, committed, owner, ranges, told.hidden))

@@ -20,8 +20,9 @@ from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, DOWN
 from ktui.adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.formats import and_more, first_few
 from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups._activity.skips import is_purged
 from ktui.adapters.groups._consumed import consumed_partitions, other_partitions
 from ktui.adapters.groups._verdict import GroupProgress, absent_s, is_disposable, is_expected_back, judge
 from ktui.adapters.groups.availability import Availability
@@ -59,6 +60,7 @@ _CAUSE_WINDOW_S: Final = 90.0
 """A broker that went down more than this long after a group stalled is not the cause."""
 _MAX_CHECKED_PARTITIONS: Final = 20
 """The maximum number of a group's partitions whose brokers are checked as possible causes."""
+_MAX_NAMED_PARTITIONS: Final = 3
 _MAX_LOG_WAIT_S: Final = 2 * DEFAULT_STALL_TIMEOUT_S
 """The stall after which a group is judged without its commit log."""
 
@@ -136,7 +138,9 @@ class GroupProblems:
     def _has_complete_data(self, view: GroupsSnapshot) -> bool:
         """Return whether all groups have been read well enough to rule out hidden problems."""
         self._has_seen_all = view.is_listed and (self._has_seen_all or len(view.details) >= len(view.by_name))
-        is_incomplete = not self._has_seen_all or bool(view.stale_coordinators or view.offline)
+        is_incomplete = not self._has_seen_all or bool(
+            view.stale_coordinators or view.offline or view._failing_coordinators
+        )
         if is_incomplete or any(entry.found.is_undecided for entry in self._assessments.values()):
             return False
         return not any(_may_hide_problem(detail, view) for detail in view.details.values())
@@ -205,6 +209,8 @@ def assess_group(
         found += _stall_problems(detail, parts)
     elif progress is GroupProgress.LOSING_GROUND:
         found.append(_lag_problem(detail, parts))
+    if not found and not has_stopped:
+        found += _overdue_commit_notes(detail)
     if has_members(detail) or (not has_stopped and consumed_partitions(detail)):
         found += _other_topic_notes(detail)
     assessment = _assessments(found, detail, parts or consumed_partitions(detail), before)
@@ -227,7 +233,8 @@ def _can_skip(detail: GroupDetail) -> bool:
     """Return whether the group needs no assessment because it appears healthy or has no data."""
     if detail.read_at is None or not detail.parts or detail.standby_of is not None:
         return True
-    if detail._activity.loss or detail._activity.unstarted or detail._activity.stuck:
+    activity = detail._activity
+    if activity.loss or activity.unstarted or activity.stuck or activity.overdue_s:
         return False
     return appears_healthy(detail) and not detail.lost and (detail.behind_s or 0.0) < FAR_BEHIND_S
 
@@ -255,9 +262,23 @@ def _stall_problems(detail: GroupDetail, stalled: Sequence[GroupPartition]) -> I
         ),
     ):
         if parts:
-            yield _build_problem(
-                kind, severity, detail, _stalled_since(detail, parts), members=0 if have_left else None
-            )
+            since = _stalled_since(detail, parts)
+            problem = _build_problem(kind, severity, detail, since, members=0 if have_left else None)
+            yield _with_uncommitted(problem, detail, [part for part in parts if part.committed is None])
+
+
+def _with_uncommitted(problem: Problem, detail: GroupDetail, stuck: Sequence[GroupPartition]) -> Problem:
+    """Name the stuck partitions that have no offset, and add their records, which the group's lag omits."""
+    if not stuck:
+        return problem
+    keys = {(part.topic, part.index) for part in stuck}
+    parts = [
+        part for part in detail.parts or () if part.committed is None and (part.topic, part.index) in keys
+    ]
+    backlog = sum((part.end or 0) - (part.start or 0) for part in parts if part.end is not None)
+    names = first_few([f"{part.topic}-{part.index}" for part in stuck], _MAX_NAMED_PARTITIONS)
+    effect = replace(problem.effect, records=(detail.lag or 0) + backlog, growth=None)
+    return replace(problem, effect=effect, reason=f"no committed offset for {names}")
 
 
 def _severity(parts: Sequence[GroupPartition]) -> Severity:
@@ -279,7 +300,11 @@ def _lost_record_problems(detail: GroupDetail, *, must_run: bool) -> Iterator[Pr
         or is_expected_back(detail)
         or (has_committed and not is_disposable(detail))
     )
-    affected = [part for part in consumed_partitions(detail) if part.lost] if is_in_use else []
+    affected = (
+        [part for part in consumed_partitions(detail) if part.lost and not is_purged(part.topic)]
+        if is_in_use
+        else []
+    )
     kind, lost = ProblemKind.GROUP_LOSING_RECORDS, sum(part.lost or 0 for part in affected)
     if (loss := detail._activity.loss) and not is_disposable(detail):
         yield _build_problem(kind, Severity.RED, detail, loss.at, lost=lost + loss.records)
@@ -320,6 +345,14 @@ def _stopped_group_notes(detail: GroupDetail, parts: Sequence[GroupPartition]) -
         yield _build_problem(
             ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, detail.manned_at or detail.stopped_at
         )
+
+
+def _overdue_commit_notes(detail: GroupDetail) -> Iterator[Problem]:
+    """Yield a note for a stall from before monitoring began. A watcher that saw all of it may have paged for it."""
+    if (waited_s := detail._activity.overdue_s) and not is_disposable(detail):
+        since = (detail.read_at or 0.0) - waited_s
+        note = _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since, behind_s=waited_s)
+        yield replace(note, about=ProblemSubject(group=detail.name, place="no-commits"))
 
 
 def _stopped_since(detail: GroupDetail, parts: Sequence[GroupPartition]) -> float | None:

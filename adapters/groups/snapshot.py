@@ -64,6 +64,17 @@ class GroupsSnapshot:
         """Return whether the group's coordinator cannot be queried, so that its details are outdated."""
         return group.coordinator in self.stale_coordinators or group.name in self.offline
 
+    @property
+    def _failing_coordinators(self) -> set[int | None]:
+        """Return the brokers that failed to report their groups' members and offsets, even if they list them."""
+        # This is `JobKind.GROUPS`, whose module the first frame does without.
+        return {fault.broker for fault in self.faults if fault.what == "groups"}
+
+    def _is_unread(self, name: str) -> bool:
+        """Return whether the latest attempt to read a listed group failed."""
+        group = self.by_name.get(name)
+        return group is not None and (self.is_stale(group) or group.coordinator in self._failing_coordinators)
+
 
 EMPTY_GROUPS: Final = GroupsSnapshot()
 """The snapshot that is used when groups are not monitored."""

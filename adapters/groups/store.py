@@ -350,15 +350,15 @@ class GroupStore:
             moved: set[str] = set()
             for key in common_partitions(offsets, ends):
                 (end, at), start = ends[key], self._ranges.starts.get(key)
-                commit = offsets[key]
-                lag, offset = commit.lag(end, start or 0), commit._offset_for_loss(start or 0)
-                sample = Sample(at, offset, end, lag, start)
-                if (known := series.get(key)) is None:
-                    known = series[key] = LagSeries(record.progress_of(key))
-                elif offset != known.committed:
+                commit, is_new = offsets[key], key not in series
+                if is_new:
+                    series[key] = LagSeries(record.progress_of(key))
+                known = series[key]
+                offset = commit.offset if commit.told_lag is None else known._share_position(commit, end)
+                sample = Sample(at, offset, end, commit.lag(end, start or 0), start)
+                if not is_new and offset != known.committed:
                     moved.add(key[0])
-                    # The start offset of a share group also jumps over records that were acknowledged.
-                    if commit.told_lag is None and (skipped := known._track_skips(sample)):
+                    if skipped := known._track_skips(sample):
                         record.note_loss(key[0], skipped, time.time())
                 known.add(sample)
                 if pace.is_over():
@@ -377,6 +377,7 @@ class GroupStore:
         positions: set[PartitionOffset] = set()
         pace = StepTimer()
         for name in names:
+            positions.update((yield from self._unchecked_offsets(name)))
             for key, series in self._series.get(name, {}).items():
                 if series._may_need_fetch(time.monotonic()):
                     offset = series.next_fetch_offset(self._ranges.written(key, series.first_unread))
@@ -387,6 +388,11 @@ class GroupStore:
                     pace.restart()
         return positions
 
+    def _unchecked_offsets(self, name: str) -> Steps[list[PartitionOffset]]:
+        """Return where records may be waiting for the group's first commit in a partition."""
+        record = self._ledger.records.get(name)
+        return [] if record is None else (yield from record.unstarted.unchecked(self._ranges.starts))
+
     def take_records(self, names: Iterable[str], found: FirstRecords) -> None:
         """Store the first unread records that were fetched for these groups."""
         self._write_blocking(self.records_in_steps(names, found))
@@ -395,6 +401,11 @@ class GroupStore:
         """Store the first unread records that were fetched for these groups, incrementally."""
         pace = StepTimer()
         for name in names:
+            for chunk in step_chunks((yield from self._unchecked_offsets(name))):
+                for position in filter(found.__contains__, chunk):
+                    self._ledger.of(name).unstarted.check(position, found[position], time.monotonic())
+                    self._mark_dirty((name,))
+                yield
             for key, series in self._series.get(name, {}).items():
                 record = found.get(PartitionOffset(*key, series.asked))
                 if record is not None:
@@ -416,9 +427,10 @@ class GroupStore:
                 offset, max(moved_at - clock_offset_s, record.created_after), paused_s
             )
         record.behind_since = habits.behind_since or record.behind_since
-        for at in () if record.interruptions.returns else habits.returns:
-            # The broker's clock may be ahead.
-            record.interruptions.note_return(min(at - clock_offset_s, time.monotonic()))
+        # The broker's clock may be ahead.
+        record.interruptions.learn_returns(
+            [min(at - clock_offset_s, time.monotonic()) for at in habits.returns]
+        )
         detail = self.view.details.get(name)
         if detail is not None and stopped_before_monitoring(detail) and habits.last_active is not None:
             record.stopped = habits._stop(time.time())

@@ -33,7 +33,7 @@ from ktui.adapters.metrics.text import (
     compress_page,
     format_labels,
 )
-from ktui.adapters.problems.limits import NO_LIMITS
+from ktui.adapters.problems.limits import LAG_KINDS, NO_LIMITS
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.rates.sleep import SleepDetector
@@ -113,6 +113,14 @@ class WatcherHealth:
 def _sum_by_name(counts: Sequence[tuple[str, int]]) -> Mapping[str, int]:
     """Add up the counts that have the same name."""
     return {name: sum(count for other, count in counts if other == name) for name, _ in counts}
+
+
+def _rests_on_old_data(observation: Sighting, state: ClusterState) -> bool:
+    """Return whether a group's problem is listed only as it was last seen, so that its pending period must pause."""
+    is_about_group = observation.kind in LAG_KINDS or observation.kind == ProblemKind.GROUP_LOSING_RECORDS
+    return (
+        is_about_group and not observation.is_explained and state.groups._is_unread(observation.subject or "")
+    )
 
 
 @frozen
@@ -270,7 +278,8 @@ class ClusterWatcher:
                 list(causes.problem_sightings(state, self.orders.annotate)),
             )
         has_access_error = self.sight.access_error is not None
-        yield from () if has_access_error else self._cached_observations[1]
+        if not has_access_error:
+            yield from (each for each in self._cached_observations[1] if not _rests_on_old_data(each, state))
         if unavailable_reason is None:
             gaps = list(causes.partly_blind_sightings(state))
         else:

@@ -48,6 +48,7 @@ class ActivityLedger:
         has_members = record.presence.has_members
         if has_members and before.has_members is False:
             record.interruptions.note_return(now)
+        record.interruptions.note_members(described.members if described else (), now)
         record.interruptions.is_empty = has_members is False
         self.revision += has_members != before.has_members
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from math import inf
 from typing import Final
@@ -12,7 +13,7 @@ from ktui.adapters.groups.health import (
     MIN_STALL_TIMEOUT_S,
     usual_pause_s,
 )
-from ktui.adapters.groups.model import Stall
+from ktui.adapters.groups.model import Member, Stall
 
 REPEATS: Final = 3
 """The number of returns or commits that makes a pattern. Two can be a deployment or a reset, and its rollback."""
@@ -27,12 +28,29 @@ class Interruptions:
     is_empty: bool = False
     returns: tuple[float, ...] = ()
     """The latest times at which a member joined the empty group, oldest first."""
+    restarts: tuple[float, ...] = ()
+    """Like `returns`, but including the restarts that overlap the session of a killed member."""
+    cohort: frozenset[str] = frozenset()
+    """The IDs of the members after the latest restart."""
     resumed_at: float = -inf
     resumptions: int = 0
     """How often commits have resumed since the group last caught up or ran long enough to show a trend."""
 
     def note_return(self, at: float) -> None:
-        self.returns = (*self.returns, at)[-REPEATS:]
+        self.returns, self.restarts = (*self.returns, at)[-REPEATS:], (*self.restarts, at)[-REPEATS:]
+        self.cohort = frozenset()
+
+    def note_members(self, members: Sequence[Member], at: float) -> None:
+        """Count a restart once all the members from the previous one have been replaced."""
+        if members and self.cohort.isdisjoint(member.id for member in members):
+            self.restarts = (*self.restarts, at)[-REPEATS:] if self.cohort else self.restarts
+            self.cohort = frozenset(member.id for member in members)
+
+    def learn_returns(self, logged: Sequence[float]) -> None:
+        """Adopt the returns in the commit log. It also has the members that came and went between two polls."""
+        self.returns, self.restarts = (
+            _denser(each, tuple(logged[-REPEATS:])) for each in (self.returns, self.restarts)
+        )
 
     def note_resumption(self, at: float) -> None:
         """Record a commit that ends an interruption. Partitions that resume together count once."""
@@ -41,6 +59,9 @@ class Interruptions:
 
     def returns_after(self, at: float) -> int:
         return sum(each > at for each in self.returns) if self.returns else 0
+
+    def keeps_restarting(self, since: float) -> bool:
+        return len(self.restarts) == REPEATS and self.restarts[0] > since
 
     @property
     def trend_start(self) -> float:
@@ -67,16 +88,19 @@ class Progress:
     """The start of the current stall, once no deployment can explain it."""
     moves: tuple[float, ...] = ()
     """The latest times at which the offset moved between two polls, oldest first."""
+    is_inherited: bool = False
+    """Whether the current pause began before the first sample."""
 
     def observe(self, at: float, offset: int, *, had_work: bool) -> None:
         """Record a sample. `had_work` says whether records have been waiting since the previous one."""
         if self.offset is None:
             self.waiting_since, self.is_whole, self.committed_at, self.stuck_since = at, False, None, None
+            self.is_inherited = True
         elif offset != self.offset:
             self._end_pause(at, is_rewind=offset < self.offset)
             self.restart(at)
         elif not had_work:
-            self.waiting_since, self.is_whole, self.stuck_since = at, True, None
+            self.waiting_since, self.is_whole, self.stuck_since, self.is_inherited = at, True, None, False
         self.offset, self.sampled_at = offset, at
 
     def bridge_gap(self, at: float, offset: int) -> None:
@@ -89,6 +113,7 @@ class Progress:
     def restart(self, at: float) -> None:
         """Start a new pause, because the consumer has committed or could not have done so earlier."""
         self.waiting_since, self.is_whole, self.committed_at, self.stuck_since = at, True, None, None
+        self.is_inherited = False
 
     def note_move(self, at: float) -> None:
         self.moves = (*self.moves, at)[-REPEATS:] if self.interruptions.is_empty else (at,)
@@ -133,11 +158,21 @@ class Progress:
         return min(self.waiting_since, max(self.committed_at, self.sampled_at - behind_s))
 
     def stall(self, behind_s: float | None) -> Stall | None:
-        """Return the current stall. It starts again when members return, unless they were stuck or keep crashing."""
+        """Return the current stall. It restarts once when members return, unless they are stuck or crashing."""
         since, group = self.stalled_since(behind_s), self.interruptions
-        if 0 < group.returns_after(since) < REPEATS and not (group.is_empty and self.stuck_since is None):
-            since = group.returns[-1] if self.stuck_since is None else self.stuck_since
+        returns = group.returns_after(since)
+        if (
+            returns
+            and not group.keeps_restarting(since)
+            and not (group.is_empty and self.stuck_since is None)
+        ):
+            since = group.returns[-returns] if self.stuck_since is None else self.stuck_since
             return Stall(max(0.0, self.sampled_at - since), self.pause_s, is_whole=True)
         if since >= self.sampled_at:
             return None
         return Stall(self.sampled_at - since, self.pause_s, self.is_whole or self.committed_at is not None)
+
+
+def _denser(observed: tuple[float, ...], logged: tuple[float, ...]) -> tuple[float, ...]:
+    """Choose between two accounts of the latest events. They cannot be merged, because their clocks differ."""
+    return max(observed, logged, key=lambda times: (len(times), times[:1]))

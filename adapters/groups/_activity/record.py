@@ -18,7 +18,7 @@ from ktui.adapters.groups._activity.skips import is_purged
 from ktui.adapters.groups._activity.unstarted import Unstarted
 from ktui.adapters.groups._activity_summary import NO_ACTIVITY, ActivitySummary, Loss
 from ktui.adapters.groups._consumed import as_consumed, select_consumed
-from ktui.adapters.groups._verdict import GroupProgress, as_stalled, is_stuck, judge
+from ktui.adapters.groups._verdict import GroupProgress, as_stalled, is_stuck, judge, overdue_stall_s
 from ktui.adapters.groups.health import (
     CHURN_STALL_TIMEOUT_S,
     FAR_BEHIND_S,
@@ -32,6 +32,7 @@ from ktui.adapters.groups.model import (
     GroupPartition,
     LagTimeline,
     LastActive,
+    Stall,
     append_lag_sample,
 )
 
@@ -50,6 +51,8 @@ class GroupRecord:
     ground: dict[TopicPartition, Ground] = field(default_factory=dict)
     """The partitions that are far behind while the group has no members."""
     lags: LagTimeline = ()
+    lag_basis: int | None = None
+    """A hash of the partitions that the latest of the `lags` covers."""
     lasting: tuple[TopicPartition, ...] = ()
     """The lagging partitions whose history must survive eviction and a restart."""
     behind_since: float | None = None
@@ -74,9 +77,17 @@ class GroupRecord:
 
     def sample_lag(self, detail: GroupDetail, now: float) -> Steps[None]:
         """Add the lag of the partitions that the group reads to the timeline, if it is known."""
-        yield from select_consumed(detail)
-        if (lag := as_consumed(detail).lag) is not None:
-            self.lags = append_lag_sample(self.lags, now, lag)
+        basis = 0
+        for chunk in step_chunks((yield from select_consumed(detail))):
+            basis += sum([hash((part.topic, part.index)) for part in chunk if part.committed is not None])
+            yield
+        if (lag := as_consumed(detail).lag) is None:
+            return
+        if self.lags and self.lag_basis not in (None, basis):
+            # A partition's first commit reveals a backlog that was there all along, so the jump is no trend.
+            jump = lag - self.lags[-1][1]
+            self.lags = tuple((step, max(0, each + jump)) for step, each in self.lags)
+        self.lags, self.lag_basis = append_lag_sample(self.lags, now, lag), basis
 
     def follow(self, detail: GroupDetail, clock_offset_s: float) -> Steps[GroupDetail]:
         """Record a group's latest state, and add its history. `clock_offset_s` converts monotonic to wall time."""
@@ -116,7 +127,7 @@ class GroupRecord:
         self, detail: GroupDetail, parts: Sequence[GroupPartition], activity: ActivitySummary
     ) -> Steps[ActivitySummary]:
         """Mark the stalls that no deployment explains, and add them to `activity`."""
-        waiting, restarted, stuck = self.unstarted.waiting, set(), set()
+        waiting, restarted, stuck, overdue_s = self.unstarted.waiting, set(), set(), 0.0
         pause_s, moves = (
             (yield from self._commit_pattern(parts)) if waiting or self.interruptions.is_empty else (None, {})
         )
@@ -128,7 +139,8 @@ class GroupRecord:
                 key = part.topic, part.index
                 if not part.standing or (progress := waiting.get(key) or self.progress.get(key)) is None:
                     continue
-                if self.interruptions.returns_after(progress.waiting_since):
+                since = progress.stalled_since(part.behind_s)
+                if self.interruptions.returns_after(since):
                     restarted.add(key)
                 if progress.stuck_since is None and _is_unexplained(
                     part, detail, progress, moves.get(part.topic, ())
@@ -136,8 +148,13 @@ class GroupRecord:
                     progress.stuck_since = progress.sampled_at - part.standing.for_s
                 if progress.stuck_since is not None:
                     stuck.add(key)
+                if progress.is_inherited:  # Unlike `part.standing`, this ignores who has returned since.
+                    whole = Stall(progress.sampled_at - since, progress.pause_s)
+                    overdue_s = max(overdue_s, overdue_stall_s(part, whole))
             yield
-        return activity._replace(restarted=frozenset(restarted), stuck=frozenset(stuck), unstarted=unstarted)
+        return activity._replace(
+            restarted=frozenset(restarted), stuck=frozenset(stuck), unstarted=unstarted, overdue_s=overdue_s
+        )
 
     def _commit_pattern(
         self, parts: Sequence[GroupPartition]
@@ -204,6 +221,7 @@ class GroupRecord:
         self.progress = {key: self.progress[key] for key in self.lasting if key in self.progress}
         self.ground = {key: self.ground[key] for key in self.lasting if key in self.ground}
         self.lags = self.lags if self.lasting else ()
+        self.interruptions.cohort = frozenset()
         self.unstarted = Unstarted(
             waiting=dict(islice(self.unstarted.waiting.items(), MAX_LASTING_PARTITIONS))
         )
@@ -215,10 +233,11 @@ def _is_unexplained(
     """Return whether a consumer has run during a stall: as a member, in a crash loop, or on a sibling partition."""
     if not is_overdue(part):
         return False
-    if progress.outlasts_restart and is_stuck(part, detail):
-        return True
     since = progress.stalled_since(part.behind_s)
-    if progress.interruptions.returns_after(since) >= REPEATS:
+    has_used_grace = progress.outlasts_restart or progress.interruptions.returns_after(since) > 1
+    if has_used_grace and is_stuck(part, detail):
+        return True
+    if progress.interruptions.keeps_restarting(since):
         return progress.sampled_at - since >= CHURN_STALL_TIMEOUT_S
     has_moved = part.committed is not None and progress.pause_s is not None
     return (

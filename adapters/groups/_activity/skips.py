@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster._streams_topics import REPARTITION_NAME
 
-_JUMP_FACTOR: Final = 3
+JUMP_FACTOR: Final = 3
 """A commit that advances by more than this many usual commits has not processed the records in between."""
 
 
@@ -21,9 +21,14 @@ class Offsets(NamedTuple):
     end: int
 
 
+def usual_step(usual: float, step: int) -> float:
+    """Return the number of records by which a commit usually advances, updated with one more commit."""
+    return max(step, (usual + step) / 2)
+
+
 def count_skipped(before: Offsets, after: Offsets, step: float, *, was_interrupted: bool) -> int:
     """Return the least number of records that a lagging consumer skipped. Its commits usually advance by `step`."""
-    reach = _JUMP_FACTOR * max(step, 1)
+    reach = JUMP_FACTOR * max(step, 1)
     # A consumer resets to either end of the log. A client that purges what it has read leaves the start at its commit.
     has_reset = after.start < after.committed and (
         after.committed - after.start <= reach or after.committed >= before.end

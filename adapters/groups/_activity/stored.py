@@ -58,6 +58,7 @@ def _encode_lag(record: GroupRecord, clock_offset_s: float) -> dict[str, object]
     interruptions = record.interruptions
     return {
         "returns": [at + clock_offset_s for at in interruptions.returns],
+        "restarts": [at + clock_offset_s for at in interruptions.restarts],
         "resumed_at": max(0.0, interruptions.resumed_at + clock_offset_s),
         "resumptions": interruptions.resumptions,
         "is_slow": record.is_slow,
@@ -100,6 +101,9 @@ def _decode_record(entry: Any, clock_offset_s: float) -> GroupRecord:
         Presence(entry.get("has_members"), float(entry["at"]) or None, topics, is_restored=True),
         Interruptions(
             returns=tuple(float(at) - clock_offset_s for at in entry.get("returns", ())),
+            restarts=tuple(
+                float(at) - clock_offset_s for at in entry.get("restarts", entry.get("returns", ()))
+            ),
             resumed_at=float(entry.get("resumed_at") or -inf) - clock_offset_s,
             resumptions=int(entry.get("resumptions", 0)),
         ),

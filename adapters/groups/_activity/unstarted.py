@@ -7,22 +7,27 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from math import inf
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, step_chunks
 from ktui.adapters.groups._activity.progress import Interruptions, Progress
 from ktui.adapters.groups._activity_summary import FirstCommitWait
+from ktui.adapters.groups._record_search import POSTPONED, FirstRecord
 from ktui.adapters.groups.health import FAR_BEHIND_S
-from ktui.adapters.groups.model import GroupDetail, GroupPartition
+from ktui.adapters.groups.model import NORMAL_TIME_LAG_S, GroupDetail, GroupPartition, PartitionOffset
 
 
 @dataclass(slots=True)
 class Unstarted:
-    """The partitions without an offset of a group that has offsets on others."""
+    """The partitions without an offset of a group that has offsets on others of the same topic."""
 
     ends: dict[TopicPartition, tuple[int, bool]] = field(default_factory=dict)
     """The latest end offset of each, and whether it was assigned."""
     waiting: dict[TopicPartition, Progress] = field(default_factory=dict)
+    """Those in which records may be waiting. The `offset` of each is the first that can hold one."""
+    check_at: dict[TopicPartition, float] = field(default_factory=dict)
+    """When to fetch that offset again, which is never once a record was found."""
     needs_members: bool = False
     """Whether records have arrived in one whose assignment was not read."""
 
@@ -38,8 +43,8 @@ class Unstarted:
         is_described = detail.seen is not None and detail.seen._is_assigned
         filled = set(detail.uncommitted)
         owned, busy = yield from _find_owners((detail.parts or ()) if keys else ())
-        before, waited = self.ends, self.waiting
-        self.ends, self.waiting, self.needs_members = {}, {}, False
+        before, waited, checked = self.ends, self.waiting, self.check_at
+        self.ends, self.waiting, self.check_at, self.needs_members = {}, {}, {}, False
         for chunk in step_chunks(keys):
             for key in chunk:
                 last_end, was_assigned = before.get(key, (None, key in waited))
@@ -49,11 +54,42 @@ class Unstarted:
                 if end is not None:
                     self.ends[key] = end, is_assigned
                 if is_assigned and key in filled and (key in waited or (has_grown and was_assigned)):
-                    progress = self.waiting[key] = waited.get(key) or Progress(group, -1, now, is_whole=True)
+                    progress = waited.get(key) or Progress(group, last_end, now, is_whole=True)
+                    self.waiting[key] = progress
+                    if key in checked:
+                        self.check_at[key] = checked[key]
                     progress.sampled_at = now
                     if owned.get(key) in busy and progress.stuck_since is None:
                         progress.restart(now)
             yield
+
+    def unchecked(self, starts: Mapping[TopicPartition, int]) -> Steps[list[PartitionOffset]]:
+        """Return the offsets to fetch, to find out whether a consumer could read anything there."""
+        found = list[PartitionOffset]()
+        for chunk in step_chunks(self.waiting.items()):
+            found += (
+                PartitionOffset(*key, max(progress.offset or 0, starts.get(key, 0)))
+                for key, progress in chunk
+                if progress.sampled_at >= self.check_at.get(key, -inf)
+            )
+            yield
+        return found
+
+    def check(self, position: PartitionOffset, record: FirstRecord, now: float) -> None:
+        """End a stall in which only markers and aborted records wait, and suspend it during an open transaction."""
+        if record is POSTPONED:
+            return
+        key, progress = position[:2], self.waiting[position[:2]]
+        progress.offset = record.offset
+        if record.stable is None:
+            self.check_at[key] = inf  # It may not be read, so a record cannot be ruled out.
+        elif record.offset >= self.ends.get(key, (inf,))[0]:
+            del self.waiting[key]
+        elif record.offset >= record.stable:
+            progress.restart(now)
+            self.check_at[key] = now + NORMAL_TIME_LAG_S / 2
+        elif record.written_ms is not None or record.offset == position.offset:
+            self.check_at[key] = inf
 
     def wait_of(self, key: TopicPartition, pause_s: float | None) -> FirstCommitWait:
         """Describe a waiting partition, which is expected to be committed every `pause_s` like the others."""
@@ -65,15 +101,19 @@ class Unstarted:
 
 def _find_owners(parts: Sequence[GroupPartition]) -> Steps[tuple[dict[TopicPartition, str], set[str]]]:
     """Return the member that owes each first commit, and the members that are working through another backlog."""
-    owners, busy, has_offsets = dict[TopicPartition, str](), set[str](), False
+    owners, busy, committed = dict[TopicPartition, str](), set[str](), set[str]()
     for chunk in step_chunks(parts):
         for part in chunk:
             if part.member and part.committed is None:
                 owners[part.topic, part.index] = part.member.id
             elif part.member:
-                has_offsets = True
+                committed.add(part.topic)
                 if part.standing is None and (part.behind_s or 0.0) >= FAR_BEHIND_S:
                     busy.add(part.member.id)
         yield
-    # Members without any offset may keep their positions outside Kafka.
-    return owners if has_offsets else {}, busy
+    # Members may keep their positions outside Kafka, or read a topic of settings from its start each time.
+    owing: dict[TopicPartition, str] = {}
+    for entries in step_chunks(owners.items()):
+        owing.update(entry for entry in entries if entry[0][0] in committed)
+        yield
+    return owing, busy

@@ -12,6 +12,7 @@ from statistics import median
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.groups.causes._jumps import Jump
 from ktui.adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, Committed, Member
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionVerdict
 from ktui.aliases import method_aliases
@@ -138,6 +139,8 @@ class PartitionFacts:
     """The partition's size as a fraction of its retention limit, or None if it has no limit or was not measured."""
     reported_lag: int | None = None
     """The lag that the coordinator reports for a share group, whose committed offset trails its acknowledgements."""
+    _jump: Jump | None = None
+    """A recent commit that passed over the current log start."""
 
     @property
     def key(self) -> TopicPartition:
@@ -146,7 +149,9 @@ class PartitionFacts:
     @property
     def position(self) -> int | None:
         """Return the committed offset or, without one, the offset from which the member is sure to receive records."""
-        return self.begins_at if self.committed is None else self.committed
+        if self.committed is None:
+            return self.begins_at
+        return Committed(self.committed, self.reported_lag)._position(self.end or 0)
 
     @cached_property
     def lag(self) -> int:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import field
 from enum import StrEnum
 
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.groups.causes._last_commit import LastCommit
 from ktui.adapters.groups.causes.facts import OpenTransaction
 from ktui.frozen import frozen
 
@@ -42,6 +44,8 @@ class StuckRecordEvidence:
     """Whether enough commits were seen to know the commit interval."""
     committed: int | None = None
     """The committed offset, set only if it points to a transaction marker or a compaction gap."""
+    _has_left: bool = False
+    """Whether the consumers that were stuck are gone."""
 
 
 @frozen
@@ -91,6 +95,8 @@ class NoMembersEvidence:
     unread: int
     has_others: bool = False
     """Whether the group has members, none of which is assigned the partitions."""
+    _is_not_ready: bool = False
+    """Whether it is a Streams group whose coordinator cannot assign tasks."""
 
 
 @frozen
@@ -122,6 +128,8 @@ class LostRecordsEvidence:
     """The time when the next records may be deleted, or None if that depends on the partition's size."""
     older_than: float | None = None
     """A time before which all the lost records were written."""
+    _is_skipped: bool = False
+    """Whether the evidence is only that a commit jumped over `count` records that are deleted now."""
 
 
 @frozen
@@ -160,3 +168,4 @@ class Finding:
     since: float | None = None
     is_share_group: bool = False
     """Whether the advice must be for a share group."""
+    _last_commit: LastCommit | None = field(default=None, compare=False)

@@ -8,6 +8,7 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Final
 
+from ktui.adapters.groups.causes._jumps import Jumps
 from ktui.adapters.groups.causes.churn import WINDOW_S
 from ktui.adapters.groups.causes.facts import RECENT_COMMITS, OffsetMove, Roster
 from ktui.adapters.groups.causes.offsets import LOOKBACK_S
@@ -15,6 +16,8 @@ from ktui.adapters.groups.model import REBALANCING_STATES, GroupDescription, Mem
 
 HISTORY_WINDOW_S: Final = LOOKBACK_S[0]
 """The length of the history from which rates are computed. A large group makes thousands of commits in this time."""
+_KEPT_ROSTERS: Final = 60
+"""The number of rosters that are kept however old they are, to show who has come and gone during a stall."""
 
 
 class GroupPartitionHistory:
@@ -28,19 +31,25 @@ class GroupPartitionHistory:
         self.ends: list[OffsetMove] = []
         self.committed: int | None = None
         self._was_polled = False
+        self._jumps = Jumps()
+
+    def _add_move(self, at: float, offset: int) -> None:
+        if self.committed is not None:
+            self._jumps.take(at, self.committed, offset)
+        self.moves.append(OffsetMove(at, offset))
 
     def take_past(self, commits: Iterable[OffsetMove]) -> None:
         """Add commits from the commit log, oldest first. The first may predate the complete part of the log."""
         for at, offset in commits:
             if offset != self.committed:
-                self.moves.append(OffsetMove(at, offset))
+                self._add_move(at, offset)
             self.committed = offset
 
     def take_committed(self, at: float, offset: int | None) -> None:
         """Record the committed offset observed at time `at`, and drop expired commits."""
         if offset is not None:
             if offset != self.committed and (self._was_polled or self.moves):
-                self.moves.append(OffsetMove(at, offset))
+                self._add_move(at, offset)
             self.committed = offset
         self._was_polled = True
         old = bisect_left(self.moves, at - HISTORY_WINDOW_S, key=attrgetter("at"))
@@ -101,7 +110,7 @@ class MemberHistory:
         """Append the roster if the membership changed, and drop expired rosters."""
         if not self.rosters or self.rosters[-1].members.keys() != roster.members.keys():
             self.rosters.append(roster)
-        while len(self.rosters) > 2 and self.rosters[1].at < roster.at - WINDOW_S:
+        while len(self.rosters) > _KEPT_ROSTERS and self.rosters[1].at < roster.at - WINDOW_S:
             del self.rosters[0]
 
 

@@ -385,6 +385,7 @@ class GroupInspection:
             ends=tuple(history.ends),
             watched_s=state.now - max(self._began_at, history.watched_from),
             reported_lag=None if committed is None else committed.told_lag,
+            _jump=history._jumps.over(start or 0, state.now),
         )
 
 

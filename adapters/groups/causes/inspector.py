@@ -40,8 +40,8 @@ _RETENTION_TTL_S: Final = 60.0
 _POSITION_LOOKUP_S: Final = 10.0
 """The time after a rebalance in which a member may still look up its starting offset."""
 _EXTERNAL_OFFSETS_S: Final = 300.0
-"""A group that commits nothing for this long stores its offsets elsewhere, since `max.poll.interval.ms` removes
-a stuck member.
+"""A group that commits nothing on a topic for this long stores its offsets elsewhere, since
+`max.poll.interval.ms` removes a stuck member.
 """
 _OPEN: Final = frozenset({TransactionStatus.LIVE, TransactionStatus.COMPLETING})
 _AGE: Final = "retention.ms"
@@ -85,6 +85,8 @@ class PartitionInspector:
         """The reasons why the retention of some topics is unknown."""
         self._sizes: dict[TopicPartition, tuple[float, int | None]] = {}
         self._started_at: float | None = None
+        self._never_committed: set[str] = set()
+        """The topics whose offsets the group does not store in Kafka."""
         self._first_since_start: dict[TopicPartition, tuple[float, NextRecordResult]] = {}
 
     async def inspect(
@@ -104,11 +106,9 @@ class PartitionInspector:
                 f"{skipped} more lagging {'partition was' if skipped == 1 else 'partitions were'} not inspected"
             )
         self._started_at = None if held_from is None else held_from + _POSITION_LOOKUP_S
-        if (
-            all(part.committed is None for part in parts)
-            and time.time() - (held_from or 0) > _EXTERNAL_OFFSETS_S
-        ):
-            self._started_at = None
+        is_settled = time.time() - (held_from or 0) > _EXTERNAL_OFFSETS_S
+        committed = {part.topic for part in parts if part.committed is not None}
+        self._never_committed = {part.topic for part in chosen} - committed if is_settled else set()
         await self._read_retention(snapshot, {part.topic for part in chosen}, unknown)
         found = await asyncio.gather(*(self._inspect_partition(snapshot, part, unknown) for part in chosen))
         by_key = {part.key: part for part in found}
@@ -177,7 +177,7 @@ class PartitionInspector:
         first, since = part.unread, self._started_at
         assert first is not None
         without_record = replace(part, unread=None, busy_key=None)
-        if since is None:
+        if since is None or part.topic in self._never_committed:
             return without_record
         if first.at is not None and first.at >= since:
             return replace(part, begins_at=first.offset)
@@ -203,7 +203,7 @@ class PartitionInspector:
     async def _next_record(self, topic: Topic, part: PartitionFacts) -> NextRecordResult:
         """Return the next record that the group will consume, from the cache if its position is unchanged."""
         assert part.stable is not None
-        position = _ReadPosition(max(part.committed or 0, part.start or 0), part.stable)
+        position = _ReadPosition(max(part.position or 0, part.start or 0), part.stable)
         known = self._next.get(part.key)
         if known is not None and (known[0] == position or (known[0][0] == position[0] and known[1].record)):
             return known[1]
@@ -287,10 +287,10 @@ class PartitionInspector:
 
 
 def _lagging_partitions(parts: Sequence[PartitionFacts]) -> Steps[list[PartitionFacts]]:
-    """Return the partitions that have lag or are awaiting their first commit, largest lag first."""
+    """Return the partitions that have lag, may have skipped records or await their first commit, largest lag first."""
     found, pace = [], StepTimer()
     for part in parts:
-        if part.lag or _awaits_first_commit(part):
+        if part.lag or part._jump or _awaits_first_commit(part):
             found.append(part)
         if pace.is_over():
             yield

@@ -11,6 +11,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.groups._activity.skips import is_purged
+from ktui.adapters.groups.causes._last_commit import LastCommit, last_commit
 from ktui.adapters.groups.causes.churn import flapping_members, may_be_flapping
 from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
 from ktui.adapters.groups.causes.finding import (
@@ -34,7 +36,7 @@ from ktui.adapters.groups.causes.stalls import (
     uses_manual_assignment,
 )
 from ktui.adapters.groups.causes.throughput_rules import find_throughput_causes
-from ktui.adapters.groups.model import Committed
+from ktui.adapters.groups.model import NORMAL_TIME_LAG_S
 
 REBALANCE_S: Final = 12.0
 """The duration from which a rebalance is reported. Responsive members finish one sooner."""
@@ -47,13 +49,26 @@ RETENTION_WARNING_SHARE: Final = 0.8
 """The fraction of the retention time or size at which unread records are about to be lost."""
 _MIN_LOSS_LAG_S: Final = 10.0
 """A group with less time lag than this loses nothing, however short the retention."""
+_NOT_ABOUT_COMMITS: Final = (LagCause.BROKER_TROUBLE, LagCause.MISSING_SOURCE_TOPIC, LagCause.BEYOND_END)
 
 
 def diagnose_lag(facts: GroupFacts) -> tuple[Finding, ...]:
     """Apply all rules to the facts and return the findings, most urgent first."""
     rules = RULES if facts.standby_of is None else _STANDBY_RULES
-    findings = (finding for rule in rules for finding in rule(facts))
-    return tuple(replace(finding, is_share_group=facts.is_share_group) for finding in findings)
+    findings: list[Finding] = []
+    described: set[LastCommit | None] = set()
+    for finding in (finding for rule in rules for finding in rule(facts)):
+        commit = _last_commit_of(finding, facts)
+        new = None if commit in described else commit
+        findings.append(replace(finding, is_share_group=facts.is_share_group, _last_commit=new))
+        described.add(commit)
+    return tuple(findings)
+
+
+def _last_commit_of(finding: Finding, facts: GroupFacts) -> LastCommit | None:
+    if finding.cause in _NOT_ABOUT_COMMITS:
+        return None
+    return last_commit(facts, finding.topic, finding.partition)
 
 
 def _find_missing_sources(facts: GroupFacts) -> Iterator[Finding]:
@@ -75,13 +90,30 @@ def find_lost_records(facts: GroupFacts) -> Iterator[Finding]:
     for part in facts.parts:
         if part.committed is None or part.start is None:
             continue
-        offset = Committed(part.committed, part.reported_lag)._offset_for_loss(part.start)
-        count, unread = max(0, part.start - offset), part.unread
+        count, unread = max(0, part.start - (part.position or 0)), part.unread
         if count:
             lost = LostRecordsEvidence(count, older_than=None if unread is None else unread.at)
             yield _partition_finding(part, LagCause.RECORDS_LOST, lost, offset=part.committed)
+        elif part._jump is not None and (skipped := _skipped_records(facts, part)):
+            lost = LostRecordsEvidence(skipped, _is_skipped=True)
+            yield _partition_finding(
+                part, LagCause.RECORDS_LOST, lost, offset=part._jump.before, since=part._jump.at
+            )
         elif unread is not None and (soon := _imminent_loss(part, unread.at, facts.now)) is not None:
             yield _partition_finding(part, LagCause.RECORDS_LOST, soon, offset=unread.offset, since=unread.at)
+
+
+def _skipped_records(facts: GroupFacts, part: PartitionFacts) -> int:
+    """Return the number of deleted records that a commit jumped over, unless a burst or a reset explains the jump."""
+    jump = part._jump
+    if jump is None or is_purged(part.topic):
+        return 0
+    has_expired_since = (
+        part.retention_s is not None and facts.now - jump.at > part.retention_s - NORMAL_TIME_LAG_S
+    )
+    earlier = [roster for roster in facts.rosters if roster.at <= jump.at]
+    was_reset = len(earlier) > 1 and not earlier[-1].members
+    return 0 if has_expired_since or was_reset else round((part.start or 0) - jump.before - jump.step)
 
 
 def _imminent_loss(part: PartitionFacts, written_at: float | None, now: float) -> LostRecordsEvidence | None:
@@ -171,7 +203,7 @@ def find_empty_group(facts: GroupFacts) -> Iterator[Finding]:
     if not facts.is_empty or not unread or is_flapping:
         return
     is_manual, gone_at = uses_manual_assignment(facts), last_member_left_at(facts)
-    if is_manual and not all(is_stalled(part, facts.now) for part in unread):
+    if is_manual and (stuck_partitions(facts) or not all(is_stalled(part, facts.now) for part in unread)):
         return
     read_at = max((part.moves[-1].at for part in unread if part.moves), default=None)
     since = read_at if is_manual or gone_at is None else gone_at
@@ -193,7 +225,9 @@ def find_unassigned_topics(facts: GroupFacts) -> Iterator[Finding]:
         if part.owner is None and exceeds_stall_timeout(part, facts.now):
             by_topic[part.topic].append(part)
     for topic, parts in by_topic.items():
-        evidence = NoMembersEvidence(sum(part.lag for part in parts), has_others=True)
+        evidence = NoMembersEvidence(
+            sum(part.lag for part in parts), has_others=True, _is_not_ready=facts.state == "NotReady"
+        )
         read_at = max((part.moves[-1].at for part in parts if part.moves), default=None)
         partition = parts[0].index if len(parts) == 1 else None
         yield Finding(LagCause.NO_MEMBERS, evidence, topic, partition, since=read_at)
@@ -214,6 +248,7 @@ def find_stuck_records(facts: GroupFacts) -> Iterator[Finding]:
                 has_begun=part.committed is not None,
                 is_pause_known=part.usual_pause_s is not None,
                 committed=None if part.committed == part.unread.offset else part.committed,
+                _has_left=not facts.members and not uses_manual_assignment(facts),
             ),
             part.topic,
             part.index,

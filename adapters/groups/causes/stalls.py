@@ -11,6 +11,7 @@ from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from typing import Final
 
+from ktui.adapters.groups.causes._last_commit import has_outlasted_members
 from ktui.adapters.groups.causes.churn import flapping_members
 from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
 from ktui.adapters.groups.causes.throughput import BEHIND_S, time_lag_s
@@ -28,7 +29,9 @@ _SAME_COMMIT_S: Final = 1.0
 
 def is_stalled(part: PartitionFacts, now: float) -> bool:
     """Return whether the partition has exceeded its stall timeout and was observed long enough to miss a commit."""
-    return exceeds_stall_timeout(part, now) and part.watched_s >= min(MAX_OBSERVATION_S, _long_pause_s(part))
+    # A share group's acknowledgements are not logged, so nothing says how long its jobs take.
+    pause_s = _long_pause_s(part) if part.reported_lag is None else MAX_OBSERVATION_S
+    return exceeds_stall_timeout(part, now) and part.watched_s >= min(MAX_OBSERVATION_S, pause_s)
 
 
 def exceeds_stall_timeout(part: PartitionFacts, now: float) -> bool:
@@ -118,8 +121,10 @@ def stuck_partitions(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionF
 
     If a member has stalled entirely, the partition that it was last working on is blamed.
     """
-    if not facts.members or facts.moving_since is not None or flapping_members(facts.rosters, facts.now):
+    if facts.moving_since is not None or flapping_members(facts.rosters, facts.now):
         return {}
+    if not facts.members:
+        return _stuck_without_members(facts) if facts.is_empty else {}
     found: dict[PartitionFacts, tuple[PartitionFacts, ...]] = {}
     off_by_one = is_off_by_one(facts)
     for parts in partitions_by_member(facts):
@@ -134,6 +139,26 @@ def stuck_partitions(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionF
             waiting = tuple(set(stalled) - set(blamed))
             found |= dict.fromkeys(blamed, waiting)
     return found
+
+
+def _stuck_without_members(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionFacts, ...]]:
+    """Find the stalls of members that hung or crashed until they left, and of a consumer that never joins."""
+    parts, now = facts.parts, facts.now
+    if uses_manual_assignment(facts):
+        stalled = [part for part in parts if is_stalled(part, now)]
+        advanced = _advanced_since_stall(parts, stalled, now) if stalled else []
+        is_running = any(now - part.moved_at < part.stall_timeout_s for part in advanced)
+        return dict.fromkeys(stalled, ()) if is_running and not is_busy_elsewhere(parts, stalled, now) else {}
+    # Members that went on committing elsewhere after a topic's last commit may have dropped that topic.
+    latest = max((part.moved_at for part in parts), default=0.0)
+    topics = {part.topic for part in parts if part.moves and latest - part.moved_at < part.stall_timeout_s}
+    stalled = [part for part in parts if part.topic in topics and has_outlasted_members(facts, part)]
+    if not stalled or is_off_by_one(facts):
+        return {}
+    blamed = (
+        stalled if _advanced_since_stall(parts, stalled, now) else _last_active_partitions(parts, stalled)
+    )
+    return dict.fromkeys(blamed, tuple(set(stalled) - set(blamed)))
 
 
 def _last_active_partitions(

@@ -23,6 +23,8 @@ MIN_WINDOW_S: Final = 6.0
 BEHIND_S: Final = 10.0
 """The time lag that counts as being behind. A smaller one may be a single batch."""
 _NEGLIGIBLE_LAG_S: Final = 4.0
+_SLOW_SHARE: Final = 0.8
+"""The fraction of the produce rate below which a member is too slow, if the two rates cover different periods."""
 _POINTS: Final = 4
 _MAX_POINTS: Final = 20
 _SAME_COMMIT_S: Final = 0.2
@@ -42,7 +44,7 @@ def throughput_if_falling_behind(parts: Sequence[PartitionFacts], now: float) ->
     """Return a member's rates if its lag keeps growing, or None if it keeps up, catches up or cannot be evaluated."""
     timestamps = commit_times(parts, now)
     if not has_enough_commits(timestamps):
-        return None
+        return _throughput_from_rare_commits(parts, now)
     pauses = [after - before for before, after in pairwise(timestamps)]
     if max(time_lag_s(part, now) for part in parts) < max(BEHIND_S, 2 * median(pauses)):
         return None
@@ -60,6 +62,22 @@ def throughput_if_falling_behind(parts: Sequence[PartitionFacts], now: float) ->
         default=None,
     )
     return MemberThroughput(written, read, since)
+
+
+def _throughput_from_rare_commits(parts: Sequence[PartitionFacts], now: float) -> MemberThroughput | None:
+    """Compare the latest commits with the current produce rate, if they are too far apart for the window."""
+    written, read, is_behind = 0.0, 0.0, False
+    for part in parts:
+        if (pause_s := part.usual_pause_s) is None or pause_s < WINDOW_S / MIN_COMMITS:
+            return None
+        first, last = part.moves[-MIN_COMMITS], part.moves[-1]
+        written, read = (
+            written + written_per_s(part),
+            read + (last.offset - first.offset) / max(pause_s, last.at - first.at),
+        )
+        written_at = part.unread and part.unread.at
+        is_behind |= written_at is not None and now - written_at >= max(WINDOW_S, 2 * pause_s)
+    return MemberThroughput(written, read, None) if is_behind and 0 < read < _SLOW_SHARE * written else None
 
 
 def has_enough_commits(moments: Sequence[float]) -> bool:

@@ -15,7 +15,12 @@ from typing import Final, NamedTuple
 from ktui.adapters.groups.causes.churn import flapping_members
 from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
 from ktui.adapters.groups.causes.finding import Finding, LagCause, ThroughputEvidence
-from ktui.adapters.groups.causes.stalls import exceeds_stall_timeout, partitions_by_member, stuck_partitions
+from ktui.adapters.groups.causes.stalls import (
+    exceeds_stall_timeout,
+    partitions_by_member,
+    stuck_partitions,
+    uses_manual_assignment,
+)
 from ktui.adapters.groups.causes.throughput import (
     BEHIND_S,
     MemberThroughput,
@@ -90,7 +95,8 @@ def _slow_members(facts: GroupFacts) -> list[SlowMember]:
     if flapping_members(facts.rosters, facts.now):
         return []
     found, stuck_parts = [], stuck_partitions(facts)
-    for parts in partitions_by_member(facts) if facts.members else ():
+    without_members = [list(facts.parts)] if uses_manual_assignment(facts) else []
+    for parts in partitions_by_member(facts) if facts.members else without_members:
         active = [part for part in parts if part.transaction is None and written_per_s(part) > 0]
         if any(part in stuck_parts for part in parts) or all(
             exceeds_stall_timeout(part, facts.now) for part in active
@@ -154,7 +160,9 @@ def _would_more_members_help(facts: GroupFacts, behind: Sequence[SlowMember]) ->
         return True
     busy = _active_partitions(facts)
     lagging = sum(len(member.parts) for member in behind)
-    return len(facts.members) < len(busy) <= 2 * lagging and any(len(member.parts) > 1 for member in behind)
+    return 0 < len(facts.members) < len(busy) <= 2 * lagging and any(
+        len(member.parts) > 1 for member in behind
+    )
 
 
 def _active_partitions(facts: GroupFacts) -> list[PartitionFacts]:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Awaitable, Callable, Container, Iterable, Iterator, Mapping
+from dataclasses import replace
 from itertools import pairwise
 from math import inf
 from typing import Final, NamedTuple
@@ -14,6 +15,8 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.groups._consumed import consumed_partitions
+from ktui.adapters.groups._verdict import overdue_stall_s
 from ktui.adapters.groups.health import (
     FAR_BEHIND_S,
     INACTIVE_S,
@@ -24,7 +27,7 @@ from ktui.adapters.groups.health import (
 )
 from ktui.adapters.groups.history.commits import Commit, Commits
 from ktui.adapters.groups.history.model import GroupLog
-from ktui.adapters.groups.model import GroupDetail, LastActive
+from ktui.adapters.groups.model import GroupDetail, LastActive, Stall
 
 READ_INTERVAL_S: Final = 1.0
 """The interval between commit log reads. It limits the load when all groups stall at once."""
@@ -72,6 +75,17 @@ class GroupCommitPatterns(NamedTuple):
         if active is None or not self.of or now - active.at >= FAR_BEHIND_S:
             return active
         return active._replace(at=max(pattern.moved_at for pattern in self.of.values()))
+
+    def _date(self, detail: GroupDetail) -> GroupDetail:
+        """Add to one sample of an empty group when it stopped, and how long an overdue offset has stood still."""
+        if (active := self._stop(now := detail.read_at or 0.0)) is None:
+            return detail
+        detail, overdue_s = replace(detail, stopped_at=active.at, assigned_topics=active.topics), 0.0
+        for part in consumed_partitions(detail):
+            if (pattern := self.of.get((part.topic, part.index))) and pattern.offset == part.committed:
+                stall = Stall(min(now - pattern.moved_at, part.behind_s or 0.0), pattern.paused_s)
+                overdue_s = max(overdue_s, overdue_stall_s(part, stall))
+        return replace(detail, _activity=detail._activity._replace(overdue_s=overdue_s))
 
 
 ReadCommitPatterns = Callable[[str], Awaitable[GroupCommitPatterns]]

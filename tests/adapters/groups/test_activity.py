@@ -70,7 +70,8 @@ def test_commit_log_dates_a_stall_from_the_return_of_the_members(monkeypatch) ->
     log = GroupCommitPatterns(patterns, returns=(group.clock.now - 5,))
     run_steps_sync(group._book.commit_patterns_in_steps("g", log))
 
-    assert group.status(5)[0] == []
+    (note,), _ = group.status(5)
+    assert (note.key, note.affects_health) == ("group-behind:g:no-commits", False)
 
 
 def test_wait_for_a_transaction_does_not_count_as_a_stall_once_it_ends() -> None:

@@ -102,7 +102,9 @@ def test_lag_of_one_is_only_a_notice_if_the_group_committed_after_the_last_recor
     written_at = group.clock.now
     group.stay(15, [(4, 5)] * 3)
     group.learn(3, 4, written_at + committed_s)
-    assert group.stay(600, [(4, 5)] * 3) == expected == group.ever
+    assert group.stay(600, [(4, 5)] * 3) == expected
+    # A stall from before the first poll is a note until the members have been observed for long enough.
+    assert group.ever == expected | ({("group-behind", "note")} if expected == STUCK else set())
 
 
 @pytest.mark.parametrize(

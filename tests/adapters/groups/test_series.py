@@ -1,11 +1,13 @@
 from __future__ import annotations
 
+from random import Random
+
 import pytest
 
 from ktui.adapters.groups import lag
 from ktui.adapters.groups._record_search import POSTPONED, FirstRecord
 from ktui.adapters.groups.lag import WINDOW_S, LagSeries, Sample
-from ktui.adapters.groups.model import NO_THROUGHPUT, GroupPartition, GroupThroughput, LagStatus
+from ktui.adapters.groups.model import NO_THROUGHPUT, Committed, GroupPartition, GroupThroughput, LagStatus
 from ktui.adapters.groups.ranges import END_HISTORY_S, EndTimes, OffsetRangeCache, WriteTimeEstimate
 
 
@@ -168,3 +170,17 @@ def test_record_write_times_are_interpolated_from_observed_end_offsets() -> None
     assert times.written(250) == (45, 10)
     times.add(5, END_HISTORY_S + 50)
     assert times.written(250) is None
+
+
+@pytest.mark.parametrize(("acknowledged", "moves"), [(0, 0), (100, 59)])
+def test_records_written_between_the_lag_and_the_end_offset_are_no_progress(
+    acknowledged: int, moves: int
+) -> None:
+    series, positions, jitter = LagSeries(), [], Random(1)
+    for poll in range(60):
+        lag = 500 + (100 - acknowledged) * poll
+        end = 1_000 + 100 * poll + jitter.randrange(20)
+        positions.append(series._share_position(Committed(400, lag), end))
+        series.add(Sample(5.0 * poll, positions[-1], end, lag))
+
+    assert len(set(positions)) - 1 == moves

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import time
+from dataclasses import replace
+from math import inf
 from pathlib import Path
 from typing import Final
 
 import pytest
 
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.poller import GroupPoller
 from ktui.adapters.groups.snapshot import GroupInterest
@@ -101,3 +104,60 @@ def test_ignoring_the_lag_of_a_group_covers_its_dropped_topics(tmp_path, ignored
     _, state = replay(source, ProblemLimits(ignore=(ignored,)), tmp_path, WatcherRun(500, 600, 10, False))
 
     assert len(state.problems.problems) == notes
+
+
+@pytest.mark.parametrize(
+    ("stable", "keys"), [(0, []), (10_000, ["group-stuck:g"]), (None, ["group-stuck:g"])]
+)
+def test_partition_without_an_offset_is_not_stuck_behind_an_open_transaction(
+    tmp_path, monkeypatch, stable, keys
+) -> None:
+    """Without a last stable offset, the record could not be read, and so cannot be ruled out."""
+    source = ScriptedCluster({("t", 0): BUSY}, {("t", 0): BUSY, ("t", 1): BUSY}, {"m": ["t/0", "t/1"]})
+    monkeypatch.setattr(
+        source, "first_record", lambda at: FirstRecord(at.offset, 1000 * (EPOCH + at.offset), stable)
+    )
+
+    assert [page.key for page in replay(source, NO_LIMITS, tmp_path, RUN)[0]] == keys
+
+
+@pytest.mark.parametrize(("resumes_at", "alerts"), [(420, 0), (inf, 1)])
+def test_pending_period_pauses_while_the_offsets_cannot_be_read(
+    tmp_path, monkeypatch, resumes_at, alerts
+) -> None:
+    commits = [(at, offset) for at, offset in BUSY if not QUIET_AT < at < resumes_at]
+    source = ScriptedCluster({("t", 0): commits}, {("t", 0): BUSY}, {"m": ["t/0"]})
+    report = source.report
+
+    def fail_for_a_while(broker: int, name: str):
+        if 400 <= time.monotonic() < 800:
+            raise NoResponseError("timed out")
+        return report(broker, name)
+
+    monkeypatch.setattr(source, "report", fail_for_a_while)
+
+    blind, *others = replay(source, NO_LIMITS, tmp_path, RUN)[0]
+
+    assert blind.key == "watcher-blind:groups"
+    assert [(page.key, page.fired_at > 800) for page in others] == [("group-stuck:g", True)] * alerts
+
+
+@pytest.mark.parametrize("ending", ["commit", "offsets deleted", "records expired"])
+def test_stall_ends_without_any_change_of_members(tmp_path, monkeypatch, ending) -> None:
+    ends = BUSY if ending == "commit" else [each for each in BUSY if each[0] <= 400]
+    commits = [each for each in BUSY if each[0] <= QUIET_AT or (ending == "commit" and each[0] >= 600)]
+    source = ScriptedCluster({("t", 0): commits}, {("t", 0): ends}, {"m": ["t/0"]})
+    report = source.report
+
+    def without_offsets(broker: int, name: str):
+        return replace(report(broker, name), offsets={}) if time.monotonic() >= 600 else report(broker, name)
+
+    if ending == "offsets deleted":
+        monkeypatch.setattr(source, "report", without_offsets)
+    elif ending == "records expired":
+        source._series["starts"]["t", 0].append((600, 400))
+
+    stuck, *_ = replay(source, NO_LIMITS, tmp_path, RUN)[0]
+
+    assert stuck.key == "group-stuck:g"
+    assert 600 < stuck.resolved_at < 720

@@ -76,6 +76,22 @@ def test_two_absences_do_not_add_up_to_one_pending_period(tmp_path: Path) -> Non
     assert simulate(world, tmp_path, uses_sockets=False) == []
 
 
+def test_stall_has_one_grace_period_however_often_the_members_return(tmp_path: Path) -> None:
+    group = Group("billing", 1, partitions=1, per_s=10, commit_s=5)
+    group.reset(-2 * HOUR, 0)
+    group.run(-HOUR)
+    group.stop(MINUTE)
+    for at in (3 * MINUTE, 8 * MINUTE):
+        group.run(at, 0.0)
+        group.stop(at + 45)
+    world = World({group.name: group}, runs=[WatcherRun(0, 12 * MINUTE, 10, False)])
+
+    (page,) = simulate(world, tmp_path, uses_sockets=False)
+
+    assert page.key == "group-stuck:billing"
+    assert 8 * MINUTE < page.fired_at < 10 * MINUTE
+
+
 @pytest.mark.matrix
 @pytest.mark.timeout(3_600)
 @pytest.mark.parametrize(

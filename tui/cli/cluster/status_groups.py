@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable
-from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.client import KafkaClient
@@ -63,9 +62,8 @@ async def check_groups(
         details |= await reader.details(lagging, over_s=seconds)
     deadline = time.monotonic() + _LAST_ACTIVE_BUDGET_S
     for detail in _stopped_groups(details.values())[:MAX_STOPPED_GROUPS]:
-        is_due = detail.stopped_at is None and time.monotonic() < deadline
-        if is_due and (active := (await habits(detail.name))._stop(detail.read_at or 0.0)) is not None:
-            details[detail.name] = replace(detail, stopped_at=active.at, assigned_topics=active.topics)
+        if detail.stopped_at is None and time.monotonic() < deadline:
+            details[detail.name] = (await habits(detail.name))._date(detail)
     client = KafkaClient(cluster.pool, timeout_s=cluster.target.timeout_s)
     return GroupsSnapshot(
         is_listed=not reader.faults,

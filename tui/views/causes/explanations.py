@@ -77,6 +77,23 @@ def format_finding_position(finding: Finding) -> str:
 
 def explain_finding(finding: Finding, now: float) -> str:
     """Return sentences that describe a finding's evidence and how to resolve it."""
+    return _explain_evidence(finding, now) + _describe_last_commit(finding, now)
+
+
+def _describe_last_commit(finding: Finding, now: float) -> str:
+    """Say when the offset last moved and how many members have left since, unless the evidence already has."""
+    if finding._last_commit is None:
+        return ""
+    (topic, index), at, is_exact, departures = finding._last_commit
+    if finding.cause is LagCause.STUCK_RECORD and not departures:
+        return ""
+    elapsed = age(max(0.0, now - at))
+    moved = f"last moved {elapsed} ago" if is_exact else f"has not moved for at least {elapsed}"
+    left = f", and {counted(departures, 'member')} left after that" if departures else ""
+    return f" The offset of {safe(topic)}-{index} {moved}{left}."
+
+
+def _explain_evidence(finding: Finding, now: float) -> str:
     match finding.evidence:
         case StuckRecordEvidence() as observed:
             return _explain_stuck_record(observed, finding, now)
@@ -91,6 +108,12 @@ def explain_finding(finding: Finding, now: float) -> str:
             )
         case ThroughputEvidence() as observed:
             return _explain_throughput(observed, finding)
+        case NoMembersEvidence(unread, _is_not_ready=True):
+            return (
+                f"The Streams group is NotReady, so its members get no tasks, and {counted(unread, 'record')}"
+                f" {_waiting_phrase(unread)}. Check the application's log for a topic that is missing, cannot be"
+                " created or has the wrong number of partitions."
+            )
         case NoMembersEvidence(unread, has_others):
             subject = "No member is assigned to this topic" if has_others else "The group has no members"
             return f"{subject}, and {counted(unread, 'record')} {_waiting_phrase(unread)}."
@@ -98,7 +121,8 @@ def explain_finding(finding: Finding, now: float) -> str:
             subject = "The partition has no leader" if broker is None else f"Broker {broker}"
             return f"{subject}: {safe(reason)}. See the cluster events for details."
         case RebalanceEvidence(state, for_s, members, committed_at):
-            last = "" if committed_at is None else f", and the last commit was {age(now - committed_at)} ago"
+            at = None if finding._last_commit else committed_at
+            last = "" if at is None else f", and the last commit was {age(now - at)} ago"
             return (
                 f"The group has been in {safe(state)} for at least {age(for_s)} with "
                 f"{counted(members, 'member')}{last}. One member has not rejoined. The coordinator waits "
@@ -145,6 +169,8 @@ def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: 
         # A share group's past is not logged, so the time can be the record's age, from before a reset.
         at_most = "" if finding.since is None else f" for up to {age(now - finding.since)}"
         return _explain_stuck_share_partition(backlog, at_most)
+    if observed._has_left:
+        subject = "The group"
     if not observed.has_begun:
         offset_caveat = (
             ""
@@ -282,6 +308,8 @@ def _explain_throughput(observed: ThroughputEvidence, finding: Finding) -> str:
             else f" {observed.key_share:.0%} of the records have {key_phrase}."
         )
         return f"{share}{rates}.{key}"
+    if not observed.members:
+        return f"{rates}. Its consumers commit without joining the group."
     size = f"{counted(observed.members, 'member')} for {counted(observed.partitions, 'partition')}"
     if finding.cause is LagCause.TOO_FEW_MEMBERS:
         needed = (
@@ -305,17 +333,24 @@ def _format_key(key: bytes) -> str:
 
 def _explain_lost_records(observed: LostRecordsEvidence, now: float) -> str:
     """Explain that retention has deleted, or is about to delete, records that were not consumed."""
+    if observed._is_skipped:
+        return (
+            f"About {counted(observed.count, 'record')} {_was_or_were(observed.count)} probably deleted before being"
+            " consumed: one commit advanced by far more than usual, over offsets that no longer exist."
+        )
     if observed.count:
         older = "" if observed.older_than is None else f" older than {age(now - observed.older_than)}"
         records = counted(observed.count, "record")
         return f"{records}{older} {_was_or_were(observed.count)} deleted before being consumed."
     if observed.deleted_at is None:
         return (
-            "No records are lost yet, but the first unconsumed record is among the oldest, and the partition has"
+            "No records are being lost now, but the first unconsumed record is among the oldest, and the partition has"
             " nearly reached retention.bytes."
         )
     time_left = age(max(0.0, observed.deleted_at - now))
-    return f"No records are lost yet, but retention may delete the first unconsumed record in {time_left}."
+    return (
+        f"No records are being lost now, but retention may delete the first unconsumed record in {time_left}."
+    )
 
 
 def _was_or_were(count: int) -> str:

@@ -6,7 +6,11 @@ from collections.abc import Mapping
 
 import pytest
 
+from ktui.adapters.groups.causes.facts import OffsetMove
+from ktui.adapters.groups.causes.history import GroupPartitionHistory
 from ktui.adapters.groups.causes.inspector import RetentionLimits, parse_retention_limits
+from ktui.adapters.groups.causes.rules import diagnose_lag
+from tests.adapters.groups.causes.fact_builders import NOW, group, part
 
 SEGMENT = {"segment.bytes": "100"}
 
@@ -30,3 +34,18 @@ def test_retention_limits_by_age_and_size_are_parsed(
     settings: Mapping[str, str], expected: RetentionLimits
 ) -> None:
     assert parse_retention_limits({**SEGMENT, **settings}) == expected
+
+
+@pytest.mark.parametrize(
+    ("start", "retention_s", "skipped"),
+    [(800, None, 745), (800, 3_600, 745), (800, 60, 0), (805, None, 0), (0, None, 0)],
+    ids=["unknown retention", "long retention", "expired after a burst", "purged", "nothing deleted"],
+)
+def test_commit_that_jumps_over_the_log_start_is_a_loss(start, retention_s, skipped) -> None:
+    history = GroupPartitionHistory(0.0)
+    offsets = [*range(0, 55, 5), *range(805, 855, 5)]
+    history.take_past(OffsetMove(NOW - 100 + 5 * number, offset) for number, offset in enumerate(offsets))
+    jump = history._jumps.over(start, NOW)
+    facts = group(part(moves=history.moves, start=start, end=850, retention_s=retention_s, _jump=jump))
+
+    assert sum(found.evidence.count for found in diagnose_lag(facts)) == skipped

@@ -20,7 +20,16 @@ from ktui.adapters.groups.history.commit_patterns import (
 )
 from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.model import GroupLog
-from ktui.adapters.groups.model import GroupDescription, GroupDetail, GroupPartition, LagStatus, Member, Stall
+from ktui.adapters.groups.model import (
+    GroupDescription,
+    GroupDetail,
+    GroupPartition,
+    LagStatus,
+    LastActive,
+    Member,
+    Stall,
+)
+from ktui.adapters.groups.problems import assess_group
 from tests.adapters.groups.coordinators import pool_of
 
 KEY = ("orders", 0)
@@ -116,3 +125,14 @@ async def test_failed_read_of_the_offsets_topic_is_retried_after_a_delay(
             assert (await turns.read("g", read)).of == {}
         now += 0.6 * habits_module.RETRY_INTERVAL_S
     assert reported == ["g", None, "g", None]
+
+
+@pytest.mark.parametrize(("stood_s", "notes"), [(900, ["group-behind:g:no-commits"]), (20, [])])
+def test_one_sample_notes_a_stuck_partition_of_a_consumer_that_commits_elsewhere(stood_s, notes) -> None:
+    stuck = GroupPartition(*KEY, 5, 905, None, status=LagStatus.STOPPED, lag=900, behind_s=900.0)
+    detail = GroupDetail("g", GroupDescription("g", "Empty", (), ""), (stuck,), read_at=NOW)
+    patterns = {KEY: CommitPattern(5, NOW - stood_s, 5.0), ("orders", 1): CommitPattern(900, NOW - 2, 5.0)}
+
+    dated = GroupCommitPatterns(patterns, last_active=LastActive(NOW - 2, ("orders",)))._date(detail)
+
+    assert [problem.key for problem in assess_group(dated, watched_s=30).problems] == notes
