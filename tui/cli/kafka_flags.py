@@ -258,7 +258,10 @@ def _argument_rules(path: str, arguments: Sequence[click.Argument]) -> dict[str,
     if placeholder.startswith("GROUP"):
         return dict.fromkeys(("--group", "--group-id", *by_name), _ARGUMENT)
     if placeholder.startswith("ID"):
-        by_id = dict.fromkeys(("--id", "--broker-id", "--node-id"), _ARGUMENT)
+        by_id = dict.fromkeys(("--id", "--node-id"), _ARGUMENT)
+        if not path.startswith("broker"):  # In `quorum remove`, the ID is a controller's.
+            return by_id
+        by_id["--broker-id"] = _ARGUMENT
         return by_id | dict.fromkeys(("--broker", "--brokers"), _Rule(partial(_brokers, takes_id=True)))
     if placeholder == "SUBJECT":
         return {"--subject": _ARGUMENT}

@@ -15,11 +15,12 @@ from ktui.adapters.records.keys import KeyFormat
 
 MIN_RARE_DIGITS: Final = 6
 """Fewer digits than this occur in a topic's binary keys by chance."""
-_TERM: Final = re.compile(rb" *(0x)?([- ]*[0-9a-f][-0-9a-f ]*)")
+_PREFIX: Final = re.compile(rb"\b0x")
+_TERM: Final = re.compile(rb"[-: ]*[0-9a-f][-:0-9a-f ]*")
 
 
 class HexDigits:
-    """The digits of a search, without `0x`, spaces, dashes or capitals.
+    """The digits of a search, without `0x`, separators or capitals.
 
     They select a key only if hexadecimal `is_asked` for. Otherwise, a key that displays them puts a miss in doubt.
     """
@@ -27,6 +28,8 @@ class HexDigits:
     def __init__(self, condition: c.Condition, digits: bytes, form: DataFormat, *, has_prefix: bool) -> None:
         self.digits = digits.decode()
         self.is_prefix = isinstance(condition, c.KeyStarts)
+        is_short = len(digits) < MIN_RARE_DIGITS and len(digits) % 2 == 0
+        self._bytes = bytes.fromhex(self.digits) if is_short else None
         self._is_hex_format = form is DataFormat.HEX
         is_bare = isinstance(condition, c.AnyContains)
         self._is_explicit = has_prefix and not is_bare
@@ -46,11 +49,14 @@ class HexDigits:
                 pass
             case c.KeyIs(bytes() as text, KeyFormat.TEXT):
                 pass
+            case c.KeyMatches(pattern):
+                text = pattern.pattern.encode("utf-8", "surrogateescape")
             case _:
                 return None
-        if (term := _TERM.fullmatch(text.lower())) is None:
+        term, prefixes = _PREFIX.subn(b"", text.lower())
+        if not _TERM.fullmatch(term):
             return None
-        found = HexDigits(condition, term[2].translate(None, b"- "), form, has_prefix=bool(term[1]))
+        found = HexDigits(condition, term.translate(None, b"-: "), form, has_prefix=prefixes > 0)
         return found if found.is_asked or len(found.digits) >= MIN_RARE_DIGITS else None
 
     @property
@@ -65,7 +71,10 @@ class HexDigits:
         return [bytes.fromhex(each[: len(each) // 2 * 2]) for each in wholes]
 
     def occur_in(self, key: bytes) -> bool:
-        return key.hex().startswith(self.digits) if self.is_prefix else self.digits in key.hex()
+        if self.is_prefix:
+            return key.hex().startswith(self.digits)
+        # A byte or two mean just that. Half of each of two neighbors would match in most keys.
+        return self.digits in key.hex() if self._bytes is None else self._bytes in key
 
     def apply_to(self, key: bytes, reading: DecodedText | None) -> bool:
         """Return whether the digits, which occur in the key, are among those that the user can have seen or meant."""

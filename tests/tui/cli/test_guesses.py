@@ -87,6 +87,10 @@ POINTED = """
     localhost:9092 -> '-b localhost:9092'
     status kafka1:9092,kafka2:9092 -> '-b kafka1:9092,kafka2:9092'
     ls -> 'ktui topic list'
+    share-group delete queue --confirm queue -> groups of every type
+    kafka-share-groups.sh --list -> groups of every type
+    topic config orders retention.ms=1 -> 'ktui config set --topic TOPIC KEY=VALUE'
+    quorum remove --broker 1 -> options for IDs
     list-topics -> 'ktui topic list'
     topic orders -> 'ktui topic describe orders'
     partitions orders -> 'ktui partition list orders'

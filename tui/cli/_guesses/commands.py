@@ -119,6 +119,9 @@ class _Guess:
     def _same_command(self, command: list[str], rest: list[str]) -> list[str]:
         if "--lag" in command and self._has_name(rest):
             return ["group", "describe", *rest]
+        if command[0] == "config" and any("=" in word for word in rest):
+            resource = "--broker ID" if "--broker" in command else "--topic TOPIC"
+            self._fail(f"To change a config, use 'ktui config set {resource} KEY=VALUE'.")
         return [
             *command,
             *(rest[1:] if rest[1:] and rest[0] in READ_VERBS and command[0] == "config" else rest),

@@ -12,7 +12,7 @@ def _by_word(words: Mapping[str, str]) -> dict[str, str]:
 
 
 NOUNS: Final = _by_word({
-    "group": "consumer-group, consumergroup, consumer, cg, share-group",
+    "group": "consumer-group, consumergroup, consumer, cg",
     "broker": "node",
     "profile": "context, ctx",
     "schema": "subject, schema-registry, registry, sr",
@@ -91,6 +91,8 @@ POINTERS: Final = _by_word({
     "Did you mean 'ktui group reset GROUP --to-earliest'? Its help lists the other positions.":
         "group seek, group rewind, group commit, group set-offsets, offsets reset, offset reset, reset offsets, "
         "reset-offsets, seek",
+    "Did you mean 'ktui group'? Its commands apply to groups of every type, and 'ktui group list' shows the types.":
+        "share-group, share-groups, kafka-share-groups, kafka-share-groups.sh",
     "Did you mean 'ktui group delete-offsets'?": "group offset-delete",
     "Did you mean 'ktui partition reassign'?":
         "reassign-partitions, partition move, topic move, move",

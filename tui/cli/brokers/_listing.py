@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster._stale_sizes import total_replica_bytes
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage
@@ -71,7 +72,9 @@ async def describe_brokers(target: ConnectionConfig, ids: Sequence[int], *, as_j
 
 async def _read_brokers(target: ConnectionConfig) -> tuple[ClusterSnapshot, Sequence[Problem]]:
     """Read the brokers with the evidence that `ktui status` uses, and the problems that decide their states."""
-    async with open_cluster(target, with_log_dirs=True, counts_hidden=True, scope=WHOLE_CLUSTER) as cluster:
+    async with open_cluster(
+        target, with_log_dirs=True, counts_hidden=True, scope=WHOLE_CLUSTER, _role=Role.STATUS
+    ) as cluster:
         snapshot = await cluster.with_reachability(await cluster.snapshot())
     detector = ProblemDetector()
     detector.limits = target.limits

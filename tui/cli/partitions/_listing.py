@@ -7,6 +7,7 @@ from fnmatch import fnmatchcase
 from itertools import chain, islice
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster._partition_states import State, described_partitions, partition_state, states_of
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -58,7 +59,9 @@ async def list_partitions(
     target: ConnectionConfig, wanted: PartitionFilter, *, as_json: bool = False, as_csv: bool = False
 ) -> int:
     """Print the partitions that match, by topic and index, and return the exit code."""
-    async with open_cluster(target, with_settings=True, counts_hidden=True, scope=WHOLE_CLUSTER) as cluster:
+    async with open_cluster(
+        target, with_settings=True, counts_hidden=True, scope=WHOLE_CLUSTER, _role=Role.STATUS
+    ) as cluster:
         snapshot = await read_snapshot(cluster)
     save_topics(target, snapshot)
     topics = _select_topics(snapshot, wanted.topics)

@@ -9,9 +9,7 @@ from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.groups.readers import ReadingGroup, consumer_warnings
 from ktui.adapters.changes.plan import ChangePlan, TopicImpact
 from ktui.adapters.changes.registry import operation_for
-from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.changes.topic_spec import DeleteTopic
-from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.groups.model import total_lag
 from ktui.adapters.groups.snapshot import GroupsSnapshot
@@ -24,6 +22,7 @@ from ktui.widgets.forms.form import FormOutcome
 from ktui.widgets.text.cells import TextRun, Tone, line
 
 _LAST_STEP: Final = "The demo stops here, because it is a recording."
+_NO_COMMAND: Final = "The demo copies no command, because it would run on your default cluster."
 _KAFKA_DEFAULTS: Final = TopicDefaults(
     partitions=1, replication_factor=1, min_isr=1, retention_ms=604_800_000
 )
@@ -32,6 +31,9 @@ _KAFKA_DEFAULTS: Final = TopicDefaults(
 class _CreateForm(CreateTopicForm):
     async def _submit_topic(self, values: Mapping[str, str]) -> FormOutcome:
         return FormOutcome(False, f"{_LAST_STEP} Nothing was created.")
+
+    def action_copy_command(self) -> None:
+        self.notify(_NO_COMMAND, markup=False)
 
 
 class _DeleteDialog(DeleteTopicDialog):
@@ -43,7 +45,10 @@ class _DeleteDialog(DeleteTopicDialog):
         return self._recorded_plan
 
     def _key_hints(self, plan: ChangePlan) -> str:
-        return "esc cancel   ^y copy command"
+        return "esc cancel"
+
+    def action_copy_command(self) -> None:
+        self.notify(_NO_COMMAND, markup=False)
 
     def action_choose_backup(self) -> None:
         """Do nothing, because a recording has no records to back up."""
@@ -90,7 +95,7 @@ def _deletion_plan(state: ConsoleState, topic: Topic) -> ChangePlan:
         ),
         warnings=tuple(consumer_warnings(tuple(_consumers(state.groups, topic.name)))),
         undo="",
-        command=format_ktui_command(operation.command_args(change), ConnectionConfig()),
+        command="",
         kafka_command=None,
         confirmation=operation.confirmation(change),
         refusals=(),

@@ -7,7 +7,10 @@ from uuid import UUID
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.data_formats import DataFormat, RecordFormats
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.records.matching import matcher
 from tests.support.searches import key_option, offsets, search, search_with
 from tests.tui.scripted_tail import record
@@ -39,6 +42,9 @@ def records(name):
         ("ids", f"key*=0x{IDS[-6:]}", "auto"),
         ("ids", f"0x{IDS[-6:]}", "auto"),
         ("ids", f'key*="0x{KEYS["ids"][77][-3:].hex(" ")}"', "auto"),
+        ("ids", f"key*=0x{KEYS['ids'][77][-3:].hex(':')}", "auto"),
+        ("ids", f'key*="0x{KEYS["ids"][77][-3:].hex(" ").replace(" ", " 0x")}"', "auto"),
+        ("ids", f"key~0x{IDS[-6:]}", "auto"),
         ("sha", f"key^={SHA[:10]}", "auto"),
         ("sha", SHA[11:23].upper(), "auto"),
         ("md5", f"key^=0x{MD5[:10]}", "auto"),
@@ -58,6 +64,7 @@ async def test_hexadecimal_that_is_asked_for_ignores_the_notation(name, text, fo
     ("name", "text"),
     [
         ("ids", f"key*={IDS[-6:]}"),
+        ("ids", f"key~{IDS[-6:]}"),
         ("sha", SHA[:7]),
         ("sha", f"key^={SHA[:7]}"),
         ("sha", f"key={SHA[:7]}"),
@@ -76,6 +83,7 @@ async def test_miss_is_incomplete_if_a_key_displays_the_digits_and_the_hint_find
     [
         ("ids", f"key*={IDS[-5:]}"),
         ("ids", "key*=abcdef"),
+        ("ids", "key*=0x4b0a"),  # These are halves of three bytes.
         ("ids", f"key^={IDS[-6:]}"),
         ("ids", f"0x{IDS[-4:]}"),
         ("longs", "key*=12344d"),
@@ -98,6 +106,13 @@ async def test_digits_in_a_key_cast_no_doubt_on_a_match_or_a_negation():
 async def test_whole_key_ignores_the_notation(form):
     spec = key_option("orders", f"0X{KEYS['ids'][77].hex('-', 4).upper()}", form)
     assert offsets(await search_with(spec, records("ids"), None, None)) == [77]
+
+
+async def test_hint_does_not_show_a_masked_key():
+    target = ConnectionConfig(mask_rules=(MaskRule("orders", ".id", RecordPart.KEY),))
+    (hint,) = (await search(f"key*={IDS[-6:]}", records("ids"), target=target)).view().hints
+    assert "***" in hint
+    assert IDS[:8] not in hint
 
 
 async def test_hint_does_not_suggest_the_format_that_is_already_set():

@@ -13,6 +13,7 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from ktui.adapters.client.connections.blocking._policy import Role
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster._partition_states import State
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
@@ -38,6 +39,12 @@ def serve(monkeypatch: pytest.MonkeyPatch) -> Serve:
 
     monkeypatch.setattr(_listing, "open_cluster", open_cluster)
     return lambda snapshot: setattr(read, "return_value", snapshot)
+
+
+async def test_list_asks_a_broker_for_configs_only_when_status_would(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(_listing, "open_cluster", opened := Mock(wraps=_listing.open_cluster))
+    await list_partitions(TARGET, PartitionFilter())
+    assert opened.call_args.kwargs["_role"] is Role.STATUS
 
 
 def test_state_option_offers_every_state() -> None:

@@ -130,3 +130,17 @@ async def test_keys_that_work_for_topics_and_groups_in_the_demo_explain_themselv
             await ui.press(key)
             await ui.until(lambda: "The demo is a recording" in ui.text)
             assert not ui.app.has_dialog
+
+
+async def test_dialogs_in_the_demo_copy_no_command_that_would_change_a_real_cluster() -> None:
+    for command, ready in ("create refunds", "ktui topic create"), ("delete payments", "consumed by"):
+        async with replay(DEMO, is_demo=True) as ui:
+            player = ui.app.state.player
+            player.seek(player.playing.begins_at + 30)
+            await ui.press("3")
+            await ui.until(lambda: "invoices" in ui.text)
+            await ui.command(command)
+            await ui.until(lambda ready=ready: ready in ui.text)
+            await ui.press("ctrl+y")
+            await ui.until(lambda: "copies no command" in ui.text)
+            assert not ui.app.clipboard
