@@ -91,7 +91,7 @@ POINTERS: Final = _by_word({
     "Did you mean 'ktui group reset GROUP --to-earliest'? Its help lists the other positions.":
         "group seek, group rewind, group commit, group set-offsets, offsets reset, offset reset, reset offsets, "
         "reset-offsets, seek",
-    "Did you mean 'ktui group'? Its commands apply to groups of every type, and 'ktui group list' shows the types.":
+    "Did you mean 'ktui group list'? It and the other group commands apply to groups of every type.":
         "share-group, share-groups, kafka-share-groups, kafka-share-groups.sh",
     "Did you mean 'ktui group delete-offsets'?": "group offset-delete",
     "Did you mean 'ktui partition reassign'?":
