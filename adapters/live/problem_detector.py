@@ -161,7 +161,8 @@ class ProblemDetector:
         found += self._transactions.current(transactions, self.limits)
         found += self._check_groups(snapshot, groups, connectors)
         gaps = [*_unchecked_parts(snapshot)]
-        gaps += () if self._groups is None or self._groups.is_known else ("groups",)
+        are_groups_known = groups is EMPTY_GROUPS if self._groups is None else self._groups.is_known
+        gaps += () if are_groups_known else ("groups",)
         gaps += () if connector_problems.are_connectors_known(connectors) else ("connectors",)
         gaps += (TRANSACTIONS,) if transactions.keeps_failing else ()
         gaps += () if self._flows.is_known(self.limits) else (MIRROR_FLOWS,)
@@ -170,9 +171,9 @@ class ProblemDetector:
     def _check_groups(
         self, snapshot: ClusterSnapshot, groups: GroupsSnapshot, connectors: ConnectorsSnapshot
     ) -> list[Problem]:
-        """Return the problems of the groups. Their detector is imported only once groups are monitored."""
+        """Return the problems of the groups. Their detector is imported only once there is something to judge."""
         if self._groups is None:
-            if groups is EMPTY_GROUPS:
+            if not (groups.is_listed or groups.details):
                 return []
             from ktui.adapters.groups.problems import GroupProblems
 
