@@ -100,7 +100,7 @@ class SnapshotReducer:
         self._last_controller: Controller | None = None
         """The last known controller, which is kept while there is none during an election."""
         self._may_have_missed_election = False
-        """Whether the cluster has been out of reach since a controller was last reported."""
+        """Whether there has been a gap or a lost connection since a controller was last reported."""
         self._candidates: CandidatesByTopic = {}
         self._modes = ClusterModeTracker()
         self._brokers = BrokerRegistry()
@@ -161,6 +161,7 @@ class SnapshotReducer:
                 self._sources.take_fault(event)
                 self._observer.source(event, mode)
             case ConfigsChanged() | AclsChanged() | FeaturesChanged() | Gap():
+                self._may_have_missed_election |= isinstance(event, Gap)
                 self._observer.other(event)
             case _:
                 assert_never(event)

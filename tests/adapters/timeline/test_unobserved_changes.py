@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.cluster.events import ClusterIdentified, ControllerChanged, SourceState
+from ktui.adapters.cluster.events import ClusterIdentified, ControllerChanged, Gap, SourceState
 from ktui.adapters.cluster.model import NO_BROKER, BrokerState, Controller, Mode
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.tui.text._controllers import controller_since
 from ktui.tui.text.chart_marks import timeline_markers
 from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.quorum.leader_history import leader_terms
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ScriptedCluster, kinds, topic, up
 
 
@@ -51,6 +52,20 @@ def test_controller_has_a_start_only_if_ktui_could_see_the_election(was_reachabl
         elect(cluster, 2, 8)
         assert shown_since(cluster) == text
         cluster.wait(1)
+
+
+@pytest.mark.parametrize("node", [1, 2])
+def test_election_in_a_gap_of_the_history_has_no_start(node: int) -> None:
+    cluster = ScriptedCluster()
+    cluster.load(topic("orders"))
+    elect(cluster, 1, 7)
+    cluster.wait(3_600)
+    cluster.apply(Gap(cluster.stamp(), "nothing was recorded"))
+    elect(cluster, node, 9)
+    cluster.wait(20)
+    assert shown_since(cluster) == ""
+    terms = leader_terms(cluster.reducer.timeline.view, cluster.reducer.snapshot)
+    assert node == 2 or [term.began for term in terms] == [None]
 
 
 def test_start_from_the_metadata_log_outlasts_a_poll_in_the_same_batch() -> None:

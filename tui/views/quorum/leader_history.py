@@ -60,8 +60,8 @@ def leader_terms(timeline: TimelineSnapshot, snapshot: ClusterSnapshot) -> Seque
         if terms[-1].leader != after:
             terms[-1] = replace(terms[-1], ended=entry.at)
             terms.append(LeaderTerm(after, entry.at))
-    if not terms and snapshot.controller is not None:
-        terms.append(LeaderTerm(snapshot.controller.id, snapshot.controller.since))
+    if not terms and (controller := snapshot.controller) is not None:
+        terms.append(LeaderTerm(controller.id, None if controller._may_be_earlier else controller.since))
     return terms
 
 
