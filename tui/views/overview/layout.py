@@ -12,6 +12,7 @@ from typing import Final
 
 from textual.geometry import Region, Size
 
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.tui.actions.page_stack import ScreenName
 from ktui.tui.problems._election_advice import due_election, election_advice
 from ktui.tui.problems.descriptions import problem_title
@@ -105,6 +106,8 @@ class _Board:
         yield Claim(Area.TOPICS, topics.height(2, _RULE), 2)
         yield Claim(Area.HEALTH, self._whole_health)
         if facts.problems.worst is not None:
+            failed = count - count_brokers_up(facts.snapshot, facts.problems.problems)
+            yield Claim(Area.BROKERS, _RULE + min(count, failed + 1))  # One row counts the others.
             yield Claim(Area.GROUPS, _RULE + groups(2))
         yield Claim(Area.TOPICS, topics.height(_USUAL_TOPICS, _RULE))
         yield Claim(Area.EVENTS, 2)

@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.events import ControllerChanged
-from ktui.adapters.cluster.model import ClusterSnapshot, Controller, QuorumReplica
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Controller, QuorumReplica
 from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.rates._change_rule import TrafficChange
 from ktui.adapters.rates.keys import CLUSTER
@@ -104,6 +104,15 @@ async def test_outage_comes_first_and_traffic_changes_do_not_displace_its_events
         facts = "Broker 2 down", "at min ISR", "Next:", "controller 101", "Changed", "latest", "broker 2 down"
         places = [below_header(ui).index(fact) for fact in facts]
         assert places == sorted(places)
+
+
+async def test_failed_brokers_of_a_larger_cluster_come_before_the_busiest_topics() -> None:
+    down = [2, 5, 8, 11]
+    brokers = (broker(node, BrokerState.MISSING if node in down else BrokerState.UP) for node in range(1, 13))
+    async with console(replace(without_broker_2(kraft(TOPICS)), brokers=tuple(brokers))) as ui:
+        await ui.move(traffic())
+        assert re.findall(r"(?m)^ ✕ (\d+) ", ui.text) == list(map(str, down))
+        assert len(listed_topics(ui)) >= 2
 
 
 async def test_failover_after_a_broker_died_is_shown_although_it_was_reported_first() -> None:
