@@ -585,7 +585,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def _complete(self, text: str) -> list[str]:
         """Return the completions for text typed in the command bar."""
         if text.startswith("sort "):
-            lines = (f"sort {column.name}" for column in self.pages.view.sortable_columns())
+            lines = (f"sort {argument}" for argument in self.pages.view._sort_arguments())
             return [candidate for candidate in lines if candidate.startswith(text)]
         return completions(
             text,

@@ -342,6 +342,9 @@ class TableScreen(View):
         """Return the columns that the table can be sorted by, including those that do not fit on the screen."""
         return [column for column in self.active_table.columns if column.is_sortable]
 
+    def _sort_arguments(self) -> Sequence[str]:
+        return [*(column.name for column in self.sortable_columns()), _CLEAR_SORT]
+
     def starts_descending(self, column: ColumnSpec) -> bool:
         """Return whether a column is sorted in descending order until the user reverses it."""
         return starts_descending(column)

@@ -261,6 +261,10 @@ class View(Vertical):
         """Return the columns that `:sort` accepts."""
         return ()
 
+    def _sort_arguments(self) -> Sequence[str]:
+        """Return the completions of `:sort`."""
+        return ()
+
     def marked_resources(self) -> tuple[Resource, ...]:
         """Return the marked groups, connectors or other resources that have a type of their own."""
         return ()

@@ -123,7 +123,9 @@ async def test_saved_sort_is_announced_and_stays_cleared(screen):
         await running.command(screen)
         assert "saved sort" in running.lines[2]
         assert ":sort clear" in running.lines[2]
-        await running.command("sort clear")
+        await running.press("colon")
+        await running.type("sort cle")
+        await running.press("tab", "enter")
         assert running.lines[2] == default
     async with started(2 * HOUR) as running:
         await running.command(screen)
