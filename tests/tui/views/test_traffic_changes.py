@@ -171,3 +171,14 @@ async def test_sort_key_cycles_back_to_changed_first() -> None:
         await ui.until(lambda: "refunds" not in ui.lines[4])
         await ui.press("s", "g")
         await ui.until(lambda: "refunds" in ui.lines[4] and "changed first" in ui.lines[2])
+
+
+@pytest.mark.parametrize("column", ["bytes/s", "retention", "last write"])
+async def test_sparklines_stay_beside_long_names_and_a_sorted_column_that_was_hidden(column: str) -> None:
+    names = ["scans", *(f"busy-{number}.logistics.fleet.vehicle-positions.v2" for number in range(5))]
+    async with console(kraft([topic(name, 1) for name in names]), size=(80, 24)) as ui:
+        await ui.move(marked({}, 120), 0)
+        await ui.press("3")
+        await ui.command(f"sort {column}")
+        await ui.until(lambda: column.upper() in ui.lines[3])
+        assert "▅" * 5 in ui.line_with("scans")
