@@ -16,6 +16,8 @@ from ktui.adapters.records.keys import KeyFormat
 MIN_RARE_DIGITS: Final = 6
 """Fewer digits than this occur in a topic's binary keys by chance."""
 _PREFIX: Final = re.compile(rb"\b0x")
+_ELLIPSIS: Final = "…".encode()
+"""The console shortens a key in its table with this, and the user may copy the rest."""
 _TERM: Final = re.compile(rb"[-: ]*[0-9a-f][-:0-9a-f ]*")
 
 
@@ -25,16 +27,18 @@ class HexDigits:
     They select a key only if hexadecimal `is_asked` for. Otherwise, a key that displays them puts a miss in doubt.
     """
 
-    def __init__(self, condition: c.Condition, digits: bytes, form: DataFormat, *, has_prefix: bool) -> None:
+    def __init__(
+        self, condition: c.Condition, digits: bytes, form: DataFormat, *, has_prefix: bool, lacks_start: bool
+    ) -> None:
         self.digits = digits.decode()
-        self.is_prefix = isinstance(condition, c.KeyStarts)
+        self.is_prefix = isinstance(condition, c.KeyStarts) and not lacks_start
         is_short = len(digits) < MIN_RARE_DIGITS and len(digits) % 2 == 0
         self._bytes = bytes.fromhex(self.digits) if is_short else None
         self._is_hex_format = form is DataFormat.HEX
         is_bare = isinstance(condition, c.AnyContains)
         self._is_explicit = has_prefix and not is_bare
         # A bare word such as 0x1f is more likely meant for a value.
-        is_meant = has_prefix and (not is_bare or len(digits) >= MIN_RARE_DIGITS)
+        is_meant = has_prefix and (not is_bare or lacks_start or len(digits) >= MIN_RARE_DIGITS)
         self.is_asked = not isinstance(condition, c.KeyIs) and (
             self._is_hex_format or is_meant or is_hash(digits)
         )
@@ -54,9 +58,13 @@ class HexDigits:
             case _:
                 return None
         term, prefixes = _PREFIX.subn(b"", text.lower())
+        lacks_start = term.startswith(_ELLIPSIS)
+        term = term.removeprefix(_ELLIPSIS).removesuffix(_ELLIPSIS)
         if not _TERM.fullmatch(term):
             return None
-        found = HexDigits(condition, term.translate(None, b"-: "), form, has_prefix=prefixes > 0)
+        found = HexDigits(
+            condition, term.translate(None, b"-: "), form, has_prefix=prefixes > 0, lacks_start=lacks_start
+        )
         return found if found.is_asked or len(found.digits) >= MIN_RARE_DIGITS else None
 
     @property

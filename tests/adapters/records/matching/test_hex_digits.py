@@ -52,6 +52,9 @@ def records(name):
         ("md5", str(UUID(MD5)).upper(), "auto"),
         ("md5", f"key*={UUID(MD5)}", "hex"),
         ("longs", "key*=0x12344d", "auto"),
+        ("ids", f"0x…{IDS[-4:]}", "auto"),
+        ("ids", f"key^=0x…{IDS[-6:]}", "auto"),
+        ("sha", f"0x{SHA[:12]}…", "auto"),
         ("windows", f"key*=0x{WINDOWED[7:14]}", "auto"),
     ],
 )
@@ -65,6 +68,7 @@ async def test_hexadecimal_that_is_asked_for_ignores_the_notation(name, text, fo
     [
         ("ids", f"key*={IDS[-6:]}"),
         ("ids", f"key~{IDS[-6:]}"),
+        ("ids", f"…{IDS[-6:]}"),
         ("sha", SHA[:7]),
         ("sha", f"key^={SHA[:7]}"),
         ("sha", f"key={SHA[:7]}"),
