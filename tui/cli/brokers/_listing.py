@@ -177,7 +177,8 @@ def _detail_lines(
         yield from table_lines(titles, [*map(_directory_row, directories)], right=titles[1:3])
     yield ""
     yield f"For its partitions, run `{suggest('partition', 'list', '--broker', str(broker.id))}`."
-    yield f"For its configs, run `{suggest('config', 'get', '--broker', str(broker.id))}`."
+    if broker_health(snapshot, broker, problems).is_up:  # Only the broker itself reports its configs.
+        yield f"For its configs, run `{suggest('config', 'get', '--broker', str(broker.id))}`."
 
 
 def _directory_row(directory: LogDirUsage) -> tuple[str, ...]:

@@ -49,3 +49,12 @@ async def test_describe_prints_the_known_brokers_and_fails_for_an_unknown_one(
     output = capsys.readouterr()
     assert "75% used" in output.out
     assert "Broker 9 " in output.err
+
+
+@pytest.mark.parametrize(("broker", "responds"), [(1, True), (2, False)])
+async def test_describe_suggests_reading_configs_only_from_a_broker_that_responds(
+    broker: int, responds: bool, target: ConnectionConfig, capsys: pytest.CaptureFixture[str]
+) -> None:
+    await describe_brokers(target, [broker], as_json=False)
+    output = capsys.readouterr().out
+    assert ("partition list" in output, "config get" in output) == (True, responds)
