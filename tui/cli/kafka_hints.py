@@ -94,7 +94,11 @@ HINTS: Final[Mapping[str, Mapping[str, str]]] = {
         "--state": "The state of each group is always shown.",
         "--topic": "Use 'ktui topic describe TOPIC', which lists the groups that read it.",
     },
-    "group describe": dict.fromkeys(("--all-groups", "--all"), "Use 'ktui group list --lag'."),
+    "group describe": {
+        **dict.fromkeys(("--all-groups", "--all"), "Use 'ktui group list --lag'."),
+        "--topic": "Use 'ktui topic describe TOPIC' to list the groups that read a topic, and 'ktui group describe "
+        "GROUP' for a group's lag on each partition.",
+    },
     "group reset": {
         "--all-groups": "Name each group as an argument. 'ktui group list' shows the names.",
         "--by-duration": _RELATIVE_TIME,

@@ -130,6 +130,9 @@ POINTED = """
     urp -> 'ktui --screen urp'
     acl list --user alice -> --principal
     broker pause 1 -> The commands are list, describe
+    lag --topic t -> 'ktui topic describe TOPIC'
+    cluster unregister --id 3 -> 'ktui broker unregister ID'
+    kafka-cluster.sh unregister --id 3 -> 'ktui broker unregister ID'
     elect -> 'ktui partition elect'
 """
 

@@ -97,6 +97,8 @@ POINTERS: Final = _by_word({
     "Did you mean 'ktui partition reassign'?":
         "reassign-partitions, partition move, topic move, move",
     "Did you mean 'ktui partition reassign --from-broker ID'?": "broker drain, broker decommission, drain",
+    "Did you mean 'ktui broker unregister ID'?":
+        "cluster unregister, kafka-cluster unregister, kafka-cluster.sh unregister",
     "Did you mean 'ktui partition balance'?": "rebalance, cluster rebalance, partition rebalance",
     "Did you mean 'ktui partition elect'?":
         "leader-election, elect-leaders, election, leader, partition elect-leaders, partition leader-election",

@@ -55,11 +55,13 @@ def show_configs(
         for option, value in whose.items()
         if is_given(value)
     ]
+    may_be_key = False
     if keys and not selectors:
         if keys[1:] and (kind := keys[0].removesuffix("s")) in ("topic", "broker", "group"):
             raise click.UsageError(
                 f"Did you mean --{kind} {keys[1]}? For a topic named {keys[0]}, use --topic."
             )
+        may_be_key = "." in keys[0]
         selectors, keys = [("topic", keys[:1])], keys[1:]
     if len(selectors) != 1:
         raise click.UsageError("Specify exactly one of --topic, --broker, --broker-defaults or --group.")
@@ -69,7 +71,14 @@ def show_configs(
     require_address(target)
     run_command(
         lambda: show_configs(
-            target, owner, keys, is_all=is_all, is_documented=is_documented, as_json=as_json, as_csv=as_csv
+            target,
+            owner,
+            keys,
+            is_all=is_all,
+            is_documented=is_documented,
+            as_json=as_json,
+            as_csv=as_csv,
+            _may_be_key=may_be_key,
         )
     )
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.changes.topic_checks import require_topic
+from ktui.adapters.changes.topic_checks import TopicMissingError, require_topic
 from ktui.adapters.changes.topics.configs import SECRET, ConfigOwner, read_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -32,16 +32,24 @@ async def show_configs(
     is_documented: bool,
     as_json: bool,
     as_csv: bool = False,
+    _may_be_key: bool = False,
 ) -> int:
     """Print the configs of a topic, broker or group, and return the exit code.
 
     Without `keys` or `is_all`, only overrides are printed. Raises RequestError if a key does not exist.
+    `_may_be_key` says that the topic's name could have been meant as a config.
     """
     async with open_cluster(target, scope=BROKERS) as cluster:
         await cluster.snapshot()
         admin = cluster.operator.admin
         if owner.kind is ConfigResourceType.TOPIC:
-            await require_topic(admin, owner.name)
+            try:
+                await require_topic(admin, owner.name)
+            except TopicMissingError as error:
+                if not _may_be_key:
+                    raise
+                hint = f"If {owner.name} is a config, add --topic TOPIC or --broker ID."
+                raise TopicMissingError(error.code, error.name, f"{error} {hint}") from error
         values = await read_configs(admin, owner, with_documentation=is_documented)
     selected = [
         values[key] for key in sorted(values) if _should_show(values[key], owner, keys, is_all=is_all)

@@ -18,6 +18,8 @@ from ktui.tui.cli.settings import commands
 from ktui.tui.cli.settings import reading as config_reading
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
+from tests.support.clusters.foreign import Foreign
+from tests.tui.cli.ktui_runner import ktui
 
 
 async def test_config_json_keeps_special_characters_in_values(
@@ -73,3 +75,14 @@ def test_config_set_and_delete_build_a_single_change_for_all_named_resources(
     monkeypatch.setattr(change_command, "run_command", lambda work: work())
     ended = CliRunner().invoke(commands.config, [*words.split(), "-b", "h:1"])
     assert (changes, ended.exit_code) == (([], 2) if change is None else ([change], 0))
+
+
+@pytest.mark.parametrize(
+    ("words", "has_hint"), [("retention.ms", True), ("--topic retention.ms", False), ("ordres", False)]
+)
+def test_config_get_names_the_topic_option_if_a_missing_topic_looks_like_a_config(
+    words: str, has_hint: bool
+) -> None:
+    with Foreign() as server:
+        done = ktui("config", "get", *words.split(), "-b", str(server.address))
+    assert (done.returncode, "does not exist" in done.stderr, "--topic" in done.stderr) == (1, True, has_hint)
