@@ -23,7 +23,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import and_more, first_few
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.groups._activity.skips import is_purged
-from ktui.adapters.groups._consumed import consumed_partitions, other_partitions
+from ktui.adapters.groups._consumed import as_consumed, consumed_partitions, other_partitions
 from ktui.adapters.groups._verdict import GroupProgress, absent_s, is_disposable, is_expected_back, judge
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.health import (
@@ -351,7 +351,8 @@ def _overdue_commit_notes(detail: GroupDetail) -> Iterator[Problem]:
     """Yield a note for a stall from before monitoring began. A watcher that saw all of it may have paged for it."""
     if (waited_s := detail._activity.overdue_s) and not is_disposable(detail):
         since = (detail.read_at or 0.0) - waited_s
-        note = _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since, behind_s=waited_s)
+        time_lag_s = max(waited_s, as_consumed(detail).behind_s or 0.0)
+        note = _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since, behind_s=time_lag_s)
         yield replace(note, about=ProblemSubject(group=detail.name, place="no-commits"))
 
 

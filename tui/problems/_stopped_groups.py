@@ -1,4 +1,4 @@
-"""Names the groups that stopped recently. A watcher that saw their members may have paged the user for them."""
+"""Names the groups that stopped or stalled recently. A watcher that saw it happen may have paged the user for them."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ktui.tui.text.sanitise import safe
 
 
 def stopped_groups_notice(view: ProblemsSnapshot) -> str | None:
-    """Return a sentence without a full stop that names the group that stopped last, or None if there is none."""
+    """Return a sentence without a full stop that names the group with the least time lag, or None if there is none."""
     notes = [
         each
         for each in view.problems
@@ -22,4 +22,8 @@ def stopped_groups_notice(view: ProblemsSnapshot) -> str | None:
         return None
     latest = min(notes, key=lambda each: (each.effect.behind_s, each.key))
     name, time_lag = safe(latest.about.group or ""), age(latest.effect.behind_s or 0.0)
-    return f"Group {name} (time lag {time_lag}){and_more(len(notes) - 1)} may have stopped"
+    groups = f"Group {name} (time lag {time_lag}){and_more(len(notes) - 1)}"
+    if latest.about.place is None:
+        return f"{groups} may have stopped"
+    # It may be running, and working through a backlog one partition at a time.
+    return f"{groups} {'has an overdue commit' if len(notes) == 1 else 'have overdue commits'}"

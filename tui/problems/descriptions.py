@@ -87,7 +87,7 @@ def _stuck_group_phrase(problem: Problem) -> str:
 def _lagging_group_phrase(problem: Problem) -> str:
     """Return the phrase for a lagging group: it has no consumers, has stopped or is falling behind."""
     if problem.about.place is not None:
-        return "is not committing" if problem.about.place == "no-commits" else "has unread topics"
+        return "has an overdue commit" if problem.about.place == "no-commits" else "has unread topics"
     if problem.effect.members == 0:
         return "has no consumers"
     return "has stopped" if problem.severity is Severity.NOTE else "is falling behind"

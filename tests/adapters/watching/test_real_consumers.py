@@ -25,10 +25,11 @@ from tests.support.pager.recording import RecordedCluster
 from tests.support.pager.simulation import replay
 from tests.support.pager.world import EPOCH, MINUTE, WatcherRun
 
-LOOKALIKES: Final = ("eight-minute-sink", "cold-partition", "share-lone-job")
-"""The healthy groups that offsets cannot tell from stuck ones. They need an allowance."""
+LOOKALIKES: Final = {"eight-minute-sink": 10, "cold-partition": 12, "share-lone-job": 12}
+"""The healthy groups that offsets cannot tell from stuck ones, each with the allowance that it needs, in minutes."""
 LIMITS: Final = ProblemLimits(
-    tuple((name, 12 * MINUTE) for name in LOOKALIKES), always_running=("dead-*", "checkpoints")
+    tuple((name, minutes * MINUTE) for name, minutes in LOOKALIKES.items()),
+    always_running=("dead-*", "checkpoints"),
 )
 STUCK, GONE, SLOW = ("group-stuck", "red", 5), ("group-behind", "red", 11), ("group-behind", "amber", 12)
 WANTED: Final = {
@@ -240,6 +241,16 @@ def test_new_console_is_not_all_clear_about_a_stuck_group(tmp_path: Path, at: in
         headline = next(problem_list_lines(state.problems, EPOCH + at + 15, limit=None))
         assert state.problems.counted_problems or name in headline, (name, headline)
         assert state.problems.counted_problems or name in no_problems_message(state.snapshot, state.problems)
+
+
+def test_group_that_reads_one_partition_after_another_is_not_said_to_have_stopped(tmp_path: Path) -> None:
+    _, state = replay(RecordedCluster("new-group"), NO_LIMITS, tmp_path, WatcherRun(500, 530, 5, True))
+
+    (note,) = state.problems.problems
+    assert note.effect.behind_s == pytest.approx(state.groups.details["new-group"].behind_s, abs=MINUTE)
+    message = no_problems_message(state.snapshot, state.problems)
+    assert "overdue commit" in message
+    assert "stopped" not in message
 
 
 def test_allowance_does_not_declare_that_a_group_must_run(tmp_path: Path) -> None:
