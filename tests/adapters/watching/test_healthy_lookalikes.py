@@ -11,8 +11,16 @@ from typing import Final
 import pytest
 
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.model import (
+    GroupDescription,
+    GroupDetail,
+    GroupPartition,
+    LagStatus,
+    Member,
+    PartitionOffset,
+)
 from ktui.adapters.groups.poller import GroupPoller
+from ktui.adapters.groups.problems import assess_group
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.groups.unread import FirstRecord
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
@@ -161,3 +169,12 @@ def test_stall_ends_without_any_change_of_members(tmp_path, monkeypatch, ending)
 
     assert stuck.key == "group-stuck:g"
     assert 600 < stuck.resolved_at < 720
+
+
+@pytest.mark.parametrize(("topic", "lost"), [("app-counts-repartition", []), ("orders", [10])])
+def test_purge_between_the_reads_of_the_commit_and_the_log_start_is_no_loss(topic, lost) -> None:
+    member = Member("m", None, "client", "host", {topic: (0,)})
+    part = GroupPartition(topic, 0, 100, 120, member, status=LagStatus.OK, lag=10, start=110, lost=10)
+    detail = GroupDetail("g", GroupDescription("g", "Stable", (member,), ""), (part,), read_at=EPOCH)
+
+    assert [problem.effect.lost for problem in assess_group(detail).problems] == lost

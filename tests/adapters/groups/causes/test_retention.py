@@ -6,7 +6,8 @@ from collections.abc import Mapping
 
 import pytest
 
-from ktui.adapters.groups.causes.facts import OffsetMove
+from ktui.adapters.groups.causes._jumps import Jump
+from ktui.adapters.groups.causes.facts import OffsetMove, Roster
 from ktui.adapters.groups.causes.history import GroupPartitionHistory
 from ktui.adapters.groups.causes.inspector import RetentionLimits, parse_retention_limits
 from ktui.adapters.groups.causes.rules import diagnose_lag
@@ -47,5 +48,14 @@ def test_commit_that_jumps_over_the_log_start_is_a_loss(start, retention_s, skip
     history.take_past(OffsetMove(NOW - 100 + 5 * number, offset) for number, offset in enumerate(offsets))
     jump = history._jumps.over(start, NOW)
     facts = group(part(moves=history.moves, start=start, end=850, retention_s=retention_s, _jump=jump))
+
+    assert sum(found.evidence.count for found in diagnose_lag(facts)) == skipped
+
+
+@pytest.mark.parametrize(("returned_s", "skipped"), [(10, 0), (-10, 745)], ids=["reset", "restart"])
+def test_jump_while_the_members_are_stopped_is_a_reset(returned_s, skipped) -> None:
+    jump, members = Jump(NOW - 50, 50, 805, 5.0), {"m": "client"}
+    rosters = (Roster(NOW - 600, members), Roster(NOW - 200, {}), Roster(jump.at + returned_s, members))
+    facts = group(part(committed=850, start=800, end=850, _jump=jump), rosters=rosters)
 
     assert sum(found.evidence.count for found in diagnose_lag(facts)) == skipped
