@@ -225,6 +225,8 @@ def _change_of_level(cells: Sequence[Period], cell_s: float) -> TrafficChange | 
     if run.start < RUN or (run.start * cell_s < _MIN_EARLIER_S and not has_lasted):
         return None
     earlier = rates[: run.start]
+    if not any(earlier[:-1]):
+        return None  # The traffic started within the last of these cells, whose mean is no level.
     began, may_be_earlier = _beginning(cells[run.start - 1], cells[run.start], before, after)
 
     # Is it a return to the usual or the oldest level?

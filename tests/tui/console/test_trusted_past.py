@@ -161,3 +161,12 @@ def test_total_is_not_drawn_if_a_topic_was_left_out() -> None:
     (rates,) = opened(logs, {"t": [10], "tiered": [10]})
     assert rates.past.series.keys() == {"t", ("t", 0)}
     assert rates.past.missing == {"tiered"}
+
+
+@pytest.mark.parametrize("lookup_s", [0, 0.006, 0.025])
+@pytest.mark.parametrize("ago_s", [670, 700, 730, 740, 790, 800, 850])
+def test_partial_first_period_of_a_new_topic_is_not_its_earlier_rate(lookup_s: float, ago_s: int) -> None:
+    logs = FakeLogs(t=log([50] * ago_s))
+    logs.lookup_s["t"] = lookup_s
+    kinds = {change.kind for rates in opened(logs, {"t": [50] * 130}) for change in rates.changes.values()}
+    assert kinds == {"new"} if ago_s < 720 else kinds <= {"new"}
