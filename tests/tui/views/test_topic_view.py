@@ -14,6 +14,7 @@ from ktui.adapters.polling import topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducers
 from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.views.messages import Navigate
 from ktui.tui.views.topic import group_rows
 from ktui.tui.views.topic.tabs import TABS
 from ktui.tui.views.topics.edit_config import EditConfigForm
@@ -206,3 +207,14 @@ def test_member_count_is_shown_as_loading_until_the_group_is_described() -> None
     assert member_count() == "…"
     assert member_count(billing=replace(group_builders.BILLING, seen=None)) == "…"
     assert member_count(billing=group_builders.BILLING) == "2"
+
+
+async def test_topic_created_during_a_pause_is_not_called_missing() -> None:
+    async with console(small()) as ui:
+        await ui.press("p")
+        await ui.publish(replace(small(), topics=small().topics.updated([topic("fresh", 1)], ())))
+        ui.app.post_message(Navigate(Location(ScreenName.TOPIC, "fresh")))
+        await ui.until(lambda: "Press p to resume" in ui.text)
+        assert "does not exist" not in ui.text
+        await ui.press("p")
+        await ui.until(lambda: ui.lines[2].startswith("fresh  ID "))

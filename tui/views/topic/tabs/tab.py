@@ -122,6 +122,8 @@ class TopicTab:
         """Return the message to show when the topic is not in the snapshot."""
         if not self.state.snapshot.is_loaded:
             return "Nothing has been loaded yet."
+        if self.state.newest.topics.get(self.topic_name) is not None:  # It was created during the pause.
+            return self.context.view.replace_if_paused("Loading…")
         suffix = (
             ", or you are not authorized to describe it"
             if lacks_permissions(self.state.snapshot)
