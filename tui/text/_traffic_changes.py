@@ -13,11 +13,12 @@ from ktui.tui.text.formats import age, rate
 from ktui.widgets.text.cells import TextRun, Tone
 
 MARK_WIDTH: Final = len(" stopped 14m ago, was 1.2k")
-SHORT_MARK_WIDTH: Final = len(" stopped 14m")
+SHORT_MARK_WIDTH: Final = len(" stopped ≥14m")
 TINY_MARK_WIDTH: Final = len(" stop 14m")
-_WIDTHS: Final = ((MARK_WIDTH, 12), (SHORT_MARK_WIDTH, 8), (TINY_MARK_WIDTH, 3), (len(" stop 4m"), 2))
+_WIDTHS: Final = ((MARK_WIDTH, 12), (SHORT_MARK_WIDTH, 7), (TINY_MARK_WIDTH, 3), (len(" stop 4m"), 2))
 """The widths of marks, each with the cells that it must leave to a sparkline."""
 _MARK_VERBS: Final = {"surge": "surged", "drop": "dropped", "stop": "stopped", "new": "started"}
+_TINY_VERBS: Final = {"surge": "surge", "drop": "drop", "stop": "stop", "new": "start"}
 _RANKS: Final = {"stop": 0, "drop": 1, "surge": 1, "new": 2, "pause": 3}
 _VERBS: Final = {"surge": "surged", "drop": "slowed down", "stop": "stopped", "new": "became active"}
 
@@ -67,7 +68,8 @@ def change_mark(change: TrafficChange, now: float, width: int) -> TextRun:
     full = f"{short} ago, was {rate(change.before)}" if change.before else f"{short} ago"
     # The width chooses the wording, so that all marks in a column use the same one.
     verbs = (full, f"{short} ago", short) if width >= SHORT_MARK_WIDTH else ()
-    forms = (*verbs, f" {change.kind} {ago}", f" {change.kind}")
+    tiny = f" {_TINY_VERBS[change.kind]}"
+    forms = (*verbs, f"{tiny} {ago}", tiny)
     return TextRun(_longest_that_fits(forms, width), Tone.ACCENT)
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
+from ktui.widgets.tables._name_layout import READABLE_WIDTH
 from ktui.widgets.tables._names import TableNames
 from ktui.widgets.tables.columns import PlacedColumn
 from ktui.widgets.tables.rows import Row
@@ -22,6 +23,19 @@ _SELECTED: Final[SizedCell] = ((TextRun(SELECTED_MARK, Tone.MARK),), 1, Align.LE
 _UNSELECTED: Final[SizedCell] = ((TextRun(" ", Tone.MARK),), 1, Align.LEFT, 0)
 
 
+class NotedCell(tuple[TextRun, ...]):
+    """A cell that has shrunk for a note. If the names can spare the room, they take `note` and the cell is `whole`."""
+
+    whole: Line
+    note: TextRun
+
+    @classmethod
+    def of(cls, runs: Line, whole: Line, note: TextRun) -> NotedCell:
+        cell = cls(runs)
+        cell.whole, cell.note = whole, note
+        return cell
+
+
 def sized_cells(
     row: Row,
     columns: Sequence[PlacedColumn],
@@ -34,13 +48,19 @@ def sized_cells(
     """Yield a row's gutter, its cells and the padding that fills `width`."""
     yield _SELECTED if is_selected else _UNSELECTED
     yield (_gutter_symbol(row),), GUTTER - 1, Align.LEFT, 0
-    room = width - GUTTER
+    room, noted = width - GUTTER, None
+    if columns and columns[0].spec.holds_names and columns[0].width >= READABLE_WIDTH:
+        noted = next((cell for cell in row.cells if type(cell) is NotedCell), None)
     for column in columns:
         spec, size, gap = column.spec, column.width, column.gap
         if size + gap > room:
             size, gap = min(size, room), max(0, room - size)
         runs = as_line(row.cells[column.index]) if column.index < len(row.cells) else ()
-        if spec.spark_width:
+        if noted and column is columns[0]:
+            cells = size - text_width(noted.note.text)
+            runs = (*fit_line(names.shorten(runs, cells, column), cells), noted.note)
+        elif spec.spark_width:
+            runs = noted.whole if noted and row.cells[column.index] is noted else runs
             runs = runs[:1] if column.width < spec.width else runs
         elif clipped and runs and (text := clipped.get((column.index, runs[0].text))):
             runs = (TextRun(text, runs[0].tone), *(runs[1:] if text_width(text) < size else ()))

@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.rates._change_rule import TrafficChange
 from ktui.adapters.rates.past.model import PastTraffic
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.tui.text._traffic_changes import TINY_MARK_WIDTH, change_mark
+from ktui.tui.text._traffic_changes import SHORT_MARK_WIDTH, TINY_MARK_WIDTH, change_mark
 from tests.adapters.rates.arrivals import watch
 from tests.tui.builders import NOW, kraft, topic
 from tests.tui.harness import console
@@ -69,12 +69,22 @@ async def test_events_counts_the_changes_and_lists_all_that_fit() -> None:
         assert "by then" in ui.line_with("refunds")
 
 
-async def test_mark_shrinks_beside_long_names_and_keeps_the_size() -> None:
-    names = ["refunds", *(f"{name}.logistics.fleet.vehicle-positions.v2" for name in LEVELS)]
+async def test_mark_beside_long_names_keeps_the_whole_sparkline_and_the_size() -> None:
+    surged, _ = names = [f"prod.{name}.logistics.fleet.vehicle-positions.v2" for name in ("scans", "orders")]
+    *_, rates = watch(dict.fromkeys(names, [20] * 120), NOW - 120)
     async with console(kraft([topic(name, 1) for name in names]), size=(80, 24)) as ui:
-        await ui.move(marked({"refunds": STOP}), 0)
+        await ui.move(rates._with_changes({surged: TrafficChange("surge", NOW - 660, 5, 20)}), 0)
         await ui.press("3")
-        await ui.until(lambda: " stop 7m" in ui.text and "SIZE" in ui.text)
+        await ui.until(lambda: re.search("scans.* surged 11m", ui.text) and "SIZE" in ui.text)
+        first, second = (ui.line_with(name) for name in ("scans", "orders"))
+        assert first.count("▅") == second.count("▅") >= 8
+        assert first.index("▅") == second.index("▅")
+
+
+@pytest.mark.parametrize(("width", "word"), [(SHORT_MARK_WIDTH, "started"), (TINY_MARK_WIDTH, "start")])
+def test_marks_of_one_width_use_one_word(width: int, word: str) -> None:
+    starts = (TrafficChange("new", NOW - ago_s, 0, 9, gap) for ago_s in (240, 660) for gap in (False, True))
+    assert {change_mark(start, NOW, width).text.split()[0] for start in starts} == {word}
 
 
 @pytest.mark.parametrize(("ago_s", "span"), [(120, "[5 min]"), (420, "[1 h]")])

@@ -1,7 +1,7 @@
 """Sizes the sparklines of the topic table.
 
-Their width depends only on the terminal and the other columns. A mark shortens the sparkline of its own row, so no
-column ever moves for a mark.
+Their width depends only on the terminal and the other columns. A mark shortens the name or the sparkline of its own
+row, so no column ever moves for a mark.
 """
 
 from __future__ import annotations

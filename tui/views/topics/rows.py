@@ -33,7 +33,7 @@ from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.lists.topic_order import OrderedTopics, SortKey, health_sort_key, sort_topics
 from ktui.tui.text._partition_states import topic_state_text
 from ktui.tui.text._stale_figures import marked_if_stale
-from ktui.tui.text._traffic_changes import mark_width_within
+from ktui.tui.text._traffic_changes import SHORT_MARK_WIDTH, change_mark, mark_width_within
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
@@ -43,8 +43,9 @@ from ktui.tui.views.topic.deletion_status import BEING_DELETED, describe_deletio
 from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.widgets.tables._names import NamedRows, NameParts
 from ktui.widgets.tables._reused_rows import ReusableRows
+from ktui.widgets.tables._row_cells import NotedCell
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, line
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, as_line, line
 
 MIN_NAME_WIDTH: Final = 18
 SINGLE_REPLICA_LABEL: Final = "RF 1"
@@ -279,12 +280,20 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
 
 
 def _rate_cell(topic: Topic, context: TopicRowContext) -> Cell:
-    """Return the rate and the sparkline. Beside a mark, the sparkline covers the same time in fewer cells."""
+    """Return the rate and the sparkline. Beside a mark, the sparkline covers the same time in fewer cells.
+
+    If too few would remain to show the change, the table moves the mark beside the name where it can.
+    """
     renderer = context.rates
-    if context._shows_changes and topic.name in (renderer.rates.changes or ()) and not topic.belongs_to_kafka:
-        mark_width = mark_width_within(renderer.spark_width)
-        renderer = replace(renderer, spark_width=renderer.spark_width - mark_width, mark_width=mark_width)
-    return renderer.cell(topic.name)
+    change = (renderer.rates.changes or {}).get(topic.name) if context._shows_changes else None
+    if change is None or topic.belongs_to_kafka:
+        return renderer.cell(topic.name)
+    mark_width = mark_width_within(renderer.spark_width)
+    shrunk = replace(renderer, spark_width=renderer.spark_width - mark_width, mark_width=mark_width)
+    if renderer.spark_width - SHORT_MARK_WIDTH >= rates.IN_TABLES.narrow:
+        return shrunk.cell(topic.name)
+    mark = change_mark(change, renderer.rates.at, SHORT_MARK_WIDTH)
+    return NotedCell.of(as_line(shrunk.cell(topic.name)), as_line(renderer.cell(topic.name)), mark)
 
 
 def _daily_growth_cell(per_day: float | None) -> TextRun:
