@@ -350,12 +350,12 @@ class TableScreen(View):
         return starts_descending(column)
 
     def sort_by(self, column: str, is_descending: bool) -> None:
-        """Sort by the column with this key. A cursor on the first row stays there."""
+        """Sort by the column with this key, and show the first rows of the new order."""
         self._set_cell_sort((column, is_descending))
 
     def _set_cell_sort(self, sort: tuple[str, bool] | None) -> None:
         self.arranger.sort = sort
-        self.active_table.stay_on_top()
+        self.active_table._return_to_top()
         self._restored_sorts.pop(self.active_table, None)
         if (table := self._saved_table_name) is not None:
             self.state._memory.note_sort(table, self._chosen_sort)

@@ -139,6 +139,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """The rows as they are listed."""
         self._marks: frozenset[Hashable] = frozenset()
         self._stays_on_top = False
+        self._returns_to_top = False
         self._store = RowStore()
         self._rows: dict[int, Row] = {}
         """The rows that have been read from the model, by position."""
@@ -258,6 +259,10 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """Keep a cursor that is on the first row there when the next model is shown, instead of following its row."""
         self._stays_on_top = True
 
+    def _return_to_top(self) -> None:
+        """Show the next model from its first row. A lower cursor follows its row only if that is then visible."""
+        self._stays_on_top, self._returns_to_top = True, self._index > 0
+
     def _clear(self) -> None:
         """Remove the rows and the marks, and forget the cursor, which otherwise returns to a row with its key."""
         self.marks = frozenset()
@@ -276,7 +281,11 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._is_repaint_deferred = True
         if self.virtual_size.height != model.count + HEADER_HEIGHT:
             self.virtual_size = Size(0, model.count + HEADER_HEIGHT)
-        self._restore_scroll(anchor)
+        if self._returns_to_top:
+            self._scroll_rows_to(0)
+        else:
+            self._restore_scroll(anchor)
+        self._returns_to_top = False
         self._is_repaint_deferred = False
         self._reveal_on_resize |= not self._body_height
         self._repaint_changed()
@@ -325,6 +334,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         stays_on_top = (self._follow_top or self._stays_on_top) and self._index <= 0
         self._stays_on_top = False
         found = None if self._key is None or stays_on_top else self._model.index_of(self._key)
+        if self._returns_to_top and (found is None or found >= self._body_height):
+            found, self._index = None, 0
         if found is not None:
             self._index = found
         elif count:

@@ -42,3 +42,12 @@ async def test_one_long_name_displaces_no_column(width: int) -> None:
 def test_columns_with_a_sparkline_sort_the_highest_value_first() -> None:
     assert starts_descending(message_rate_column(12))
     assert starts_descending(response_column(6))
+
+
+@pytest.mark.parametrize(("keys", "selected"), [("j", "t-59"), ("Gk", "t-58")])
+async def test_new_order_is_shown_from_its_first_row(keys: str, selected: str) -> None:
+    async with console(kraft([topic(f"t-{number:02}", 1 + number) for number in range(60)])) as ui:
+        await ui.press("3", *keys)
+        await ui.command("sort part")
+        await ui.until(lambda: "t-59" in ui.lines[4])
+        assert ui.app.pages.view.table.cursor_key == selected
