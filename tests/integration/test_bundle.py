@@ -190,9 +190,9 @@ def test_console_survives_ctrl_z_under_ssh(unpacked: Path, tmp_path: Path) -> No
         ssh = [str(tmp_path / "bin/ssh"), "-t", "-S", "none", "-oForkAfterAuthentication=no"]
         command = [*ssh, f"ssh://{server.address}", f"HOME={tmp_path} {unpacked}/ktui demo"]
         with Terminal(command, keeps_bytes=True) as console:
-            console.wait_for("Busiest topics")
+            console.wait_for("Busiest")
             suspend_and_expect_return(console)
-            console.wait_for("Busiest topics")
+            console.wait_for("Busiest")
             console.press("q")
             assert console.wait_exit() == 0
 
@@ -205,7 +205,7 @@ def test_bundle_restarts_itself_without_importing_from_the_working_directory(
     with Terminal([str(unpacked / "ktui")]) as console:
         console.wait_for("Play the demo")
         console.press("down", "down", "enter")
-        console.wait_for("Busiest topics")
+        console.wait_for("Busiest")
 
 
 def test_bundle_suggests_xdg_state_home_when_the_audit_log_is_not_writable(

@@ -222,7 +222,7 @@ def is_busiest(topic: str) -> Callable[[list[str]], bool]:
     """Return a check that the topic heads the busiest topics or, once its start is marked, the changed ones."""
 
     def is_first(lines: list[str]) -> bool:
-        headings = ((at, re.search("Changed|Busiest topics", line)) for at, line in enumerate(lines))
+        headings = ((at, re.search("Changed|Busiest", line)) for at, line in enumerate(lines))
         return any(
             lines[at + 1][found.start() - 1 :].startswith(topic)
             for at, found in headings

@@ -36,9 +36,12 @@ def changed_panel(
     return _panel(title, facts, lists, names, width, _MIN_NAME_WIDTH)
 
 
-def busiest_panel(facts: OverviewFacts, lists: TopicLists, names: Sequence[str], width: int) -> Panel:
-    """Build the Busiest topics panel from `names`."""
-    return _panel((TextRun("Busiest topics", Tone.TITLE),), facts, lists, names, width, _USUAL_NAME_WIDTH)
+def busiest_panel(
+    facts: OverviewFacts, lists: TopicLists, names: Sequence[str], width: int, changed: Sequence[str] = ()
+) -> Panel:
+    """Build the Busiest topics panel from `names`. Its title says if some of the busiest are among the `changed`."""
+    title = "Busiest topics" if {*changed}.isdisjoint(lists.busiest) else "Busiest of the rest"
+    return _panel((TextRun(title, Tone.TITLE),), facts, lists, names, width, _USUAL_NAME_WIDTH)
 
 
 def _marks(lists: TopicLists, names: Sequence[str], now: float, width: int) -> Mapping[str, TextRun]:

@@ -178,7 +178,7 @@ class _Board:
         above = (frame + len(changed) if busiest else height) if changed else 0
         regions = _stacked(region, above, height - above, region.height - height)
         self._add(lambda facts, width, _: changed_panel(facts, lists, changed, busiest, width), regions[0])
-        self._add(lambda facts, width, _: busiest_panel(facts, lists, busiest, width), regions[1])
+        self._add(lambda facts, width, _: busiest_panel(facts, lists, busiest, width, changed), regions[1])
         shown = self._linked(ScreenName.TOPIC, first)
         self._add(largest_topics_panel, regions[2])
         self._add(partial(event_panel, _omitted=shown), events)

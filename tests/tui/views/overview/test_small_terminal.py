@@ -166,3 +166,11 @@ async def test_election_is_advised_once_the_broker_is_in_sync_even_beside_a_prob
         assert ("1 non-preferred leader: press E to elect" in ui.text) is is_advised
         await ui.press("2")
         assert ("press E on broker 3 to elect" in ui.text) is is_advised
+
+
+@pytest.mark.parametrize(("per_s", "heading"), [(4_096, "Busiest of the rest"), (0, "Busiest topics")])
+async def test_heading_says_if_a_busy_topic_is_listed_as_changed_instead(per_s: float, heading: str) -> None:
+    change = STOP._replace(kind="surge", after=per_s) if per_s else STOP
+    async with console(combined()) as ui:
+        await ui.move(traffic(a=per_s)._with_changes({"topic-a": change}))
+        assert "topic-b" in ui.lines[ui.lines.index(ui.line_with(heading)) + 1]
