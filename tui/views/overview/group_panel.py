@@ -150,12 +150,16 @@ def group_panel(
 
 
 def folded_group_rows(facts: OverviewFacts, limit: int, *, _omitted: frozenset[str] = frozenset()) -> int:
-    """Return the rows that the panel needs, up to `limit`, if the groups that need no attention share one."""
-    lagging = _urgent_groups(facts.groups, facts.problems)
+    """Return the rows that the panel needs, up to `limit`, if the groups that need no attention share one.
+
+    Lag without a problem adds no row, or each run of a batch consumer would move the panels below.
+    """
+    lagging, tones = _urgent_groups(facts.groups, facts.problems), problem_tones(facts.problems)
     others = _ranked_rows(facts, limit)[len(lagging) :]
     doubtful = sum(row.status.tone in (Tone.WARN, Tone.BAD) for row in others)
-    unnamed = sum(detail.name not in _omitted for detail in lagging)
-    return max(1, min(limit, unnamed + doubtful + 1, len(facts.groups.listed) - len(lagging) + unnamed))
+    unnamed = [detail.name for detail in lagging if detail.name not in _omitted]
+    troubled = sum(name in tones for name in unnamed)
+    return max(1, min(limit, troubled + doubtful + 1, len(facts.groups.listed) - len(lagging) + len(unnamed)))
 
 
 def _ranked_rows(facts: OverviewFacts, limit: int) -> list[_GroupRow]:

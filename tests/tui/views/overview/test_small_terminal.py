@@ -174,3 +174,16 @@ async def test_heading_says_if_a_busy_topic_is_listed_as_changed_instead(per_s: 
     async with console(combined()) as ui:
         await ui.move(traffic(a=per_s)._with_changes({"topic-a": change}))
         assert "topic-b" in ui.lines[ui.lines.index(ui.line_with(heading)) + 1]
+
+
+async def test_batch_consumer_that_comes_and_goes_moves_no_panel() -> None:
+    calm = {name: detail(name, part(0, 9, 9)) for name in ("batch", "calm", "quiet")}
+    busy = calm | {"batch": detail("batch", part(0, 5, 900, status=LagStatus.OK, behind_s=90.0))}
+    async with console(combined()) as ui:
+        places = set()
+        for details in (calm, busy, calm):
+            ui.feed.publish(groups=view(*map(listed, details), details=details))
+            await ui.move(traffic())
+            await ui.until(lambda details=details: ("895" in ui.text) is (details is busy))
+            places.add(ui.lines.index(ui.line_with("Busiest")))
+        assert len(places) == 1
