@@ -2,15 +2,22 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.problems.model import ProblemKind, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 
+_MIN_NAME_WIDTH: Final = 12
 
-def stopped_groups_notice(view: ProblemsSnapshot) -> str | None:
-    """Return a sentence without a full stop that names the group with the least time lag, or None if there is none."""
+
+def stopped_groups_notice(view: ProblemsSnapshot, width: int | None = None) -> str | None:
+    """Return a sentence without a full stop that names the group with the least time lag, or None if there is none.
+
+    The name is shortened so that the sentence fits `width`.
+    """
     notes = [
         each
         for each in view.problems
@@ -22,8 +29,13 @@ def stopped_groups_notice(view: ProblemsSnapshot) -> str | None:
         return None
     latest = min(notes, key=lambda each: (each.effect.behind_s, each.key))
     name, time_lag = safe(latest.about.group or ""), age(latest.effect.behind_s or 0.0)
-    groups = f"Group {name} (time lag {time_lag}){and_more(len(notes) - 1)}"
-    if latest.about.place is None:
-        return f"{groups} may have stopped"
-    # It may be running, and working through a backlog one partition at a time.
-    return f"{groups} {'has an overdue commit' if len(notes) == 1 else 'have overdue commits'}"
+    # A group with an overdue commit may be running, and working through a backlog one partition at a time.
+    overdue = "has an overdue commit" if len(notes) == 1 else "have overdue commits"
+    state = "may have stopped" if latest.about.place is None else overdue
+    rest = f"(time lag {time_lag}){and_more(len(notes) - 1)} {state}"
+    if width is not None:
+        # It imports Rich, which `status` starts without.
+        from ktui.widgets.text._names_in_text import label_name
+
+        name = label_name(name, max(_MIN_NAME_WIDTH, width - len(f"Group  {rest}")))
+    return f"Group {name} {rest}"

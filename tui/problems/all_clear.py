@@ -10,6 +10,7 @@ from ktui.tui.problems.descriptions import problem_title
 from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
 from ktui.tui.text.formats import number
 from ktui.tui.text.verdict import NO_BROKER_RESPONDS, NO_VISIBLE_TOPICS_MESSAGE
+from ktui.widgets.text.fitting import text_width
 
 
 def no_problems_message(
@@ -18,6 +19,7 @@ def no_problems_message(
     *,
     elect_key: str | None = "E",
     is_stale: bool = False,
+    _width: int | None = None,
 ) -> str:
     """Return the message for an empty problem list, noting anything that is unknown, still loading or snoozed.
 
@@ -36,11 +38,11 @@ def no_problems_message(
     health = snapshot.topics.health
     if health.not_loaded:
         return f"No problems found so far: {counted(health.not_loaded, 'partition')} not loaded yet."
-    return _loaded_cluster_message(snapshot, problems, elect_key)
+    return _loaded_cluster_message(snapshot, problems, elect_key, _width)
 
 
 def _loaded_cluster_message(
-    snapshot: ClusterSnapshot, problems: ProblemsSnapshot, elect_key: str | None
+    snapshot: ClusterSnapshot, problems: ProblemsSnapshot, elect_key: str | None, width: int | None
 ) -> str:
     health = snapshot.topics.health
     topics = counted(len(snapshot.topics), "topic")
@@ -57,9 +59,11 @@ def _loaded_cluster_message(
         more = and_more(len(snoozed) - 1)
         missing = f" Unknown: {format_unknown_areas(problems)}." if problems.not_known else ""
         return f"No active problems. Snoozed: {problem_title(snoozed[0])}{more}.{missing}"
-    if notice := stopped_groups_notice(problems):
-        rest = f"Unknown: {format_unknown_areas(problems)}" if problems.not_known else "No other problems"
-        return f"{notice}. {rest}."
+    if notice := stopped_groups_notice(problems, width and width - len(".")):
+        if problems.not_known:
+            return f"{notice}. Unknown: {format_unknown_areas(problems)}."
+        whole = f"{notice}. No other problems."
+        return whole if width is None or text_width(whole) <= width else f"{notice}."
     if problems.not_known:
         missing = format_unknown_areas(problems)
         # The topic count is omitted so that the sentence fits in 80 columns.

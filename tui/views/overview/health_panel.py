@@ -177,7 +177,9 @@ def _no_problems_panel(facts: OverviewFacts, width: int) -> Panel:
     if not snapshot.is_loaded or not snapshot.brokers_loaded:
         return Panel((TextRun("Loading…", Tone.MUTED),))
     message = TextRun(
-        no_problems_message(snapshot, facts.problems, elect_key=facts.hint("elect"), is_stale=facts.is_stale),
+        no_problems_message(
+            snapshot, facts.problems, elect_key=facts.hint("elect"), is_stale=facts.is_stale, _width=width - 2
+        ),
         Tone.TITLE,
     )
     is_clear = facts.problems.is_healthy and not (facts.is_stale or stopped_groups_notice(facts.problems))

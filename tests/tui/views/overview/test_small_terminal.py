@@ -187,3 +187,14 @@ async def test_batch_consumer_that_comes_and_goes_moves_no_panel() -> None:
             await ui.until(lambda details=details: ("895" in ui.text) is (details is busy))
             places.add(ui.lines.index(ui.line_with("Busiest")))
         assert len(places) == 1
+
+
+@pytest.mark.parametrize("columns", [80, 160])
+async def test_verdict_shortens_the_name_of_a_stopped_group_and_not_its_words(columns: int) -> None:
+    names = [f"analytics-backfill-{number}b1c2d3e-aaaa-bbbb-cccc-d40c52f9183b" for number in (1, 2)]
+    left = detail("", part(0, 5, 900, member=None, status=LagStatus.STOPPED, behind_s=420.0), members=())
+    details = {name: replace(left, name=name, stopped_at=NOW - 420) for name in names}
+    async with console(combined(), size=(columns, 24)) as ui:
+        ui.feed.publish(groups=view(*(listed(name, "Empty") for name in names), details=details))
+        await ui.until(lambda: "(time lag 7m) and 1 more may have stopped." in ui.lines[2])
+        assert (names[0] in ui.lines[2], "No other problems." in ui.lines[2]) == (columns == 160,) * 2
