@@ -67,6 +67,7 @@ class TableScreen(View):
         self._arrangers: dict[BigTable, TableArranger] = {}
         self._restored_sorts: dict[BigTable, tuple[str, bool]] = {}
         """The orders that come from an earlier run, until the user chooses another."""
+        self._is_restoring_sort = False
         self._changes_done = state.changes_done
         self._matched_filter = ""
         """The last filter that listed rows. If they disappear, the filter is not to blame."""
@@ -355,7 +356,10 @@ class TableScreen(View):
 
     def _set_cell_sort(self, sort: tuple[str, bool] | None) -> None:
         self.arranger.sort = sort
-        self.active_table._return_to_top()
+        if self._is_restoring_sort:  # The saved order can load after the user has chosen a row.
+            self.active_table.stay_on_top()
+        else:
+            self.active_table._return_to_top()
         self._restored_sorts.pop(self.active_table, None)
         if (table := self._saved_table_name) is not None:
             self.state._memory.note_sort(table, self._chosen_sort)
@@ -374,7 +378,9 @@ class TableScreen(View):
         """Apply the order that the table had in an earlier run, if its column still exists."""
         sort = self.state._memory.sort_to_restore(self._saved_table_name or "")
         if sort is not None and any(column.key == sort[0] for column in self.sortable_columns()):
+            self._is_restoring_sort = True
             self.sort_by(*sort)
+            self._is_restoring_sort = False
             self._restored_sorts[self.active_table] = sort
 
     def _sort_by_next_column(self) -> None:

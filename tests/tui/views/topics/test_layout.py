@@ -51,3 +51,28 @@ async def test_new_order_is_shown_from_its_first_row(keys: str, selected: str) -
         await ui.command("sort part")
         await ui.until(lambda: "t-59" in ui.lines[4])
         assert ui.app.pages.view.table.cursor_key == selected
+
+
+async def test_saved_order_that_loads_late_leaves_the_cursor_on_its_row() -> None:
+    async with console(kraft([topic(f"t-{number:02}", 1 + number) for number in range(60)])) as ui:
+        await ui.press("3", "j")
+        view = ui.app.pages.view
+        ui.app.state._memory._sorts_to_restore[view._saved_table_name] = ("partitions", True)
+        view.update_view()
+        await ui.until(lambda: view.table.listed_rows.row(0).key == "t-59")
+        assert view.table.cursor_key == "t-01"
+
+
+async def test_row_chosen_while_a_new_order_is_built_keeps_the_cursor(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async with console(kraft([topic(f"t-{number:02}", 1 + number) for number in range(60)])) as ui:
+        await ui.press("3", "j")
+        view = ui.app.pages.view
+        with monkeypatch.context() as slow:
+            slow.setattr(view.rebuild, "request", lambda from_start=False: None)
+            await ui.command("sort part")
+            await ui.press("j")
+        view.update_view()
+        await ui.until(lambda: view.table.listed_rows.row(0).key == "t-59")
+        assert view.table.cursor_key == "t-02"
