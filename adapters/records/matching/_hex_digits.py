@@ -16,8 +16,8 @@ from ktui.adapters.records.keys import KeyFormat
 MIN_RARE_DIGITS: Final = 6
 """Fewer digits than this occur in a topic's binary keys by chance."""
 _PREFIX: Final = re.compile(rb"\b0x")
-_ELLIPSIS: Final = "…".encode()
-"""The console shortens a key in its table with this, and the user may copy the rest."""
+_ELLIPSIS: Final = "…"
+"""The console's table shows this for the start, the middle or the end of a key, and the user may copy the rest."""
 _TERM: Final = re.compile(rb"[-: ]*[0-9a-f][-:0-9a-f ]*")
 
 
@@ -27,13 +27,14 @@ class HexDigits:
     They select a key only if hexadecimal `is_asked` for. Otherwise, a key that displays them puts a miss in doubt.
     """
 
-    def __init__(
-        self, condition: c.Condition, digits: bytes, form: DataFormat, *, has_prefix: bool, lacks_start: bool
-    ) -> None:
-        self.digits = digits.decode()
+    def __init__(self, condition: c.Condition, term: str, form: DataFormat, *, has_prefix: bool) -> None:
+        self._parts = [part for part in term.split(_ELLIPSIS) if part]
+        self.digits = "".join(self._parts)
+        digits, lacks_start = self.digits.encode(), term.startswith(_ELLIPSIS)
         self.is_prefix = isinstance(condition, c.KeyStarts) and not lacks_start
-        is_short = len(digits) < MIN_RARE_DIGITS and len(digits) % 2 == 0
-        self._bytes = bytes.fromhex(self.digits) if is_short else None
+        # The table cuts a key between any two digits.
+        is_aligned = len(digits) % 2 == 0 and len(self._parts) == 1 and term.count(_ELLIPSIS) < 2
+        self._bytes = bytes.fromhex(self.digits) if is_aligned and len(digits) < MIN_RARE_DIGITS else None
         self._is_hex_format = form is DataFormat.HEX
         is_bare = isinstance(condition, c.AnyContains)
         self._is_explicit = has_prefix and not is_bare
@@ -58,31 +59,35 @@ class HexDigits:
             case _:
                 return None
         term, prefixes = _PREFIX.subn(b"", text.lower())
-        lacks_start = term.startswith(_ELLIPSIS)
-        term = term.removeprefix(_ELLIPSIS).removesuffix(_ELLIPSIS)
-        if not _TERM.fullmatch(term):
+        if not _TERM.fullmatch(term.replace(_ELLIPSIS.encode(), b"")):
             return None
-        found = HexDigits(
-            condition, term.translate(None, b"-: "), form, has_prefix=prefixes > 0, lacks_start=lacks_start
-        )
+        found = HexDigits(condition, term.translate(None, b"-: ").decode(), form, has_prefix=prefixes > 0)
         return found if found.is_asked or len(found.digits) >= MIN_RARE_DIGITS else None
 
     @property
     def search(self) -> str:
         """Return the filter that asks for these digits."""
-        return f"key{'^' if self.is_prefix else '*'}=0x{self.digits}"
+        return f"key{'^' if self.is_prefix else '*'}=0x{_ELLIPSIS.join(self._parts)}"
 
     @property
     def needles(self) -> list[bytes]:
         """Return byte strings of which a key with these digits contains one. The first digit can be half a byte."""
-        wholes = (self.digits,) if self.is_prefix else (self.digits, self.digits[1:])
+        part = max(self._parts, key=len)
+        wholes = (part,) if self.is_prefix and part == self._parts[0] else (part, part[1:])
         return [bytes.fromhex(each[: len(each) // 2 * 2]) for each in wholes]
 
     def occur_in(self, key: bytes) -> bool:
-        if self.is_prefix:
-            return key.hex().startswith(self.digits)
-        # A byte or two mean just that. Half of each of two neighbors would match in most keys.
-        return self.digits in key.hex() if self._bytes is None else self._bytes in key
+        if self._bytes is not None and not self.is_prefix:
+            # A byte or two mean just that. Half of each of two neighbors would match in most keys.
+            return self._bytes in key
+        rest = key.hex()
+        if self.is_prefix and not rest.startswith(self._parts[0]):
+            return False
+        for part in self._parts:
+            _, found, rest = rest.partition(part)
+            if not found:
+                return False
+        return True
 
     def apply_to(self, key: bytes, reading: DecodedText | None) -> bool:
         """Return whether the digits, which occur in the key, are among those that the user can have seen or meant."""

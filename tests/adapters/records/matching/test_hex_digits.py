@@ -55,6 +55,9 @@ def records(name):
         ("ids", f"0x…{IDS[-4:]}", "auto"),
         ("ids", f"key^=0x…{IDS[-6:]}", "auto"),
         ("sha", f"0x{SHA[:12]}…", "auto"),
+        ("sha", f"key^=0x{SHA[:5]}…{SHA[-5:]}", "auto"),
+        ("sha", f"0x…{SHA[11:15]}…", "auto"),
+        ("sha", f"…{SHA[9:16]}…{SHA[-6:]}", "auto"),
         ("windows", f"key*=0x{WINDOWED[7:14]}", "auto"),
     ],
 )
@@ -69,6 +72,7 @@ async def test_hexadecimal_that_is_asked_for_ignores_the_notation(name, text, fo
         ("ids", f"key*={IDS[-6:]}"),
         ("ids", f"key~{IDS[-6:]}"),
         ("ids", f"…{IDS[-6:]}"),
+        ("sha", f"key=…{SHA[9:12]}…{SHA[41:44]}…"),
         ("sha", SHA[:7]),
         ("sha", f"key^={SHA[:7]}"),
         ("sha", f"key={SHA[:7]}"),
@@ -87,6 +91,8 @@ async def test_miss_is_incomplete_if_a_key_displays_the_digits_and_the_hint_find
     [
         ("ids", f"key*={IDS[-5:]}"),
         ("ids", "key*=abcdef"),
+        ("sha", f"key*=0x…{SHA[-6:]}…{SHA[9:16]}"),
+        ("sha", f"key^=0x{SHA[2:8]}…{SHA[-6:]}"),
         ("ids", "key*=0x4b0a"),  # These are halves of three bytes.
         ("ids", f"key^={IDS[-6:]}"),
         ("ids", f"0x{IDS[-4:]}"),
