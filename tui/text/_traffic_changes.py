@@ -10,6 +10,7 @@ from ktui.adapters.rates._change_rule import TrafficChange
 from ktui.adapters.rates._changes import Changes, is_recent
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.text.formats import age, rate
+from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import TextRun, Tone
 
 MARK_WIDTH: Final = len(" stopped 14m ago, was 1.2k")
@@ -54,8 +55,11 @@ def mark_width_within(room: int) -> int:
     return next((mark for mark, sparkline in _WIDTHS if mark + sparkline <= room), len(" paused"))
 
 
-def change_mark(change: TrafficChange, now: float, width: int) -> TextRun:
-    """Return as much of ` stopped 6m ago, was 12` or ` paused 40s, 6m ago` as fits, down to ` stop`."""
+def change_mark(change: TrafficChange, now: float, width: int, times: TimeFormatter | None = None) -> TextRun:
+    """Return as much of ` stopped 6m ago, was 12` or ` paused 40s, 6m ago` as fits, down to ` stop`.
+
+    With `times`, the longest form is ` stopped 6m ago at 09:58:15, was 12`, if that time is exact.
+    """
     seconds = round(now - change.at)
     # Rounded down like other ages, so that events keep their order.
     ago = age(seconds) if seconds >= 60 else "<1m"
@@ -65,9 +69,11 @@ def change_mark(change: TrafficChange, now: float, width: int) -> TextRun:
         lasted = f" paused {age(change.lasted_s)}"
         return TextRun(_longest_that_fits((f"{lasted}, {ago} ago", lasted, " paused"), width), Tone.MUTED)
     short = f" {_MARK_VERBS[change.kind]} {ago}"
-    full = f"{short} ago, was {rate(change.before)}" if change.before else f"{short} ago"
+    was = f", was {rate(change.before)}" if change.before else ""
+    at = f" at {times.clock(change.at)}" if times and not change.may_be_earlier else ""
     # The width chooses the wording, so that all marks in a column use the same one.
-    verbs = (full, f"{short} ago", short) if width >= SHORT_MARK_WIDTH else ()
+    whole = (f"{short} ago{at}{was}", f"{short} ago{was}", f"{short} ago", short)
+    verbs = whole if width >= SHORT_MARK_WIDTH else ()
     tiny = f" {_TINY_VERBS[change.kind]}"
     forms = (*verbs, f"{tiny} {ago}", tiny)
     return TextRun(_longest_that_fits(forms, width), Tone.ACCENT)

@@ -11,6 +11,7 @@ from ktui.tui.cells.rates import shared_scale_max
 from ktui.tui.text._traffic_changes import MARK_WIDTH, SHORT_MARK_WIDTH, change_mark
 from ktui.tui.text.formats import rate
 from ktui.tui.text.names import short_name
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.overview._topic_lists import TopicLists
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.panels.panel import Panel, PanelRow
@@ -33,7 +34,7 @@ def changed_panel(
     """Build the Changed panel from `names`. Its title counts the changes that `busiest` does not show either."""
     hidden = len({*lists.changed}.difference(names, busiest))
     title = TextRun("Changed", Tone.TITLE), TextRun(f"  +{hidden:,} more" if hidden else "", Tone.MUTED)
-    return _panel(title, facts, lists, names, width, _MIN_NAME_WIDTH)
+    return _panel(title, facts, lists, names, width, _MIN_NAME_WIDTH, facts.times)
 
 
 def busiest_panel(
@@ -44,25 +45,39 @@ def busiest_panel(
     return _panel((TextRun(title, Tone.TITLE),), facts, lists, names, width, _USUAL_NAME_WIDTH)
 
 
-def _marks(lists: TopicLists, names: Sequence[str], now: float, width: int) -> Mapping[str, TextRun]:
+def _marks(
+    lists: TopicLists, names: Sequence[str], now: float, width: int, times: TimeFormatter | None
+) -> Mapping[str, TextRun]:
     """Return the words about each topic whose traffic changed, or was lost in an outage."""
     marks = {}
     for name in names:
         if name in lists.marks and name not in lists.offline:
-            marks[name] = change_mark(lists.marks[name], now, width)
+            marks[name] = change_mark(lists.marks[name], now, width, times)
         elif lists.lost.get(name):
             marks[name] = TextRun(f" was {rate(lists.lost[name])}", Tone.MUTED)
     return marks
 
 
 def _panel(
-    title: Line, facts: OverviewFacts, lists: TopicLists, names: Sequence[str], width: int, name_width: int
+    title: Line,
+    facts: OverviewFacts,
+    lists: TopicLists,
+    names: Sequence[str],
+    width: int,
+    name_width: int,
+    times: TimeFormatter | None = None,
 ) -> Panel:
-    """Build a row for each topic. A mark takes its cells from the name, and is short unless `name_width` remains."""
+    """Build a row for each topic. A mark takes its cells from the name, and is short unless `name_width` remains.
+
+    With `times`, a mark also has the clock time if that fits, so that it can be compared with a deployment.
+    """
     rates, cells = facts.rates.with_lower_bounds, spark_width(width)
     text_cells = max(0, width - _RATE_WIDTH - 1 - cells)
-    has_room = text_cells >= name_width + MARK_WIDTH
-    texts = _marks(lists, names, rates.at, MARK_WIDTH if has_room else SHORT_MARK_WIDTH)
+    if text_cells >= name_width + MARK_WIDTH:
+        spare = text_cells - min(name_width, max(map(len, names), default=0))
+        texts = _marks(lists, names, rates.at, spare if times else MARK_WIDTH, times)
+    else:
+        texts = _marks(lists, names, rates.at, SHORT_MARK_WIDTH, None)
     mark_cells = max([len(mark.text) for mark in texts.values()], default=0)
     top = shared_scale_max(rates, lists.names, cells) if facts.has_common_scale else None
 

@@ -198,3 +198,18 @@ async def test_verdict_shortens_the_name_of_a_stopped_group_and_not_its_words(co
         ui.feed.publish(groups=view(*(listed(name, "Empty") for name in names), details=details))
         await ui.until(lambda: "(time lag 7m) and 1 more may have stopped." in ui.lines[2])
         assert (names[0] in ui.lines[2], "No other problems." in ui.lines[2]) == (columns == 160,) * 2
+
+
+@pytest.mark.parametrize(
+    ("size", "name", "is_exact", "count"),
+    [((160, 45), "clicks", True, 1), ((160, 45), GROUP, True, 1), ((160, 45), "clicks", False, 0),
+     ((80, 24), "clicks", True, 1), ((80, 24), GROUP, True, 0)],
+)  # fmt: skip
+async def test_exact_time_of_a_stop_is_shown_once_where_it_fits(
+    size: tuple[int, int], name: str, is_exact: bool, count: int
+) -> None:
+    async with console(kraft([topic(name, 1), *TOPICS]), size=size) as ui:
+        stop = STOP._replace(may_be_earlier=not is_exact)
+        await ui.move(rates({name: (0.0,) * 20, "topic-b": (9.0,) * 20})._with_changes({name: stop}))
+        clock, mark = ui.app.state.times.clock(STOP.at), ui.line_with("was 20")
+        assert (ui.text.count(clock), mark.count(clock), "7m ago" in mark) == (count, count, True)
