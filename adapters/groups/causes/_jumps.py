@@ -1,6 +1,6 @@
 """Finds the commits with which a consumer may have skipped deleted records.
 
-The log start offsets of the past are unknown, so only a commit that passed over the current one is evidence.
+The current log start does not show when records were deleted, so a jump over deleted offsets alone proves no loss.
 """
 
 from __future__ import annotations
@@ -22,6 +22,10 @@ class Jump(NamedTuple):
     after: int
     step: float
 
+    def deleted(self, start: int) -> int:
+        """Return how many of the offsets that the commit passed are now before the log start."""
+        return max(0, min(start, self.after) - self.before)
+
 
 class Jumps:
     """The latest jumps of one partition."""
@@ -37,9 +41,12 @@ class Jumps:
         if after > before:
             self._step = usual_step(self._step, after - before)
 
+    def take_start(self, start: int) -> None:
+        """Drop the jumps whose records still exist after the commit, since a later deletion loses nothing."""
+        while self._found and not self._found[-1].deleted(start):
+            self._found.pop()
+
     def over(self, start: int, now: float) -> Jump | None:
-        """Return the jump over records before `start`. A client that purges what it has read leaves it at a commit."""
+        """Return the latest recent jump over records before `start`."""
         recent = (each for each in reversed(self._found or ()) if now - each.at < _RECENT_S)
-        return next(
-            (each for each in recent if each.before + JUMP_FACTOR * each.step < start < each.after), None
-        )
+        return next((each for each in recent if each.deleted(start)), None)

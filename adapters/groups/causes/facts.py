@@ -140,7 +140,7 @@ class PartitionFacts:
     reported_lag: int | None = None
     """The lag that the coordinator reports for a share group, whose committed offset trails its acknowledgements."""
     _jump: Jump | None = None
-    """A recent commit that passed over the current log start."""
+    """A recent commit that jumped over offsets that are deleted now."""
 
     @property
     def key(self) -> TopicPartition:

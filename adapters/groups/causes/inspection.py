@@ -313,6 +313,7 @@ class GroupInspection:
             if not history.ends:
                 new.add(key)
             history.take_end(OffsetMove(now, bound.end))
+            history._jumps.take_start(bound.start)
             if pace.is_over():
                 yield
                 pace.restart()

@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.groups._activity.skips import is_purged
+from ktui.adapters.groups.causes._jumps import Jump
 from ktui.adapters.groups.causes._last_commit import LastCommit, last_commit
 from ktui.adapters.groups.causes.churn import flapping_members, may_be_flapping
 from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
@@ -36,7 +37,6 @@ from ktui.adapters.groups.causes.stalls import (
     uses_manual_assignment,
 )
 from ktui.adapters.groups.causes.throughput_rules import find_throughput_causes
-from ktui.adapters.groups.model import NORMAL_TIME_LAG_S
 
 REBALANCE_S: Final = 12.0
 """The duration from which a rebalance is reported. Responsive members finish one sooner."""
@@ -103,17 +103,33 @@ def find_lost_records(facts: GroupFacts) -> Iterator[Finding]:
             yield _partition_finding(part, LagCause.RECORDS_LOST, soon, offset=unread.offset, since=unread.at)
 
 
-def _skipped_records(facts: GroupFacts, part: PartitionFacts) -> int:
-    """Return the number of deleted records that a commit jumped over, unless a burst or a reset explains the jump."""
+def _unexplained_jump(facts: GroupFacts, part: PartitionFacts) -> Jump | None:
+    """Return the partition's jump over deleted offsets, unless Kafka Streams' purging or a reset explains it."""
     jump = part._jump
     if jump is None or is_purged(part.topic):
-        return 0
-    has_expired_since = (
-        part.retention_s is not None and facts.now - jump.at > part.retention_s - NORMAL_TIME_LAG_S
-    )
+        return None
     earlier = [roster for roster in facts.rosters if roster.at <= jump.at]
     was_reset = len(earlier) > 1 and not earlier[-1].members
-    return 0 if has_expired_since or was_reset else round((part.start or 0) - jump.before - jump.step)
+    return None if was_reset else jump
+
+
+def _skipped_records(facts: GroupFacts, part: PartitionFacts) -> int:
+    """Return the number of deleted records that a commit jumped over, or 0 without evidence that they were gone then.
+
+    The evidence is that even a later record was close to a retention limit at the time of the commit.
+    """
+    jump, unread = _unexplained_jump(facts, part), part.unread
+    if jump is None or unread is None or _imminent_loss(part, unread.at, jump.at) is None:
+        return 0
+    return max(0, round(jump.deleted(part.start or 0) - jump.step))
+
+
+def _possible_losses(facts: GroupFacts) -> dict[PartitionFacts, Jump]:
+    """Return the jumps over records that may have been deleted either before or after they were consumed."""
+    if facts.standby_of is not None:  # MirrorMaker syncs offsets in irregular steps.
+        return {}
+    jumps = ((part, _unexplained_jump(facts, part)) for part in facts.parts)
+    return {part: jump for part, jump in jumps if jump is not None and not _skipped_records(facts, part)}
 
 
 def _imminent_loss(part: PartitionFacts, written_at: float | None, now: float) -> LostRecordsEvidence | None:

@@ -9,7 +9,7 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.causes.rules import _possible_losses, diagnose_lag
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
@@ -140,7 +140,8 @@ def test_group_why_counts_the_members_that_left_after_the_last_commit(name: str,
     ],
 )
 def test_group_why_finds_no_cause_for_a_healthy_group(name: str) -> None:
-    assert [found for at in range(400, 1_000, 97) for found in diagnose_lag(diagnose(name, at))] == []
+    for facts in (diagnose(name, at) for at in range(400, 1_000, 97)):
+        assert (diagnose_lag(facts), _possible_losses(facts)) == ((), {})
 
 
 def last_state(directory: Path, start: float, end: float, *names: str) -> ClusterState:

@@ -28,11 +28,11 @@ from ktui.tui.text.internal_topics import no_groups_reason
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.causes.explanations import (
     TITLES,
+    _caveats,
     explain_finding,
     format_finding_position,
     lag_start_time,
     no_cause_message,
-    uncommitted_partitions_message,
     without_masked_keys,
 )
 
@@ -68,7 +68,7 @@ def diagnosis_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
     """Return the JSON representation of a lag diagnosis. Scripts rely on its fields. Unknown or inapplicable
     values are null.
     """
-    doubts = () if found and not facts.unclaimed else filter(None, [uncommitted_partitions_message(facts)])
+    doubts = _caveats(facts, has_findings=bool(found))
     return {
         "group": facts.name,
         "since": _format_time(lag_start_time(facts, found)),
@@ -108,8 +108,9 @@ def diagnosis_lines(facts: GroupFacts, found: Sequence[Finding], width: int | No
         yield from _wrap_and_indent(explain_finding(finding, facts.now), 4, width)
     if not found:
         yield from _wrap_and_indent(no_cause_message(facts), 2, width)
-    elif facts.unclaimed:
-        yield from _wrap_and_indent(uncommitted_partitions_message(facts) or "", 2, width)
+    else:
+        for caveat in _caveats(facts, has_findings=True):
+            yield from _wrap_and_indent(caveat, 2, width)
     for subject, reason in facts.unknown.items():
         yield f"  unknown: {safe(subject)}: {safe(reason)}"
 

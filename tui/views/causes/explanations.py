@@ -27,6 +27,7 @@ from ktui.adapters.groups.causes.finding import (
     _MissingSourceEvidence,
 )
 from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
+from ktui.adapters.groups.causes.rules import _possible_losses
 from ktui.adapters.groups.causes.stalls import has_paused, is_off_by_one, is_stalled, uses_manual_assignment
 from ktui.adapters.records.decoding._binary_keys import is_mostly_printable, read_binary
 from ktui.adapters.records.decoding.formats import is_text, read_scalar
@@ -336,7 +337,8 @@ def _explain_lost_records(observed: LostRecordsEvidence, now: float) -> str:
     if observed._is_skipped:
         return (
             f"About {counted(observed.count, 'record')} {_was_or_were(observed.count)} probably deleted before being"
-            " consumed: one commit advanced by far more than usual, over offsets that no longer exist."
+            " consumed: the group was at the retention limit when one commit advanced by far more than usual, over"
+            " offsets that no longer exist."
         )
     if observed.count:
         older = "" if observed.older_than is None else f" older than {age(now - observed.older_than)}"
@@ -386,7 +388,7 @@ def no_cause_message(facts: GroupFacts) -> str:
             f"The group is a standby: MirrorMaker syncs its offsets from {safe(facts.standby_of)}, and no consumers"
             " are expected here. ktui mirror status shows whether it can fail over."
         )
-    if sentences := [*filter(None, (_lag_message(facts), uncommitted_partitions_message(facts)))]:
+    if sentences := [*filter(None, (_lag_message(facts), *_caveats(facts, has_findings=False)))]:
         return " ".join(sentences)
     if all(part.committed is None for part in facts.parts):
         return (
@@ -446,6 +448,25 @@ def _unmatched_subscription_message(facts: GroupFacts) -> str | None:
     return (
         f"No member has partitions. The members subscribe to {safe(first_few(names, _MAX_LISTED_PARTITIONS))}."
         " Check that such a topic exists, and that the consumers are authorized to describe it."
+    )
+
+
+def _caveats(facts: GroupFacts, *, has_findings: bool) -> list[str]:
+    """Return what the diagnosis leaves open: a possible loss, and partitions without committed offsets."""
+    uncommitted = None if has_findings and not facts.unclaimed else uncommitted_partitions_message(facts)
+    return [*filter(None, (_possible_loss_message(facts), uncommitted))]
+
+
+def _possible_loss_message(facts: GroupFacts) -> str | None:
+    """Return a caveat about commits that jumped over records that are deleted now, or None if there are none."""
+    if not (jumps := _possible_losses(facts)):
+        return None
+    part, jump = max(jumps.items(), key=lambda item: item[1].at)
+    return (
+        f"A loss of records cannot be ruled out on {_name_partitions([each.key for each in jumps])}. The offset of"
+        f" {_name_partitions([part.key])} jumped from {jump.before} to {jump.after}"
+        f" {age(max(0.0, facts.now - jump.at))} ago, and the log now starts at {part.start}. Kafka does not report"
+        " whether the records were deleted before or after that commit. Check the consumer's log for an offset reset."
     )
 
 

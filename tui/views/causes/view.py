@@ -35,10 +35,10 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.views._page_tab import PageTabView
 from ktui.tui.views.causes import rows
 from ktui.tui.views.causes.explanations import (
+    _caveats,
     lag_start_time,
     no_cause_message,
     pending_diagnosis_message,
-    uncommitted_partitions_message,
     without_masked_keys,
 )
 from ktui.tui.views.detailed_table import DetailedTableView
@@ -233,7 +233,7 @@ class CausesView(PageTabView, DetailedTableView):
             return ()
         facts, width = diagnosis.facts, self.size.width
         lines = list(rows.finding_detail_lines(selected, facts.now, width))
-        if facts.unclaimed and (caveat := uncommitted_partitions_message(facts)):
+        for caveat in _caveats(facts, has_findings=True):
             wrapped = wrap_line((TextRun(caveat, Tone.MUTED),), width - len(_INDENT.text))
             lines += [(_INDENT, *line) for line in wrapped]
         return tuple(lines)

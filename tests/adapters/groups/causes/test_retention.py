@@ -7,11 +7,12 @@ from collections.abc import Mapping
 import pytest
 
 from ktui.adapters.groups.causes._jumps import Jump
-from ktui.adapters.groups.causes.facts import OffsetMove, Roster
+from ktui.adapters.groups.causes.facts import GroupFacts, OffsetMove, Roster
 from ktui.adapters.groups.causes.history import GroupPartitionHistory
 from ktui.adapters.groups.causes.inspector import RetentionLimits, parse_retention_limits
 from ktui.adapters.groups.causes.rules import diagnose_lag
-from tests.adapters.groups.causes.fact_builders import NOW, group, part
+from ktui.tui.cli.groups.why import diagnosis_document, diagnosis_lines
+from tests.adapters.groups.causes.fact_builders import NOW, group, part, unread
 
 SEGMENT = {"segment.bytes": "100"}
 
@@ -37,25 +38,66 @@ def test_retention_limits_by_age_and_size_are_parsed(
     assert parse_retention_limits({**SEGMENT, **settings}) == expected
 
 
-@pytest.mark.parametrize(
-    ("start", "retention_s", "skipped"),
-    [(800, None, 745), (800, 3_600, 745), (800, 60, 0), (805, None, 0), (0, None, 0)],
-    ids=["unknown retention", "long retention", "expired after a burst", "purged", "nothing deleted"],
-)
-def test_commit_that_jumps_over_the_log_start_is_a_loss(start, retention_s, skipped) -> None:
+def after_jump(*starts: int, **given) -> GroupFacts:
+    """Build a group whose commit went from 50 to 805, 45 s ago, and whose polls then saw these log starts."""
     history = GroupPartitionHistory(0.0)
     offsets = [*range(0, 55, 5), *range(805, 855, 5)]
     history.take_past(OffsetMove(NOW - 100 + 5 * number, offset) for number, offset in enumerate(offsets))
-    jump = history._jumps.over(start, NOW)
-    facts = group(part(moves=history.moves, start=start, end=850, retention_s=retention_s, _jump=jump))
+    for start in starts:
+        history._jumps.take_start(start)
+    jump = history._jumps.over(starts[-1], NOW)
+    return group(part(moves=history.moves, start=starts[-1], _jump=jump, **{"end": 850, **given}))
 
-    assert sum(found.evidence.count for found in diagnose_lag(facts)) == skipped
+
+def doubts(facts: GroupFacts) -> list[str]:
+    found = diagnose_lag(facts)
+    unknown = diagnosis_document(facts, found)["unknown"]
+    assert all(doubt in " ".join(diagnosis_lines(facts, found)) for doubt in unknown)
+    return unknown
 
 
-@pytest.mark.parametrize(("returned_s", "skipped"), [(10, 0), (-10, 745)], ids=["reset", "restart"])
-def test_jump_while_the_members_are_stopped_is_a_reset(returned_s, skipped) -> None:
+@pytest.mark.parametrize(
+    ("start", "given", "skipped"),
+    [(800, {"retention_s": 120}, 745), (840, {"retention_s": 120}, 750), (800, {"fullness": 0.9}, 745)],
+    ids=["by age", "log start past the jump", "by size"],
+)
+def test_jump_of_a_group_at_the_retention_limit_is_a_loss(start, given, skipped) -> None:
+    facts = after_jump(start, end=2_000, unread=unread(850, 150), **given)
+
+    assert [found.evidence.count for found in diagnose_lag(facts)] == [skipped]
+    assert doubts(facts) == []
+
+
+@pytest.mark.parametrize("retention_s", [None, 30, 120, 604_800])
+@pytest.mark.parametrize("start", [53, 800, 805, 840])
+@pytest.mark.parametrize("lag", [0, 2])
+def test_jump_over_deleted_offsets_alone_is_neither_a_loss_nor_denied(start, retention_s, lag) -> None:
+    facts = after_jump(start, retention_s=retention_s, end=850 + lag, unread=unread(850, 1) if lag else None)
+
+    (doubt,) = doubts(facts)
+    assert diagnose_lag(facts) == ()
+    assert all(text in doubt for text in ("cannot be ruled out", "orders-0", "50 to 805", str(start)))
+
+
+def test_possible_loss_is_shown_beside_another_cause() -> None:
+    facts = after_jump(840, end=845)
+
+    assert [found.cause for found in diagnose_lag(facts)] == ["beyond-end"]
+    assert len(doubts(facts)) == 1
+
+
+@pytest.mark.parametrize(
+    "starts", [(0,), (50,), (0, 800)], ids=["none", "earlier", "seen to exist afterwards"]
+)
+def test_jump_over_records_that_outlived_the_commit_is_no_loss(starts) -> None:
+    facts = after_jump(*starts)
+    assert (diagnose_lag(facts), doubts(facts)) == ((), [])
+
+
+@pytest.mark.parametrize(("returned_s", "count"), [(10, 0), (-10, 1)], ids=["reset", "restart"])
+def test_jump_while_the_members_are_stopped_is_a_reset(returned_s, count) -> None:
     jump, members = Jump(NOW - 50, 50, 805, 5.0), {"m": "client"}
     rosters = (Roster(NOW - 600, members), Roster(NOW - 200, {}), Roster(jump.at + returned_s, members))
     facts = group(part(committed=850, start=800, end=850, _jump=jump), rosters=rosters)
 
-    assert sum(found.evidence.count for found in diagnose_lag(facts)) == skipped
+    assert (diagnose_lag(facts), len(doubts(facts))) == ((), count)
