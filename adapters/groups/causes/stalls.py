@@ -15,6 +15,7 @@ from ktui.adapters.groups.causes._last_commit import has_outlasted_members
 from ktui.adapters.groups.causes.churn import flapping_members
 from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
 from ktui.adapters.groups.causes.throughput import BEHIND_S, time_lag_s
+from ktui.adapters.groups.model import NORMAL_TIME_LAG_S
 from ktui.adapters.groups.off_by_one import MIN_OFF_BY_ONE_PARTITIONS, was_at_end
 
 MAX_OBSERVATION_S: Final = 30.0
@@ -108,6 +109,21 @@ def is_off_by_one(facts: GroupFacts) -> bool:
                 return False
             short += 1
     return short >= MIN_OFF_BY_ONE_PARTITIONS
+
+
+def _rests_off_by_one(facts: GroupFacts) -> bool:
+    """Return whether the evidence of off-by-one commits is strong enough to advise changing the consumer.
+
+    Between two commits, a healthy group can also be one record short everywhere. So each offset must have been
+    committed after its record was written, and the next commit must be overdue.
+    """
+    resting = sum(
+        _is_on_last_record(part)
+        and _unread_since(part) <= part.moved_at <= facts.now - NORMAL_TIME_LAG_S
+        and (has_paused(part, facts.now) or exceeds_stall_timeout(part, facts.now))
+        for part in facts.parts
+    )
+    return resting >= MIN_OFF_BY_ONE_PARTITIONS and is_off_by_one(facts)
 
 
 def _is_on_last_record(part: PartitionFacts) -> bool:

@@ -28,7 +28,12 @@ from ktui.adapters.groups.causes.finding import (
 )
 from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
 from ktui.adapters.groups.causes.rules import _possible_losses
-from ktui.adapters.groups.causes.stalls import has_paused, is_off_by_one, is_stalled, uses_manual_assignment
+from ktui.adapters.groups.causes.stalls import (
+    _rests_off_by_one,
+    has_paused,
+    is_stalled,
+    uses_manual_assignment,
+)
 from ktui.adapters.records.decoding._binary_keys import is_mostly_printable, read_binary
 from ktui.adapters.records.decoding.formats import is_text, read_scalar
 from ktui.adapters.transactions.verdict import TransactionStatus
@@ -413,7 +418,7 @@ def _lag_message(facts: GroupFacts) -> str | None:
     backlog = f"{counted(lag, 'record')} {_waiting_phrase(lag)}"
     if lag and facts.is_empty:
         return _memberless_message(facts, backlog)
-    if all(part.lag <= 1 for part in facts.parts) and is_off_by_one(facts):
+    if all(part.lag <= 1 for part in facts.parts) and _rests_off_by_one(facts):
         return (
             "The consumers seem to commit the offset of the last processed record instead of the next one: every"
             " partition stops one offset before its end. If so, nothing is waiting, but a restart processes these"
