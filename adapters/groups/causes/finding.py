@@ -66,6 +66,8 @@ class MemberChurnEvidence:
     within_s: float
     is_at_one_record: bool = False
     """Whether none of the members got past the reported record."""
+    _uncommitted: tuple[TopicPartition, ...] = ()
+    """The partitions with records but no committed offset, in topics on which the group does commit."""
 
 
 @frozen

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.groups._activity.skips import is_purged
 from ktui.adapters.groups.causes._jumps import Jump
 from ktui.adapters.groups.causes._last_commit import LastCommit, last_commit
@@ -180,13 +181,17 @@ def find_member_churn(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each client that repeatedly leaves and rejoins the group.
 
     If all unread records are in one partition that has been stalled throughout, its next record is named as a
-    possible cause.
+    possible cause. If commits continue elsewhere, a partition that never gets one is named instead.
     """
     for identity, times in flapping_members(facts.rosters, facts.now).items():
         unread = [part for part in facts.parts if part.stalled_since(facts.now) is not None]
         stalled = [part for part in unread if (part.stalled_since(facts.now) or 0) <= times[0]]
         evidence = MemberChurnEvidence(
-            identity, len(times), facts.now - times[0], len(unread) == len(stalled) == 1
+            identity,
+            len(times),
+            facts.now - times[0],
+            len(unread) == len(stalled) == 1,
+            _uncommitted_partitions(facts),
         )
         finding = Finding(LagCause.MEMBERS_COME_AND_GO, evidence, since=times[0])
         if evidence.is_at_one_record:
@@ -195,7 +200,23 @@ def find_member_churn(facts: GroupFacts) -> Iterator[Finding]:
             finding = replace(
                 finding, topic=part.topic, partition=part.index, offset=record.offset, key=record.key
             )
+        elif evidence._uncommitted and not any(
+            part.committed is not None and exceeds_stall_timeout(part, facts.now) for part in unread
+        ):
+            topic, index = evidence._uncommitted[0]
+            finding = replace(finding, topic=topic, partition=index)
         yield finding
+
+
+def _uncommitted_partitions(facts: GroupFacts) -> tuple[TopicPartition, ...]:
+    """Return the partitions with records but no committed offset, in topics on which the group does commit."""
+    topics = {part.topic for part in facts.parts if part.committed is not None}
+    assigned = (
+        part.key
+        for part in facts.parts
+        if part.committed is None and not part.is_read_up and (part.end or 0) > (part.start or 0)
+    )
+    return tuple(sorted(key for key in (*assigned, *facts.unclaimed) if key[0] in topics))
 
 
 def find_long_rebalance(facts: GroupFacts) -> Iterator[Finding]:

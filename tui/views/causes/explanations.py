@@ -105,10 +105,15 @@ def _explain_evidence(finding: Finding, now: float) -> str:
             return _explain_stuck_record(observed, finding, now)
         case OpenTransactionEvidence() as observed:
             return _explain_open_transaction(observed, finding, now)
-        case MemberChurnEvidence(subject, times, within_s, is_at_one_record):
+        case MemberChurnEvidence(subject, times, within_s, is_at_one_record, uncommitted):
+            never = (
+                f"The group has no committed offset for {_name_partitions(uncommitted)}. "
+                if uncommitted
+                else ""
+            )
             record = " No member got past this record, so it may be the cause." if is_at_one_record else ""
             return (
-                f"{safe(subject)} left {times} times in {age(within_s)}, and each rebalance pauses "
+                f"{never}{safe(subject)} left {times} times in {age(within_s)}, and each rebalance pauses "
                 f"consumption.{record} Check the consumer's log: the consumer either exits or exceeds "
                 "max.poll.interval.ms."
             )

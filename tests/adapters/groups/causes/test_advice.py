@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.groups.causes.facts import Roster
 from ktui.adapters.groups.causes.rules import diagnose_lag
-from ktui.tui.views.causes.explanations import no_cause_message
-from tests.adapters.groups.causes.fact_builders import NOW, commits, group, part, unread
+from ktui.tui.views.causes.explanations import explain_finding, no_cause_message
+from tests.adapters.groups.causes.fact_builders import NOW, TOPIC, commits, group, part, unread
 
 
 @pytest.mark.parametrize(
@@ -22,3 +23,27 @@ def test_off_by_one_advice_needs_an_offset_that_rests_on_an_older_record(
 
     assert diagnose_lag(facts) == ()
     assert ("plus one" in no_cause_message(facts)) == is_advised
+
+
+RESTARTS = tuple(Roster(NOW - 340 + 55 * number, {f"m-{number}": "app"}) for number in range(7))
+
+
+@pytest.mark.parametrize("is_assigned", [True, False])
+def test_churn_names_the_partition_that_is_never_committed(is_assigned: bool) -> None:
+    healthy = part(0, moves=commits(5, 0.5, until=NOW - 6), end=153, unread=unread(150, 5))
+    others, unclaimed = ([part(1, end=153)], ()) if is_assigned else ([], ((TOPIC, 1),))
+
+    (found,) = diagnose_lag(group(healthy, *others, rosters=RESTARTS, unclaimed=unclaimed))
+
+    text = explain_finding(found, NOW)
+    assert (found.cause, found.topic, found.partition) == ("members-come-and-go", TOPIC, 1)
+    assert "no committed offset for orders-1" in text
+    assert "orders-0" not in text
+
+
+def test_churn_does_not_name_an_empty_partition_or_a_topic_without_commits() -> None:
+    parts = part(0, moves=commits(5, 0.5), end=150), part(1, end=0)
+
+    (found,) = diagnose_lag(group(*parts, rosters=RESTARTS, unclaimed=(("other", 0),)))
+
+    assert (found.topic, found.evidence._uncommitted) == (None, ())
