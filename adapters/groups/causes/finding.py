@@ -46,6 +46,8 @@ class StuckRecordEvidence:
     """The committed offset, set only if it points to a transaction marker or a compaction gap."""
     _has_left: bool = False
     """Whether the consumers that were stuck are gone."""
+    _may_have_hung: bool = False
+    """Whether they stopped on several partitions at once, which one bad record in each is unlikely to explain."""
 
 
 @frozen

@@ -272,7 +272,9 @@ def find_unassigned_topics(facts: GroupFacts) -> Iterator[Finding]:
 
 def find_stuck_records(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each partition in which a member is stuck on a record."""
-    for part, waiting in stuck_partitions(facts).items():
+    stuck = stuck_partitions(facts)
+    has_left = not facts.members and not uses_manual_assignment(facts)
+    for part, waiting in stuck.items():
         assert part.unread is not None
         client = None if part.owner is None else part.owner.client_id
         yield Finding(
@@ -285,7 +287,8 @@ def find_stuck_records(facts: GroupFacts) -> Iterator[Finding]:
                 has_begun=part.committed is not None,
                 is_pause_known=part.usual_pause_s is not None,
                 committed=None if part.committed == part.unread.offset else part.committed,
-                _has_left=not facts.members and not uses_manual_assignment(facts),
+                _has_left=has_left,
+                _may_have_hung=has_left and len(stuck) > 1,
             ),
             part.topic,
             part.index,

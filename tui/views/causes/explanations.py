@@ -192,6 +192,12 @@ def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: 
             f"{subject} has not committed an offset for this partition{duration}, and {backlog}."
             f" It is either stuck or never commits.{offset_caveat}{blocked}"
         )
+    if observed._may_have_hung:
+        return (
+            f"The group has not committed on this partition{duration}, and {backlog}. Commits stopped on several"
+            " partitions, so the consumer may have hung, and this record may be fine. Check the consumer's log"
+            f" before you skip a record.{blocked}"
+        )
     commit_caveat = (
         ""
         if observed.is_pause_known

@@ -47,3 +47,16 @@ def test_churn_does_not_name_an_empty_partition_or_a_topic_without_commits() -> 
     (found,) = diagnose_lag(group(*parts, rosters=RESTARTS, unclaimed=(("other", 0),)))
 
     assert (found.topic, found.evidence._uncommitted) == (None, ())
+
+
+@pytest.mark.parametrize("count", [1, 2])
+def test_evicted_consumer_that_stopped_on_several_partitions_may_have_hung(count: int) -> None:
+    moves, rosters = (
+        commits(5, 0.5, until=NOW - 400),
+        (Roster(NOW - 900, {"m": "app"}), Roster(NOW - 100, {})),
+    )
+    parts = (part(index, moves=moves, end=350, unread=unread(150, 401), owner=None) for index in range(count))
+
+    found = [each for each in diagnose_lag(group(*parts, rosters=rosters)) if each.cause == "stuck-record"]
+
+    assert ["may have hung" in explain_finding(each, NOW) for each in found] == [count > 1] * count
