@@ -306,9 +306,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         index = max(0, min(index, count - 1))
         if index != self._index:
             self._index, self._key = index, self._model.row(index).key
-            self._returns_to_top = (
-                False  # A large table is still being sorted, and this row was chosen since.
-            )
+            # A row that is chosen while a large table is being sorted keeps the cursor.
+            self._returns_to_top = False
         top = self._offset_to_reveal(self._index, self.scroll_offset.y)
         if top == self.scroll_offset.y:
             self._repaint_changed()

@@ -9,9 +9,12 @@ from collections import deque
 from typing import Final, NamedTuple
 
 from ktui.adapters.groups._activity.skips import JUMP_FACTOR, usual_step
+from ktui.adapters.groups.model import NORMAL_TIME_LAG_S
 
 _MAX_JUMPS: Final = 20
 _RECENT_S: Final = 3600.0
+_CHANCE_RECORDS: Final = 10
+"""With light traffic, this many records can arrive between two commits by chance."""
 
 
 class Jump(NamedTuple):
@@ -21,6 +24,8 @@ class Jump(NamedTuple):
     before: int
     after: int
     step: float
+    is_ordinary: bool = False
+    """Whether it passed only a few records, soon after the previous commit, as healthy consumers often do."""
 
     def deleted(self, start: int) -> int:
         """Return how many of the offsets that the commit passed are now before the log start."""
@@ -31,13 +36,16 @@ class Jumps:
     """The latest jumps of one partition."""
 
     def __init__(self) -> None:
-        self._step = 0.0
+        self._step = self._moved_at = 0.0
         self._found: deque[Jump] | None = None
 
     def take(self, at: float, before: int, after: int) -> None:
         if self._step and after - before > JUMP_FACTOR * self._step:
             self._found = self._found or deque(maxlen=_MAX_JUMPS)
-            self._found.append(Jump(at, before, after, self._step))
+            is_small = after - before <= JUMP_FACTOR * self._step + _CHANCE_RECORDS
+            is_ordinary = is_small and at - self._moved_at <= NORMAL_TIME_LAG_S
+            self._found.append(Jump(at, before, after, self._step, is_ordinary))
+        self._moved_at = at
         if after > before:
             self._step = usual_step(self._step, after - before)
 
@@ -47,6 +55,8 @@ class Jumps:
             self._found.pop()
 
     def over(self, start: int, now: float) -> Jump | None:
-        """Return the latest recent jump over records before `start`."""
+        """Return the latest recent jump over records before `start`. An ordinary jump does not hide another one."""
         recent = (each for each in reversed(self._found or ()) if now - each.at < _RECENT_S)
-        return next((each for each in recent if each.deleted(start)), None)
+        return min(
+            (each for each in recent if each.deleted(start)), key=lambda each: each.is_ordinary, default=None
+        )

@@ -120,9 +120,13 @@ def _skipped_records(facts: GroupFacts, part: PartitionFacts) -> int:
     The evidence is that even a later record was close to a retention limit at the time of the commit.
     """
     jump, unread = _unexplained_jump(facts, part), part.unread
-    if jump is None or unread is None or _imminent_loss(part, unread.at, jump.at) is None:
+    if jump is None or unread is None or (limit := _imminent_loss(part, unread.at, jump.at)) is None:
         return 0
-    return max(0, round(jump.deleted(part.start or 0) - jump.step))
+    start = part.start or 0
+    # Only the current size is known. It says nothing about the commit once the log start has moved past it.
+    if limit.deleted_at is None and start > jump.after:
+        return 0
+    return max(0, round(jump.deleted(start) - jump.step))
 
 
 def _possible_losses(facts: GroupFacts) -> dict[PartitionFacts, Jump]:
@@ -130,7 +134,8 @@ def _possible_losses(facts: GroupFacts) -> dict[PartitionFacts, Jump]:
     if facts.standby_of is not None:  # MirrorMaker syncs offsets in irregular steps.
         return {}
     jumps = ((part, _unexplained_jump(facts, part)) for part in facts.parts)
-    return {part: jump for part, jump in jumps if jump is not None and not _skipped_records(facts, part)}
+    unusual = ((part, jump) for part, jump in jumps if jump is not None and not jump.is_ordinary)
+    return {part: jump for part, jump in unusual if not _skipped_records(facts, part)}
 
 
 def _imminent_loss(part: PartitionFacts, written_at: float | None, now: float) -> LostRecordsEvidence | None:

@@ -31,6 +31,7 @@ from ktui.adapters.groups.causes.rules import _possible_losses
 from ktui.adapters.groups.causes.stalls import (
     _rests_off_by_one,
     has_paused,
+    is_off_by_one,
     is_stalled,
     uses_manual_assignment,
 )
@@ -404,7 +405,11 @@ def no_cause_message(facts: GroupFacts) -> str:
             f"The group is a standby: MirrorMaker syncs its offsets from {safe(facts.standby_of)}, and no consumers"
             " are expected here. ktui mirror status shows whether it can fail over."
         )
-    if sentences := [*filter(None, (_lag_message(facts), *_caveats(facts, has_findings=False)))]:
+    return " ".join(filter(None, (_no_cause_summary(facts), _possible_loss_message(facts))))
+
+
+def _no_cause_summary(facts: GroupFacts) -> str:
+    if sentences := [*filter(None, (_lag_message(facts), uncommitted_partitions_message(facts)))]:
         return " ".join(sentences)
     if all(part.committed is None for part in facts.parts):
         return (
@@ -429,7 +434,8 @@ def _lag_message(facts: GroupFacts) -> str | None:
     backlog = f"{counted(lag, 'record')} {_waiting_phrase(lag)}"
     if lag and facts.is_empty:
         return _memberless_message(facts, backlog)
-    if all(part.lag <= 1 for part in facts.parts) and _rests_off_by_one(facts):
+    is_one_short = all(part.lag <= 1 for part in facts.parts) and is_off_by_one(facts)
+    if is_one_short and _rests_off_by_one(facts):
         return (
             "The consumers seem to commit the offset of the last processed record instead of the next one: every"
             " partition stops one offset before its end. If so, nothing is waiting, but a restart processes these"
@@ -444,7 +450,15 @@ def _lag_message(facts: GroupFacts) -> str | None:
             f"{safe(paused.topic)}-{paused.index}",
             facts.now - (paused.stalled_since(facts.now) or 0.0),
         )
-        return f"The cause is still unknown. The offset of {where} has not moved for {age(for_s)}, and {backlog}."
+        # If the producer's clock is slightly ahead, off-by-one commits seem to precede their records.
+        either = (
+            " The consumers are either stuck on the last record of each partition, or commit the offset of the last"
+            " processed record instead of the next one."
+            if is_one_short and is_stalled(paused, facts.now)
+            else ""
+        )
+        stall = f"The offset of {where} has not moved for {age(for_s)}, and {backlog}."
+        return f"The cause is still unknown. {stall}{either}"
     if lag:
         return f"No cause was found. The group is consuming, and {backlog}."
     if facts.is_awaited or any(part.committed is not None and part.end is None for part in facts.parts):

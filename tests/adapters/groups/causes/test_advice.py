@@ -60,3 +60,11 @@ def test_evicted_consumer_that_stopped_on_several_partitions_may_have_hung(count
     found = [each for each in diagnose_lag(group(*parts, rosters=rosters)) if each.cause == "stuck-record"]
 
     assert ["may have hung" in explain_finding(each, NOW) for each in found] == [count > 1] * count
+
+
+@pytest.mark.parametrize(("committed_s", "is_named"), [(600, True), (3, False)])
+def test_off_by_one_is_named_as_a_possibility_if_the_producer_clock_is_ahead(committed_s, is_named) -> None:
+    moves, record = commits(5, 0.5, until=NOW - committed_s), unread(150, committed_s - 1)
+    text = no_cause_message(group(*(part(index, moves=moves, end=151, unread=record) for index in (0, 1))))
+
+    assert ("instead of the next one" in text, "plus one" in text) == (is_named, False)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
+from itertools import accumulate
 
 import pytest
 
@@ -101,3 +103,29 @@ def test_jump_while_the_members_are_stopped_is_a_reset(returned_s, count) -> Non
     facts = group(part(committed=850, start=800, end=850, _jump=jump), rosters=rosters)
 
     assert (diagnose_lag(facts), len(doubts(facts))) == ((), count)
+
+
+def test_current_size_is_no_evidence_for_a_jump_that_the_log_start_has_passed() -> None:
+    facts = after_jump(840, end=2_000, unread=unread(850, 150), fullness=0.9)
+
+    assert [found.evidence.count for found in diagnose_lag(facts)] == [0]
+    assert len(doubts(facts)) == 1
+
+
+def test_possible_loss_does_not_replace_the_lag() -> None:
+    text = " ".join(diagnosis_lines(after_jump(840), ()))
+    assert ("is not lagging" in text, "cannot be ruled out" in text) == (True, True)
+
+
+@pytest.mark.parametrize(
+    ("steps", "every_s", "expected"),
+    [((1, 1, 5), 5, []), ((1, 1, 5), 120, ["2 to 7"]), ((1, 1, 500, *[1] * 12, 5), 5, ["2 to 502"])],
+    ids=["light traffic", "after a pause", "after a large jump"],
+)
+def test_few_records_between_regular_commits_raise_no_doubt(steps, every_s, expected) -> None:
+    history, offsets = GroupPartitionHistory(0.0), [0, *accumulate(steps)]
+    history.take_past(OffsetMove(NOW - 600 + every_s * number, each) for number, each in enumerate(offsets))
+    end = offsets[-1]
+    facts = group(part(moves=history.moves, start=end, end=end, _jump=history._jumps.over(end, NOW)))
+
+    assert [jump for doubt in doubts(facts) for jump in re.findall(r"\d+ to \d+", doubt)] == expected
