@@ -20,9 +20,9 @@ import pytest
 from tests.support.virtual_clock import CLOCK
 
 # isort: split
-from ktui.adapters.common import _running_work, steps
-from ktui.adapters.common.gc_tuning import collect_with_short_pauses
-from ktui.widgets.text._labels import KNOWN_NAMES
+from ktui._adapters.common import running_work, steps
+from ktui._adapters.common.gc_tuning import collect_with_short_pauses
+from ktui._widgets.text.labels import KNOWN_NAMES
 from tests.support import other_work, patience, sweeps
 from tests.support.idle_loop import use_idle_detection
 from tests.support.parsed_styles import parse_styles_once
@@ -173,8 +173,8 @@ def pytest_collection_finish() -> None:
 def isolated_test(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     """Clear what earlier tests left behind, and speed up the tests that need no servers."""
     KNOWN_NAMES.clear()
-    _running_work._RUNNING.clear()
-    _running_work.take_interruptions()
+    running_work._RUNNING.clear()
+    running_work.take_interruptions()
     if needs_servers(request.node):
         # These tests keep the user's home directory, which caches downloads. They share clusters, and must not
         # inherit each other's events and sort orders.

@@ -13,8 +13,8 @@ from typing import Final
 import click
 import pytest
 
-from ktui.tui.actions.commands import COMMANDS
-from ktui.tui.cli.root import command_line
+from ktui._tui.actions.commands import COMMANDS
+from ktui._tui.cli.root import command_line
 from tests.tools import manual
 
 ROOT: Final = Path(__file__).resolve().parents[1]

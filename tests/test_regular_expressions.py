@@ -7,7 +7,7 @@ from importlib import import_module
 from pathlib import Path
 from re import _parser
 
-from ktui.adapters.metadata_log.decoding import change_runs
+from ktui._adapters.metadata_log.decoding import change_runs
 
 ROOT = Path(__file__).parents[1]
 POSSESSIVE_GROUP = re.compile(r"\)(?:[*+?]|\{[^}]+\})\+")

@@ -4,7 +4,7 @@ This follows Kafka's own authorizers (`StandardAuthorizerData`, `AclAuthorizer`)
 everything. A Deny overrides any Allow. An operation that no ACL allows is denied, unless no ACL covers the
 resource at all, in which case `allow.everyone.if.no.acl.found` decides. Read, Write, Delete and Alter imply
 Describe, and AlterConfigs implies DescribeConfigs. The super users and that default are authorizer settings,
-which clients cannot read. A few operations can also be granted on another resource (`_indirect_grants.py`).
+which clients cannot read. A few operations can also be granted on another resource (`indirect_grants.py`).
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import Final
 
-from ktui.adapters.acls._indirect_grants import UNKNOWN_GRANTS, IndirectGrants
-from ktui.adapters.acls.hosts import host_matches, parse_cidr
-from ktui.adapters.acls.model import (
+from ktui._adapters.acls.hosts import host_matches, parse_cidr
+from ktui._adapters.acls.indirect_grants import UNKNOWN_GRANTS, IndirectGrants
+from ktui._adapters.acls.model import (
     ALL_OPERATIONS,
     ANY_HOST,
     CLUSTER_NAME,
@@ -25,9 +25,8 @@ from ktui.adapters.acls.model import (
     Permission,
     ResourceKind,
 )
-from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.client.protocol.acl_operation import AclOperation
+from ktui._frozen import frozen
 
 IMPLIED_BY: Final = {
     AclOperation.DESCRIBE: (AclOperation.READ, AclOperation.WRITE, AclOperation.DELETE, AclOperation.ALTER),
@@ -93,7 +92,6 @@ class AccessDecision(StrEnum):
     """It is unknown whether the brokers apply the deciding ACL, such as one for a range, to this client."""
 
 
-@method_aliases(sentence="explanation")
 @frozen
 class AccessVerdict:
     """An access decision and the ACLs behind it. It applies to any principal that is not a super user."""

@@ -5,12 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, TypeVar
 
-from ktui.adapters.common.formats import format_throughput
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.common.formats import format_throughput
+from ktui._frozen import frozen
 
 
-@method_aliases(word="option_name")
 @frozen
 class QuotaType:
     """A type of client quota, such as the producer byte rate."""

@@ -12,13 +12,12 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from ktui.adapters.alerts.model import Alert
-from ktui.adapters.alerts.payloads import fingerprint
-from ktui.adapters.alerts.receivers import AlertDeliveryError, AlertRejectedError, Receiver
-from ktui.adapters.alerts.tracker import AlertEntry, AlertTracker, Receipt
-from ktui.adapters.common import daemon_thread
-from ktui.adapters.problems.model import Severity
-from ktui.aliases import method_aliases
+from ktui._adapters.alerts.model import Alert
+from ktui._adapters.alerts.payloads import fingerprint
+from ktui._adapters.alerts.receivers import AlertDeliveryError, AlertRejectedError, Receiver
+from ktui._adapters.alerts.tracker import AlertEntry, AlertTracker, Receipt
+from ktui._adapters.common import daemon_thread
+from ktui._adapters.problems.model import Severity
 
 REPEAT_S: Final = 60.0
 """The interval for resending all alerts, because a restarted Alertmanager has lost them."""
@@ -41,7 +40,6 @@ def _max_backoff_s(error: AlertDeliveryError) -> float:
     return MAX_REJECTED_BACKOFF_S if is_rejection else MAX_BACKOFF_S
 
 
-@method_aliases(owed="undelivered")
 class AlertSender:
     """A task that delivers a tracker's alerts to one receiver, with retries and backoff.
 

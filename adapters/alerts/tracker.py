@@ -12,10 +12,9 @@ from dataclasses import dataclass, field, fields, replace
 from typing import Any, Final, NamedTuple
 from uuid import uuid4
 
-from ktui.adapters.alerts.model import Alert, Sighting
-from ktui.adapters.common.formats import plural
-from ktui.adapters.problems.model import ProblemKind, Severity
-from ktui.aliases import method_aliases
+from ktui._adapters.alerts.model import Alert, Sighting
+from ktui._adapters.common.formats import plural
+from ktui._adapters.problems.model import ProblemKind, Severity
 
 RESOLVE_AFTER_S: Final = 60.0
 """How long a problem must be gone before its alert resolves. An earlier recurrence is the same alert."""
@@ -98,7 +97,6 @@ class _Cause:
 _FIELD_NAMES: Final = {kind: [item.name for item in fields(kind)] for kind in (Alert, _Cause)}
 
 
-@method_aliases(forget_told="prune_delivered", of="from_document", take="update", unhealed="active_alerts")
 class AlertTracker:
     """A tracker that fires and resolves the alerts of one cluster, and records their delivery."""
 

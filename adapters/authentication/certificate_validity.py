@@ -10,10 +10,9 @@ import ssl
 from datetime import UTC, datetime
 from typing import Final
 
-from ktui.adapters.authentication.der import Element, parse_der
-from ktui.adapters.authentication.security import TlsSettings
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.authentication.der import Element, parse_der
+from ktui._adapters.authentication.security import TlsSettings
+from ktui._frozen import frozen
 
 _DAY_S: Final = 86_400
 _WARNING_WINDOW_S: Final = 30 * _DAY_S
@@ -25,7 +24,6 @@ _TIME_FORMATS: Final = {0x17: "%y%m%d%H%M%SZ", 0x18: "%Y%m%d%H%M%SZ"}
 """The formats of UTCTime and GeneralizedTime by ASN.1 tag (RFC 5280, 4.1.2.5)."""
 
 
-@method_aliases(sentence="describe")
 @frozen
 class CertificateValidity:
     """The validity period of a certificate, with both bounds in seconds since the epoch."""

@@ -7,14 +7,12 @@ from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from typing import Protocol, TypeVar
 
-from ktui.adapters.authentication.security import PasswordLogin, Security
-from ktui.adapters.common.errors import AuthenticationBackoffError, AuthenticationError
-from ktui.aliases import method_aliases
+from ktui._adapters.authentication.security import PasswordLogin, Security
+from ktui._adapters.common.errors import AuthenticationBackoffError, AuthenticationError
 
 T = TypeVar("T")
 
 
-@method_aliases(try_other_reading="allow_other_encoding")
 class HasSecurity(Protocol):
     """An object that authenticates with the current value of its `security` attribute."""
 
@@ -24,7 +22,6 @@ class HasSecurity(Protocol):
         """Lift the backoff, so that the rejection of one decoding of the credentials does not delay the other."""
 
 
-@method_aliases(accepted="authenticate")
 class LoginEncodingResolver:
     """A resolver that finds which of two decodings of the credentials is right.
 

@@ -12,15 +12,14 @@ from collections.abc import Awaitable, Callable
 from contextvars import ContextVar
 from typing import Final
 
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import (
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.common.errors import (
     AuthenticationBackoffError,
     AuthenticationError,
     ConnectStep,
     FailureKind,
 )
-from ktui.adapters.common.login_backoff import MAX_LOGIN_ATTEMPTS, Clock, LoginBackoff
-from ktui.aliases import method_aliases
+from ktui._adapters.common.login_backoff import MAX_LOGIN_ATTEMPTS, Clock, LoginBackoff
 
 TURN_TIMEOUT_S: Final = 2.0
 """The longest time that a broker which hangs during authentication delays the others."""
@@ -36,7 +35,6 @@ know the user.
 """
 
 
-@method_aliases(forget="reset", tried="authenticate", wish="retry_now")
 class ClusterLoginLimiter:
     """A limiter that decides which brokers may be sent the credentials, and when.
 

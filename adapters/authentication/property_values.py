@@ -8,16 +8,14 @@ from enum import StrEnum
 from pathlib import Path
 from typing import TypeVar
 
-from ktui.adapters.authentication.config_providers import ConfigProviders, _UnsupportedProviderError
-from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key, normalize_value
-from ktui.adapters.common.text_files import read_text
-from ktui.aliases import method_aliases
+from ktui._adapters.authentication.config_providers import ConfigProviders, _UnsupportedProviderError
+from ktui._adapters.common.errors import ConfigError
+from ktui._adapters.common.java_properties import PropertyEntry, java_trim, normalize_key, normalize_value
+from ktui._adapters.common.text_files import read_text
 
 E = TypeVar("E", bound=StrEnum)
 
 
-@method_aliases(bad="error")
 class PropertyValues:
     """The entries of one properties file, with typed accessors. `what` names the file in errors."""
 

@@ -7,14 +7,13 @@ from dataclasses import field, replace
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.common.secret import Secret
-from ktui.adapters.tunnels.tunnel import Tunnel
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.common.secret import Secret
+from ktui._adapters.tunnels.tunnel import Tunnel
+from ktui._frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui.adapters.authentication._property_uses import PropertyUse
-    from ktui.adapters.authentication._tls_restrictions import TlsRestrictions
+    from ktui._adapters.authentication.property_uses import PropertyUse
+    from ktui._adapters.authentication.tls_restrictions import TlsRestrictions
 
 
 class SecurityProtocol(StrEnum):
@@ -44,7 +43,6 @@ class Mechanism(StrEnum):
     GSSAPI = "GSSAPI"
 
 
-@method_aliases(exchanged="swap_encodings")
 @frozen
 class PasswordLogin:
     """A username and password for SASL PLAIN or SCRAM."""

@@ -5,8 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from ktui.adapters.authentication._tls_restrictions import parse_restrictions
-from ktui.adapters.authentication.key_stores import (
+from ktui._adapters.authentication.key_stores import (
     LoadedStore,
     StoreOptions,
     StorePurpose,
@@ -14,10 +13,11 @@ from ktui.adapters.authentication.key_stores import (
     read_store,
     validate_pem,
 )
-from ktui.adapters.authentication.property_aliases import SYSTEM_CAS
-from ktui.adapters.authentication.property_values import PropertyValues
-from ktui.adapters.authentication.security import TlsSettings
-from ktui.adapters.common.secret import Secret
+from ktui._adapters.authentication.property_aliases import SYSTEM_CAS
+from ktui._adapters.authentication.property_values import PropertyValues
+from ktui._adapters.authentication.security import TlsSettings
+from ktui._adapters.authentication.tls_restrictions import parse_restrictions
+from ktui._adapters.common.secret import Secret
 
 _HOST_CHECK: Final = "ssl.endpoint.identification.algorithm"
 _CHAIN: Final = "ssl.keystore.certificate.chain"

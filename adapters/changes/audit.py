@@ -20,11 +20,10 @@ from uuid import uuid4
 
 import platformdirs
 
-from ktui.adapters.changes.change import ChangeSubject
-from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.common.errors import GuardError
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.changes.change import ChangeSubject
+from ktui._adapters.changes.guard import GuardName
+from ktui._adapters.common.errors import GuardError
+from ktui._frozen import frozen
 
 _FILE_MODE: Final = 0o600
 _DIRECTORY_MODE: Final = 0o700
@@ -56,7 +55,6 @@ class AuditIntent:
     """The ID that links the result line to the intent line."""
 
 
-@method_aliases(intent="write_intent", refused="write_refusal", result="write_result")
 class AuditLog:
     """A writer that appends to the audit log. Its methods block until the line is on disk."""
 

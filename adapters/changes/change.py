@@ -6,9 +6,8 @@ from collections.abc import Iterable
 from enum import StrEnum
 from typing import Final
 
-from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.client.protocol.acl_operation import AclOperation
+from ktui._frozen import frozen
 
 CLUSTER_RESOURCE: Final = "kafka-cluster"
 """The fixed name of the Cluster resource in ACLs."""
@@ -103,7 +102,6 @@ class PermissionRequirement:
         return " or ".join(right.text for right in self.any_of)
 
 
-@method_aliases(on="requirements_for")
 @frozen
 class PermissionTemplate:
     """An ACL operation that a change requires on each affected resource of one type."""
@@ -153,7 +151,6 @@ class ConfirmKind(StrEnum):
     """The user types a phrase that names the action and the number of resources."""
 
 
-@method_aliases(fault="rejection_reason", has_blanks_at_ends="has_surrounding_spaces")
 @frozen
 class Confirmation:
     """The confirmation that a change requires. `expected` is the exact text to type, or empty if there is none."""

@@ -10,11 +10,10 @@ from dataclasses import KW_ONLY
 from pathlib import Path
 from typing import Final, Generic, TypeVar
 
-from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
-from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.common.errors import AdapterError, UnknownOutcomeError
-from ktui.aliases import field_aliases
-from ktui.frozen import frozen
+from ktui._adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui._adapters.client.types import TopicDescription
+from ktui._adapters.common.errors import AdapterError, UnknownOutcomeError
+from ktui._frozen import field_aliases, frozen
 
 T = TypeVar("T")
 ACCEPTED_MESSAGE: Final = "The server accepted the change, but does not report it yet."

@@ -6,11 +6,9 @@ import math
 import time
 from collections.abc import Callable
 
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.aliases import method_aliases
+from ktui._adapters.client.connections.config import ConnectionConfig
 
 
-@method_aliases(left_s="remaining_s", of="from_config")
 class WriteLock:
     """A safety lock that refuses changes to a cluster unless it has been unlocked.
 

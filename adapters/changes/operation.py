@@ -8,11 +8,9 @@ from dataclasses import field, replace
 from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
 
-from ktui.adapters.changes._preconditions import Preconditions, verify_all
-from ktui.adapters.changes._quota_wait import QuotaWait
-from ktui.adapters.changes.admin import AdminClient, ClusterInfo
-from ktui.adapters.changes.audit import default_state_folder
-from ktui.adapters.changes.change import (
+from ktui._adapters.changes.admin import AdminClient, ClusterInfo
+from ktui._adapters.changes.audit import default_state_folder
+from ktui._adapters.changes.change import (
     NO_CONFIRMATION,
     Change,
     ChangeSubject,
@@ -21,26 +19,27 @@ from ktui.adapters.changes.change import (
     PermissionRequirement,
     SubjectKind,
 )
-from ktui.adapters.changes.evidence import ChangeEvidence, Proof
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui.adapters.changes.plan import ChangePlan, ChangeProgress, ChangeStage, PlanDraft
-from ktui.adapters.changes.waiting import WaitPolicy
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.concurrency import gather_all
-from ktui.adapters.common.errors import (
+from ktui._adapters.changes.evidence import ChangeEvidence, Proof
+from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui._adapters.changes.plan import ChangePlan, ChangeProgress, ChangeStage, PlanDraft
+from ktui._adapters.changes.preconditions import Preconditions, verify_all
+from ktui._adapters.changes.quota_wait import QuotaWait
+from ktui._adapters.changes.waiting import WaitPolicy
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.client.protocol.acl_operation import AclOperation
+from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui._adapters.client.requests.change_result import ChangeResult
+from ktui._adapters.cluster.model import ClusterSnapshot
+from ktui._adapters.common.concurrency import gather_all
+from ktui._adapters.common.errors import (
     ConnectionLostError,
     NotSupportedError,
     ProtocolError,
     UnknownOutcomeError,
 )
-from ktui.adapters.parsing.fields import AnyField, Values
-from ktui.adapters.polling.scope import CHANGE, LIVE, Scope
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.parsing.fields import AnyField, Values
+from ktui._adapters.polling.scope import CHANGE, LIVE, Scope
+from ktui._frozen import frozen
 
 SERVER_TIMEOUT_FRACTION: Final = 0.6
 """The fraction of a request's timeout that the server may use, so that its response arrives before the client
@@ -67,14 +66,6 @@ class PlanContext:
     _can_read_zookeeper: Callable[[], Awaitable[bool]] | None = None
 
 
-@method_aliases(
-    answer="await_result",
-    given_up="report_timeout",
-    sees="wait_for_proof",
-    sent="report_sent",
-    told="await_response",
-    waiting="report_waiting",
-)
 @frozen
 class ApplyContext:
     """The client, timeouts and progress callback that an operation uses to apply a plan."""
@@ -148,20 +139,6 @@ def _has_timed_out(response: object) -> bool:
     return any(getattr(part, "code", 0) == ErrorCode.REQUEST_TIMED_OUT for part in parts)
 
 
-@method_aliases(
-    asked="build_change",
-    faults="field_errors",
-    foreseen="resolve_scope",
-    interrupted="interruption_message",
-    can_be_tried="supports_validation",
-    kafka_words="kafka_command_args",
-    needs="required_permissions",
-    tried="dry_run_message",
-    typed_again="confirm_option",
-    undone="not_done_text",
-    uses="documented_changes",
-    words="command_args",
-)
 class Operation(ABC, Generic[C]):
     """The base class for planning and applying one kind of change.
 

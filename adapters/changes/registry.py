@@ -10,8 +10,8 @@ from collections.abc import Mapping
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.operation import Operation
+from ktui._adapters.changes.change import Change
+from ktui._adapters.changes.operation import Operation
 from ktui.aliases import old_names_of
 
 _CLASSES: Final = {
@@ -34,8 +34,8 @@ _CLASSES: Final = {
     "resume-balance": "resume_balance.ResumeBalanceOperation",
     "cancel-balance": "cancel_balance.CancelBalanceOperation",
     "unregister-broker": "unregister_broker.UnregisterBrokerOperation",
-    "add-voter": "_add_voter.AddVoterOperation",
-    "remove-voter": "_remove_voter.RemoveVoterOperation",
+    "add-voter": "add_voter.AddVoterOperation",
+    "remove-voter": "remove_voter.RemoveVoterOperation",
     "set-log-level": "set_log_level.SetLogLevelOperation",
     "finalize-upgrade": "finalize_upgrade.FinalizeUpgradeOperation",
     "reset-offsets": "reset_offsets.ResetOffsetsOperation",
@@ -77,7 +77,7 @@ class _LazyOperations(UserDict[str, Any]):
             return entry
         if entry not in _INSTANCES:
             module, _, class_name = entry.partition(".")
-            create = getattr(import_module(f"ktui.adapters.changes.operations.{module}"), class_name)
+            create = getattr(import_module(f"ktui._adapters.changes.operations.{module}"), class_name)
             _INSTANCES.setdefault(entry, create())  # Another thread may have been faster.
         return _INSTANCES[entry]
 

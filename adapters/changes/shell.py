@@ -8,11 +8,11 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.changes.topic_spec import CreateTopic, format_assignment
-from ktui.adapters.client.connections._cluster_options import cluster_options
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common._suggestions import SuggestedCommand, unbroken
-from ktui.adapters.common.shell_words import Positional
+from ktui._adapters.changes.topic_spec import CreateTopic, format_assignment
+from ktui._adapters.client.connections.cluster_options import cluster_options
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.common.shell_words import Positional
+from ktui._adapters.common.suggestions import SuggestedCommand, unbroken
 
 _RUN_COMMAND: Final = re.compile(r"ktui (partition balance --(?:resume|cancel))")
 

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.changes._preconditions import Precondition
-from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.waiting import WaitPolicy
-from ktui.adapters.client._confirmation.topics import undisputed
-from ktui.adapters.client._doubt import Doubt
-from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.cluster.topic_ids import topic_id_text
-from ktui.adapters.common import formats
-from ktui.adapters.common._request_errors import kafka_error
-from ktui.adapters.common.errors import AuthorizationError, RequestError
+from ktui._adapters.changes.admin import AdminClient
+from ktui._adapters.changes.preconditions import Precondition
+from ktui._adapters.changes.waiting import WaitPolicy
+from ktui._adapters.client.confirmation.topics import undisputed
+from ktui._adapters.client.doubt import Doubt
+from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui._adapters.client.types import TopicDescription
+from ktui._adapters.cluster.topic_ids import topic_id_text
+from ktui._adapters.common import formats
+from ktui._adapters.common.errors import AuthorizationError, RequestError
+from ktui._adapters.common.request_errors import kafka_error
 
 _PROPAGATION_WAIT: Final = WaitPolicy(wait_s=10.0)
 """The wait for all brokers to learn of a new topic, which takes longer just after a controller change."""

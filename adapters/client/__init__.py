@@ -2,7 +2,7 @@
 
 `client.py` (`KafkaClient`) is the entry point. It routes a request to the partition leaders, a coordinator, the
 controller or any broker, selects the lane (`lanes.py`) and decides what may be retried (`retries.py`, `leaders.py`).
-`reader.py` (`PartitionReader`) reads records on top of it, and `_time_lookup/` finds records by time. `types.py` has
+`reader.py` (`PartitionReader`) reads records on top of it, and `time_lookup/` finds records by time. `types.py` has
 the values that they take and return.
 
 Below them, `requests/` encodes and decodes single requests, `batches/` handles record batches, `connections/` has

@@ -6,10 +6,9 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import field, replace
 from typing import Final
 
-from ktui.adapters.cluster.broker_shares import BrokerShare
-from ktui.adapters.cluster.model import Broker, BrokerState
-from ktui.aliases import method_aliases
-from ktui.frozen import mutable
+from ktui._adapters.cluster.broker_shares import BrokerShare
+from ktui._adapters.cluster.model import Broker, BrokerState
+from ktui._frozen import mutable
 
 _DOWN_STATES: Final = {BrokerState.MISSING, BrokerState.FENCED}
 _STARTING_S: Final = 2.0
@@ -41,7 +40,6 @@ def _merge_polled_broker(broker: Broker, polled: Broker | None) -> Broker:
     return replace(broker, state=state, host=polled.host, port=polled.port)
 
 
-@method_aliases(call="update")
 @mutable
 class BrokerRegistry:
     """A registry of every broker seen so far, which reports expected brokers as missing when they disappear."""

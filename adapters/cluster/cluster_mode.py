@@ -8,13 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import field, replace
 
-from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
-from ktui.adapters.cluster.model import ClusterSnapshot, Migration, Mode
-from ktui.aliases import method_aliases
-from ktui.frozen import mutable
+from ktui._adapters.cluster.events import ClusterIdentified, SourceName, Stamp
+from ktui._adapters.cluster.model import ClusterSnapshot, Migration, Mode
+from ktui._frozen import mutable
 
 
-@method_aliases(told="to_events")
 @mutable
 class ClusterModeTracker:
     """A tracker of the cluster ID, mode and migration state that each source last reported."""

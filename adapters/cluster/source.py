@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 from typing import Protocol
 
-from ktui.adapters.cluster.events import ClusterEvent, SourceName
-from ktui.aliases import method_aliases
+from ktui._adapters.cluster.events import ClusterEvent, SourceName
 
 
 class EventSink(Protocol):
@@ -15,7 +14,6 @@ class EventSink(Protocol):
     def __call__(self, events: Sequence[ClusterEvent]) -> None: ...
 
 
-@method_aliases(look_at="set_visible_topics", tell_all="report_all")
 class ClusterSource(Protocol):
     """A source of cluster metadata events, such as polling, ZooKeeper or the metadata log."""
 

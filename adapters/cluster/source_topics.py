@@ -7,9 +7,8 @@ from dataclasses import field, replace
 from types import MappingProxyType
 from typing import Final, NamedTuple, TypeVar
 
-from ktui.adapters.cluster._reassigning import AddingReplicas
-from ktui.adapters.cluster.broker_shares import update_broker_shares
-from ktui.adapters.cluster.events import (
+from ktui._adapters.cluster.broker_shares import update_broker_shares
+from ktui._adapters.cluster.events import (
     HealthHint,
     PartitionsChanged,
     SourceName,
@@ -17,8 +16,8 @@ from ktui.adapters.cluster.events import (
     TopicsReplaced,
     TopicState,
 )
-from ktui.adapters.cluster.health import update_health
-from ktui.adapters.cluster.partitions import (
+from ktui._adapters.cluster.health import update_health
+from ktui._adapters.cluster.partitions import (
     Column,
     TableDelta,
     changed_rows,
@@ -28,10 +27,10 @@ from ktui.adapters.cluster.partitions import (
     partition_at,
     with_partitions,
 )
-from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, Topic, TopicMap, TopicSettings, _table_to_count
-from ktui.adapters.common.ui_priority import ScreenPriority
-from ktui.aliases import method_aliases
-from ktui.frozen import mutable
+from ktui._adapters.cluster.reassigning import AddingReplicas
+from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS, Topic, TopicMap, TopicSettings, _table_to_count
+from ktui._adapters.common.ui_priority import ScreenPriority
+from ktui._frozen import mutable
 
 T = TypeVar("T")
 
@@ -49,7 +48,6 @@ class TopicDiff(NamedTuple):
     """The rows whose leader or ISR changed, for `unpack_changed_rows`, or None if more may have changed."""
 
 
-@method_aliases(told="to_event")
 @mutable
 class SourceTopics:
     """The topics that one source has reported. `is_complete` is set once it has reported all of them."""

@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import StrEnum
 
-from ktui.adapters.common._text_only_failures import reports_refusal, reports_timeout
+from ktui._adapters.common.text_only_failures import reports_refusal, reports_timeout
 
 
 class ConnectStep(StrEnum):

@@ -7,8 +7,6 @@ import time
 from collections.abc import Callable
 from typing import Final
 
-from ktui.aliases import method_aliases
-
 LOGIN_BACKOFFS_S: Final = (30.0, 600.0)
 """The delays after the first and the second rejection."""
 MAX_LOGIN_ATTEMPTS: Final = len(LOGIN_BACKOFFS_S) + 1
@@ -17,7 +15,6 @@ MAX_LOGIN_ATTEMPTS: Final = len(LOGIN_BACKOFFS_S) + 1
 Clock = Callable[[], float]
 
 
-@method_aliases(accepted="record_success", recall="restore", refused="record_rejection", wish="retry_now")
 class LoginBackoff:
     """The rejection count and retry delay for one account on one server."""
 

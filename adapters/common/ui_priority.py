@@ -12,8 +12,7 @@ from collections.abc import Iterable, Iterator
 from selectors import DefaultSelector, SelectorKey
 from typing import Final, TypeVar
 
-from ktui.adapters.common._idle_ui import UI_OF_LOOP
-from ktui.aliases import method_aliases
+from ktui._adapters.common.idle_ui import UI_OF_LOOP
 
 T = TypeVar("T")
 
@@ -24,7 +23,6 @@ MIN_RUN_S: Final = 0.005
 LONG_ITERATION_S: Final = 0.002
 
 
-@method_aliases(before_each="iterate")
 class ScreenPriority:
     """A flag that makes background threads pause while the UI is busy.
 

@@ -6,19 +6,17 @@ from collections.abc import Collection, Mapping
 from dataclasses import field
 from typing import Any, Final
 
-from ktui.adapters.common.errors import ConfigError, RequestError
-from ktui.adapters.common.masking import MASK
-from ktui.adapters.common.secret import Secret
-from ktui.adapters.connectors.secrets import has_masked_credentials, mask_config, mask_secrets
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.common.errors import ConfigError, RequestError
+from ktui._adapters.common.masking import MASK
+from ktui._adapters.common.secret import Secret
+from ktui._adapters.connectors.secrets import has_masked_credentials, mask_config, mask_secrets
+from ktui._frozen import frozen
 
 ConfigSecrets = Mapping[str, Secret]
 """Config values by name. Every value is a `Secret`, so that none is logged or stored by accident."""
 INVALID_CONFIG_STATUS: Final = 400
 
 
-@method_aliases(changed="with_changes", meant="resolve_masked", shown="masked")
 @frozen
 class ConnectorConfig:
     """A connector's config values, with the names of those that its plugin declares as passwords.

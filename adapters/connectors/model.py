@@ -8,10 +8,9 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Final
 
-from ktui.adapters.common.secret import Secret
-from ktui.adapters.connectors.topic_pattern import topic_pattern
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.common.secret import Secret
+from ktui._adapters.connectors.topic_pattern import topic_pattern
+from ktui._frozen import frozen
 
 RUNNING: Final = "RUNNING"
 PAUSED: Final = "PAUSED"
@@ -43,7 +42,6 @@ class ConnectorTask:
     """The time at which the current state began, in seconds since the epoch, or None if unknown."""
 
 
-@method_aliases(has="uses_topic", loss="lost_worker_message", places="assignments")
 @frozen
 class Connector:
     """A Kafka Connect connector with its tasks and masked config.
@@ -198,7 +196,6 @@ def connector_sort_key(connector: Connector) -> tuple[int, int, str]:
     return min(ranks), -len(connector.failed), connector.name
 
 
-@method_aliases(in_trouble="unhealthy", is_asked="is_configured")
 @dataclass(frozen=True)
 class ConnectorsSnapshot:
     """The most recently reported connectors of all Connect clusters, with any polling error."""

@@ -8,12 +8,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.json_file import read_json
-from ktui.adapters.connectors.secrets import mask_credentials
-from ktui.adapters.tunnels.redaction import redact_url_credentials
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.common.errors import ConfigError
+from ktui._adapters.common.json_file import read_json
+from ktui._adapters.connectors.secrets import mask_credentials
+from ktui._adapters.tunnels.redaction import redact_url_credentials
+from ktui._frozen import frozen
 
 _TOPIC, _PARTITION, _OFFSET = "kafka_topic", "kafka_partition", "kafka_offset"
 _MASKED_CREDENTIALS: Final = "://***@"
@@ -22,7 +21,6 @@ _OFFSET_PATTERN: Final = re.compile(r"\s*(.+?)\s*:\s*(\d+)\s*=\s*(\d+)\s*")
 NormalizedFields = frozenset[tuple[str, str]]
 
 
-@method_aliases(place="partition_key", told="offset_text", where="partition_text")
 @frozen
 class SourceOffset:
     """A connector's offset for one source or sink partition, both as JSON. An offset of None resets the partition."""

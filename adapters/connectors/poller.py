@@ -11,19 +11,18 @@ from functools import partial
 from itertools import chain, combinations
 from typing import Final
 
-from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connectors.model import (
+from ktui._adapters.common.errors import AdapterError
+from ktui._adapters.connectors.model import (
     Connector,
     ConnectorsSnapshot,
     have_common_connector,
     is_same_listing,
     mark_duplicate_names,
 )
-from ktui.adapters.connectors.state_times import InstanceId, StateTimes
-from ktui.adapters.connectors.worker import ConnectWorker
-from ktui.aliases import method_aliases
+from ktui._adapters.connectors.state_times import InstanceId, StateTimes
+from ktui._adapters.connectors.worker import ConnectWorker
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("ktui.adapters.connectors.poller")
 
 POLL_INTERVAL_S: Final = 2.0
 _IDLE_FACTOR: Final = 3
@@ -152,7 +151,6 @@ class ConnectorPollerGroup:
         )
 
 
-@method_aliases(one_of_each="one_per_cluster")
 class WorkerGrouping:
     """A record of which workers belong to the same Connect cluster, which Kafka Connect does not report.
 

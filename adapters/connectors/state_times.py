@@ -6,8 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple, TypeAlias
 
-from ktui.adapters.connectors.model import Connector
-from ktui.aliases import method_aliases
+from ktui._adapters.connectors.model import Connector
 
 InstanceId: TypeAlias = tuple[str, int | None]
 """A connector name and a task ID, or None for the connector instance itself."""
@@ -37,7 +36,6 @@ def with_state_times(
     )
 
 
-@method_aliases(dated="observe")
 class StateTimes:
     """A tracker of when each connector and task entered its state.
 

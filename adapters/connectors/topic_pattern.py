@@ -6,13 +6,11 @@ import re
 from functools import lru_cache
 from typing import Final
 
-from ktui.adapters.parsing.safe_regex import RegexTimeoutError, safe_search
-from ktui.aliases import method_aliases
+from ktui._adapters.parsing.safe_regex import RegexTimeoutError, safe_search
 
 _FLAGS: Final = re.compile(r"\A(?:\(\?[a-z]+\))?")
 
 
-@method_aliases(takes="matches")
 class TopicPattern:
     """A `topics.regex` pattern that must match a whole name, as in Java. Raises ValueError for Java-only syntax."""
 

@@ -16,15 +16,15 @@ from math import inf
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.dead_letters.journal import (
+from ktui._adapters.common.errors import AdapterError
+from ktui._adapters.dead_letters.journal import (
     BatchOutcome,
     JournalState,
     check_batch_outcome,
     journal_path,
     read_journal,
 )
-from ktui.adapters.dead_letters.letter import (
+from ktui._adapters.dead_letters.letter import (
     DeadLetter,
     FailureCause,
     LetterId,
@@ -33,10 +33,10 @@ from ktui.adapters.dead_letters.letter import (
     times_sent_back,
     valid_timestamp,
 )
-from ktui.adapters.dead_letters.masks import origin_headers
-from ktui.adapters.dead_letters.topic_log import TopicAccess, TopicLog
-from ktui.adapters.records.record import Headers
-from ktui.frozen import frozen
+from ktui._adapters.dead_letters.masks import origin_headers
+from ktui._adapters.dead_letters.topic_log import TopicAccess, TopicLog
+from ktui._adapters.records.record import Headers
+from ktui._frozen import frozen
 
 MAX_COUNTED_LETTERS: Final = 1_000_000
 MAX_CAUSES: Final = 2_000

@@ -5,12 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from ktui.adapters.records.record import Record
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.records.record import Record
+from ktui._frozen import frozen
 
 
-@method_aliases(owns="is_failure_header")
 @frozen(eq=False)
 class HeaderConvention:
     """The names of the headers that one framework adds to dead letters.

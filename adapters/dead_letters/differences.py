@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections import Counter
 
-from ktui.adapters.dead_letters.letter import DeadLetter, application_headers
-from ktui.adapters.records.record import Record
+from ktui._adapters.dead_letters.letter import DeadLetter, application_headers
+from ktui._adapters.records.record import Record
 
 
 def differing_parts(letter: DeadLetter, original: Record) -> tuple[str, ...]:

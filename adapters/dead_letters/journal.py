@@ -22,15 +22,14 @@ from itertools import groupby, zip_longest
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from ktui.adapters.client.reader import OffsetOutOfRangeError
-from ktui.adapters.common._file_lock import lock_now
-from ktui.adapters.common.atomic_file import write_atomically
-from ktui.adapters.common.errors import AuthorizationError, ConfigError
-from ktui.adapters.dead_letters._receipts import NO_RECEIPT, Receipt
-from ktui.adapters.dead_letters.letter import LetterId
-from ktui.adapters.dead_letters.topic_log import TopicAccess, TopicLog
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.client.reader import OffsetOutOfRangeError
+from ktui._adapters.common.atomic_file import write_atomically
+from ktui._adapters.common.errors import AuthorizationError, ConfigError
+from ktui._adapters.common.file_lock import lock_now
+from ktui._adapters.dead_letters.letter import LetterId
+from ktui._adapters.dead_letters.receipts import NO_RECEIPT, Receipt
+from ktui._adapters.dead_letters.topic_log import TopicAccess, TopicLog
+from ktui._frozen import frozen
 
 _DIRECTORY: Final = "sent-back"
 _NAME_LENGTH: Final = 100
@@ -66,7 +65,6 @@ class BatchOutcome(Enum):
     UNTOLD = "it was sent without a transaction, or its records cannot be read from the target topic"
 
 
-@method_aliases(end_last="resolve_pending")
 @dataclass
 class JournalState:
     """The contents of a topic's journal: the dead letters sent back, and any batch that is still pending."""
@@ -182,7 +180,6 @@ async def check_batch_outcome(brokers: TopicAccess, batch: JournalBatch) -> Batc
     return BatchOutcome.UNTOLD
 
 
-@method_aliases(renew="compact")
 class Journal:
     """A writer for a topic's send-back journal, for use by the one process that is sending.
 

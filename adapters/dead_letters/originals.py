@@ -5,13 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui.adapters.client.reader import ReadableRange
-from ktui.adapters.common.errors import AuthorizationError
-from ktui.adapters.dead_letters.letter import DeadLetter, valid_timestamp
-from ktui.adapters.dead_letters.topic_log import SMALL_BLOCK_BYTES, TopicAccess, TopicLog
-from ktui.adapters.records.reading.record_stream import END_OF_LOG
-from ktui.adapters.records.record import Record
-from ktui.aliases import method_aliases
+from ktui._adapters.client.reader import ReadableRange
+from ktui._adapters.common.errors import AuthorizationError
+from ktui._adapters.dead_letters.letter import DeadLetter, valid_timestamp
+from ktui._adapters.dead_letters.topic_log import SMALL_BLOCK_BYTES, TopicAccess, TopicLog
+from ktui._adapters.records.reading.record_stream import END_OF_LOG
+from ktui._adapters.records.record import Record
 
 ORIGINAL_NOT_IDENTIFIED: Final = "no header identifies the original record"
 ORIGINAL_GONE: Final = "the original record is no longer in its topic"
@@ -25,7 +24,6 @@ _MAX_CACHE_BYTES: Final = 32 << 20
 """The memory limit for the decoded records of all cached blocks."""
 
 
-@method_aliases(of="fetch")
 class OriginalFetcher:
     """A fetcher of original records for one pass over a topic's dead letters.
 

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from ktui.adapters.groups.model import TopicConsumers
-from ktui.aliases import method_aliases
+from ktui._adapters.groups.model import TopicConsumers
 
 
-@method_aliases(told="result")
 class TopicConsumerSearch:
     """The progress of a search for the groups that consume a topic.
 

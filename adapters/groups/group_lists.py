@@ -17,9 +17,8 @@ from itertools import chain
 from operator import attrgetter
 from typing import Final
 
-from ktui.adapters.common.steps import Steps, StepTimer, equal_in_steps, run_steps_sync, sorted_in_steps
-from ktui.adapters.groups.model import GroupListing
-from ktui.aliases import method_aliases
+from ktui._adapters.common.steps import Steps, StepTimer, equal_in_steps, run_steps_sync, sorted_in_steps
+from ktui._adapters.groups.model import GroupListing
 
 COORDINATOR_SETTLE_S: Final = 1.0
 """The time that a broker may need to learn which groups it now coordinates."""
@@ -33,7 +32,6 @@ _NEVER: Final = float("-inf")
 _NAME: Final = attrgetter("name")
 
 
-@method_aliases(of="groups_of")
 class GroupLists:
     """The merged group lists of all brokers. `by_name` holds every group, sorted by name."""
 

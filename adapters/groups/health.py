@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.groups._consumed import as_consumed
-from ktui.adapters.groups.model import PAST_STEP_S, GroupDetail, GroupPartition, LagStatus, Stall
+from ktui._adapters.groups.consumed import as_consumed
+from ktui._adapters.groups.model import PAST_STEP_S, GroupDetail, GroupPartition, LagStatus, Stall
 
 FAR_BEHIND_S: Final = 300.0
 """The time lag at which a group counts as far behind."""

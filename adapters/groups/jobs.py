@@ -12,9 +12,9 @@ from collections.abc import Callable, Coroutine
 from enum import StrEnum
 from typing import Any, Final, NamedTuple
 
-from ktui.adapters.common.errors import AdapterError, FailureKind
+from ktui._adapters.common.errors import AdapterError, FailureKind
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("ktui.adapters.groups.jobs")
 
 NEVER: Final = float("inf")
 

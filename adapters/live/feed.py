@@ -15,22 +15,20 @@ from contextlib import contextmanager
 from math import inf
 from typing import TypeVar
 
-from ktui.adapters.changes.lock import WriteLock
-from ktui.adapters.client.connections.blocking._policy import Role
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.common.ui_priority import ScreenPriority, create_yielding_loop
-from ktui.adapters.groups.snapshot import GroupInterest
-from ktui.adapters.live.connect import LiveCluster, make_cluster
-from ktui.adapters.live.state_publisher import ClusterState, StateCallback, StatePublisher
-from ktui.aliases import method_aliases
+from ktui._adapters.changes.lock import WriteLock
+from ktui._adapters.client.connections.blocking.policy import Role
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.common.errors import NoResponseError
+from ktui._adapters.common.ui_priority import ScreenPriority, create_yielding_loop
+from ktui._adapters.groups.snapshot import GroupInterest
+from ktui._adapters.live.connect import LiveCluster, make_cluster
+from ktui._adapters.live.state_publisher import ClusterState, StateCallback, StatePublisher
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("ktui.adapters.live.feed")
 
 T = TypeVar("T")
 
 
-@method_aliases(wish="retry_now")
 class Feed:
     """A live cluster that runs on a background thread. The UI thread creates and controls it."""
 
@@ -184,7 +182,7 @@ class Feed:
     def _publish(self, state: ClusterState) -> None:
         """Pass a new cluster state to `witness` and to the subscriber."""
         if self.cluster.target._guarded_profiles:
-            from ktui.adapters.client.connections._guarded_profiles import with_masks
+            from ktui._adapters.client.connections.guarded_profiles import with_masks
 
             self.cluster.target = with_masks(self.cluster.target, state.snapshot.cluster_id)
         self.witness(state)

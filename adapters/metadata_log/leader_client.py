@@ -5,21 +5,20 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Final, TypeVar
 
-from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.metadata_log import Leader, LeaderMovedError, NotAControllerError
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import (
+from ktui._adapters.client.connections.lane import Lane
+from ktui._adapters.client.connections.link import Link
+from ktui._adapters.client.connections.pool import BrokerPool
+from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui._adapters.client.requests.metadata_log import Leader, LeaderMovedError, NotAControllerError
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.common.errors import (
     AdapterError,
     AllAddressesFailedError,
     ConnectError,
     NoResponseError,
     RequestError,
 )
-from ktui.adapters.metadata_log.controllers import ControllerDirectory
-from ktui.aliases import method_aliases
+from ktui._adapters.metadata_log.controllers import ControllerDirectory
 
 T = TypeVar("T")
 
@@ -28,7 +27,6 @@ RESPONSE_TIMEOUT_S: Final = 1.5
 NO_LEADER: Final = "the controller quorum has no leader"
 
 
-@method_aliases(ask="send", forget="reset", note="update_leader")
 class QuorumLeaderClient:
     """A client that sends requests to the quorum leader, trying each controller in turn if the leader is unknown."""
 

@@ -10,16 +10,16 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, assert_never
 
-from ktui.adapters.client.protocol.topic_settings import (
+from ktui._adapters.client.protocol.topic_settings import (
     BROKER_NAMES,
     TOPIC_NAMES,
     broker_settings,
     topic_settings,
 )
-from ktui.adapters.cluster.model import Broker, BrokerState, Mode
-from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
-from ktui.adapters.metadata_log.decoding.batch_decoder import UNKNOWN_RECORD_TYPE
-from ktui.adapters.metadata_log.decoding.records import (
+from ktui._adapters.cluster.model import Broker, BrokerState, Mode
+from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
+from ktui._adapters.metadata_log.decoding.batch_decoder import UNKNOWN_RECORD_TYPE
+from ktui._adapters.metadata_log.decoding.records import (
     AclAdded,
     AclRemoved,
     BrokerRegistered,
@@ -43,9 +43,8 @@ from ktui.adapters.metadata_log.decoding.records import (
     TransactionMark,
     UnreadableRecord,
 )
-from ktui.adapters.metadata_log.journal import BatchJournal, ConfigResource
-from ktui.adapters.metadata_log.topics_image import TopicsImage
-from ktui.aliases import method_aliases
+from ktui._adapters.metadata_log.journal import BatchJournal, ConfigResource
+from ktui._adapters.metadata_log.topics_image import TopicsImage
 
 PROTOCOLS: Final = ("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")
 """The security protocols, indexed by their `SecurityProtocol` code in kafka-clients."""
@@ -65,7 +64,6 @@ _ESSENTIAL_TYPES: Final = frozenset(
 """The record types without which the topics or brokers would be wrong."""
 
 
-@method_aliases(take="apply", told="list_brokers", up="unfenced_ids")
 @dataclass(slots=True)
 class NodeRegistry:
     """The registered brokers and controllers.
@@ -168,7 +166,6 @@ class NodeRegistry:
         return listeners[0] if listeners else None
 
 
-@method_aliases(put="apply")
 class MetadataState:
     """The topics, nodes, configs, ACLs and features that result from applying metadata records one by one."""
 
@@ -281,7 +278,6 @@ class MetadataState:
             self.is_exact = False
 
 
-@method_aliases(of="resolve", of_all="resolve_all", take="apply")
 @dataclass(slots=True)
 class TopicSettingsResolver:
     """A resolver of effective topic settings: topic overrides, then cluster-wide defaults, then static broker

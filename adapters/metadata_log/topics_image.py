@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 from itertools import accumulate
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui.adapters.cluster.events import TopicState
-from ktui.adapters.cluster.partitions import (
+from ktui._adapters.cluster.events import TopicState
+from ktui._adapters.cluster.partitions import (
     NOT_LOADED,
     ROW_BYTES,
     Column,
@@ -19,10 +19,10 @@ from ktui.adapters.cluster.partitions import (
     count_partitions,
     differing_rows,
 )
-from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET, UNREPORTED_REPLICA_SET, lookup_replicas
-from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS
-from ktui.adapters.common.steps import Steps, StepTimer
-from ktui.adapters.metadata_log.decoding.records import (
+from ktui._adapters.cluster.replica_sets import EMPTY_REPLICA_SET, UNREPORTED_REPLICA_SET, lookup_replicas
+from ktui._adapters.cluster.topic_names import INTERNAL_TOPICS
+from ktui._adapters.common.steps import Steps, StepTimer
+from ktui._adapters.metadata_log.decoding.records import (
     ISR_UNCHANGED,
     LEADER_UNCHANGED,
     PartitionChanged,
@@ -30,7 +30,6 @@ from ktui.adapters.metadata_log.decoding.records import (
     PartitionRun,
     PartitionSet,
 )
-from ktui.aliases import method_aliases
 
 _UNKNOWN: Final = (NOT_LOADED, NOT_LOADED, EMPTY_REPLICA_SET, EMPTY_REPLICA_SET, UNREPORTED_REPLICA_SET, -1)
 _CLOCK_CHECK_INTERVAL: Final = 64
@@ -43,7 +42,6 @@ LeaderIsrChange: TypeAlias = tuple[int, int, tuple[int, int]]
 """A table's index, a partition index, and the (leader, ISR) pair as in `PartitionChangeRun`."""
 
 
-@method_aliases(joined="build")
 class PartitionTableBuilder:
     """A mutable copy of a topic's columnar partition table, to which partitions can be added."""
 

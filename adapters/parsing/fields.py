@@ -13,10 +13,9 @@ from datetime import UTC, tzinfo
 from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeAlias
 
-from ktui.adapters.parsing.sizes import parse_size_bytes
-from ktui.adapters.parsing.timestamps import InvalidTimeError, parse_timestamp_ms
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.parsing.sizes import parse_size_bytes
+from ktui._adapters.parsing.timestamps import InvalidTimeError, parse_timestamp_ms
+from ktui._frozen import frozen
 
 _SEPARATORS: Final = re.compile(r"[\s,]+")
 _PERCENT: Final = re.compile(r"([0-9]{1,3}(?:\.[0-9]{1,6})?)\s*%?")
@@ -189,7 +188,6 @@ class Field:
     """The name of a choice field, and the values of that field for which a form shows this one."""
 
 
-@method_aliases(label_of="label_for")
 @frozen
 class OneOf:
     """A group of mutually exclusive fields (`ways`). A form shows it as a choice and an input for the chosen field."""

@@ -14,10 +14,9 @@ from datetime import UTC, tzinfo
 from enum import Enum
 from typing import Any, Final
 
-from ktui.adapters.parsing._comparison import Comparator
-from ktui.adapters.parsing.safe_regex import safe_search
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.parsing.comparison import Comparator
+from ktui._adapters.parsing.safe_regex import safe_search
+from ktui._frozen import frozen
 
 Literal = str | int | float | bool | None
 
@@ -50,7 +49,6 @@ PathStep = str | int | WildcardStep | RecursiveStep
 """One step of a path: a field name, an array index (negative from the end), or a step that selects many values."""
 
 
-@method_aliases(of="select")
 @frozen
 class FieldPath:
     """A path into a JSON value, such as `.a.b[0]`. A path without steps selects the whole value."""
@@ -83,7 +81,7 @@ class FieldExists:
 
 @frozen
 class FieldComparison:
-    """A condition that compares a field with a literal, by the rules in `_comparison.py`.
+    """A condition that compares a field with a literal, by the rules in `comparison.py`.
 
     If the path selects several values or an array, one match is enough, but `!=` requires that none is equal.
     """

@@ -17,8 +17,6 @@ from importlib import import_module
 from math import comb
 from typing import TYPE_CHECKING, Final
 
-from ktui.aliases import method_aliases
-
 if TYPE_CHECKING:
     import regex
 
@@ -42,7 +40,6 @@ _SHARED_FLAGS: Final = re.IGNORECASE | re.MULTILINE | re.DOTALL | re.VERBOSE
 """The flags that have the same value in `re` and `regex`. Other flags are inline in the pattern."""
 
 
-@method_aliases(settle="retry_search")
 class RegexTimeoutError(Exception):
     """Raised when a regular expression search exceeds its time limit."""
 

@@ -13,7 +13,7 @@ Start with `poller.py`, which has the `Poller` base class and the state that all
 | a liveness probe | 3 s, one broker in turn; at once when a connection is refused or closed |
 | a new connection to the advertised addresses | 5 s, only while no broker responds there |
 
-Every poll passes the gate (`client/connections/_gate/`), which enforces the traffic limit and remembers denials.
+Every poll passes the gate (`client/connections/gate/`), which enforces the traffic limit and remembers denials.
 Only the liveness polls (`is_vital`) never wait: those of the broker list, the controllers and ZooKeeper, and the
 checks for silent, cut-off, stale and wrongly advertised brokers.
 

@@ -13,15 +13,14 @@ from math import inf
 from time import monotonic
 from typing import Final
 
-from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.connections.timeouts import network_timeout
-from ktui.adapters.client.requests.log_dirs import describe_log_dirs
-from ktui.adapters.client.requests.metadata.missing import MissingNames, classify_missing_topics
-from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, FailureKind, NotSupportedError
-from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, PollState
-from ktui.aliases import method_aliases
+from ktui._adapters.client.connections.lane import Lane
+from ktui._adapters.client.connections.link import Link
+from ktui._adapters.client.connections.timeouts import network_timeout
+from ktui._adapters.client.requests.log_dirs import describe_log_dirs
+from ktui._adapters.client.requests.metadata.missing import MissingNames, classify_missing_topics
+from ktui._adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
+from ktui._adapters.common.errors import AdapterError, AuthorizationError, FailureKind, NotSupportedError
+from ktui._adapters.polling.poller import QUICK_TIMEOUT_S, PollState
 
 CHECK_INTERVAL_S: Final = 10.0
 LARGE_METADATA_BYTES: Final = 100_000
@@ -65,7 +64,6 @@ def hidden_topics_message(hidden: int, *, is_any: bool) -> str:
     return f"{_NEEDS_DESCRIBE} for {more}"
 
 
-@method_aliases(look="check", look_again="recheck", sort_out="classify")
 class HiddenTopics:
     """A tracker of the topics that the principal may not describe. It reports their number as a fault."""
 

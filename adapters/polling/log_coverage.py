@@ -7,8 +7,7 @@ from collections.abc import Callable
 from enum import StrEnum
 from typing import Final
 
-from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS
-from ktui.aliases import method_aliases
+from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS
 
 HEAD_START_S: Final = 1.0
 """The time allowed for finding a controller before brokers are polled for everything."""
@@ -27,7 +26,6 @@ class LogState(StrEnum):
     """Access was denied, no controller responds, or ktui is behind. A fault gives the reason."""
 
 
-@method_aliases(put="set_state")
 class LogCoverage:
     """The state of the metadata log, which its follower writes and the pollers read, both on the feed's event loop."""
 

@@ -6,9 +6,8 @@ from collections.abc import Iterable
 from fnmatch import fnmatchcase
 from typing import Final
 
-from ktui.adapters.problems.model import Problem, ProblemKind
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.problems.model import Problem, ProblemKind
+from ktui._frozen import frozen
 
 LAG_KINDS: Final = frozenset(
     {ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND, ProblemKind.OPEN_TRANSACTION}
@@ -16,7 +15,6 @@ LAG_KINDS: Final = frozenset(
 """The problem kinds to which a group's lag allowance applies. Lost records are always reported at once."""
 
 
-@method_aliases(chooses_among="ignores_selectively", left="filter_problems")
 @frozen
 class ProblemLimits:
     """The user's lag allowances for groups and ignored problems, as patterns with `*` and `?`.

@@ -6,9 +6,8 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Final
 
-from ktui.adapters.common.errors import FailureKind
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.common.errors import FailureKind
+from ktui._frozen import frozen
 
 
 class Severity(StrEnum):
@@ -232,7 +231,6 @@ class SuggestedAction(StrEnum):
     """Give a broker the listener that ktui uses, or connect through another one."""
 
 
-@method_aliases(colours="affects_health")
 @frozen
 class Problem:
     """One detected problem, with its subject, severity and impact. The same object is reused until it changes."""

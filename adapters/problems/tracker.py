@@ -8,10 +8,9 @@ from functools import cached_property
 from math import inf
 from typing import Final
 
-from ktui.adapters.problems.model import CONTROL_PLANE_KINDS, Problem, ProblemKind, Severity, SuggestedAction
-from ktui.adapters.problems.recovery import with_prerequisites
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.problems.model import CONTROL_PLANE_KINDS, Problem, ProblemKind, Severity, SuggestedAction
+from ktui._adapters.problems.recovery import with_prerequisites
+from ktui._frozen import frozen
 
 _SEVERITY_RANK: Final = {severity: rank for rank, severity in enumerate(Severity)}
 _KIND_RANK: Final = {kind: rank for rank, kind in enumerate(ProblemKind)}
@@ -26,7 +25,6 @@ LATEST_CHANGES: Final = "the newest changes"
 """The `not_known` entry that is added while an internal error prevents checking for problems."""
 
 
-@method_aliases(is_well="is_healthy", wrong="counted_problems")
 class ProblemsSnapshot:
     """All current problems, worst first, each followed by the problems that it explains. Compared by identity."""
 

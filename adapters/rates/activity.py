@@ -1,10 +1,8 @@
-"""When a topic started or stopped receiving records. `_change_rule.py` decides whether it did."""
+"""When a topic started or stopped receiving records. `change_rule.py` decides whether it did."""
 
 from __future__ import annotations
 
 from typing import Final, NamedTuple
-
-from ktui.aliases import method_aliases
 
 MAX_CHANGES: Final = 100
 
@@ -19,7 +17,6 @@ class ActivityChange(NamedTuple):
     """The topic's message rate before the change."""
 
 
-@method_aliases(patience="stop_threshold")
 class TopicActivity:
     """How long one topic has had no traffic."""
 

@@ -6,10 +6,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import field
 from typing import Final
 
-from ktui.adapters.rates.request_counters import RequestCounters
-from ktui.adapters.rates.sleep import SleepDetector
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.rates.request_counters import RequestCounters
+from ktui._adapters.rates.sleep import SleepDetector
+from ktui._frozen import frozen
 
 MAX_AGE_S: Final = 20.0
 """The age after which rates are no longer used, unless their endpoint is scraped less often."""
@@ -47,7 +46,6 @@ class BrokerRates:
     handler_idle: float | None
 
 
-@method_aliases(picture="snapshot", take="update")
 class ExactRates:
     """A tracker that turns successive counter readings into rates for each broker."""
 

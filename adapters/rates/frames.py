@@ -13,10 +13,9 @@ from collections.abc import Sequence
 from math import ceil, isnan, nan
 from typing import Final, NamedTuple
 
-from ktui.adapters.common.steps import Steps
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
-from ktui.lower_bound import LowerBound
+from ktui._adapters.common.steps import Steps
+from ktui._frozen import frozen
+from ktui._lower_bound import LowerBound
 
 SLOTS_PER_STEP: Final = 2_000
 """The number of slots processed before yielding to the event loop."""
@@ -103,7 +102,6 @@ TIERS: Final = (HistoryTier(1.0, 300), HistoryTier(10.0, 360), HistoryTier(300.0
 """The default resolutions, which cover five minutes, an hour and a day."""
 
 
-@method_aliases(changes="drain_changes", of="from_frames", picture="snapshot")
 class FrameHistory:
     """A history of frames at several resolutions.
 

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections import deque
 from typing import Final, NamedTuple
 
-from ktui.aliases import method_aliases
-
 WINDOW_S: Final = 5.0
 
 
@@ -18,7 +16,6 @@ class OwnTraffic(NamedTuple):
     """The bytes sent and received per second."""
 
 
-@method_aliases(take="update")
 class TrafficMeter:
     """A meter that turns cumulative request and byte counters into rates over a sliding window."""
 

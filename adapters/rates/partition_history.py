@@ -8,9 +8,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from math import inf, nan
 from typing import Final
 
-from ktui.adapters.rates.frames import RateFrame
-from ktui.adapters.rates.tracker import TopicRateTracker
-from ktui.aliases import method_aliases
+from ktui._adapters.rates.frames import RateFrame
+from ktui._adapters.rates.tracker import TopicRateTracker
 
 MAX_HISTORY_PARTITIONS: Final = 5_000
 MAX_FRAMES: Final = 300
@@ -18,7 +17,6 @@ ARRAY_BYTES: Final = 80
 """The memory overhead of an array, excluding its values."""
 
 
-@method_aliases(keep="select_topics", picture="snapshot")
 class PartitionHistory:
     """The per-partition rate history of selected topics.
 

@@ -12,10 +12,9 @@ from collections.abc import Iterable, Mapping
 from statistics import median
 from typing import Final
 
-from ktui.adapters.common.steps import Steps
-from ktui.adapters.rates.topic_values import TopicValues
-from ktui.adapters.rates.tracker import TopicRateTracker
-from ktui.aliases import method_aliases
+from ktui._adapters.common.steps import Steps
+from ktui._adapters.rates.topic_values import TopicValues
+from ktui._adapters.rates.tracker import TopicRateTracker
 
 SAMPLES: Final = 5
 OUTLIER_RATIO: Final = 0.5
@@ -26,7 +25,6 @@ _LogPosition = tuple[int, float]
 """A partition's size in bytes and its end offset."""
 
 
-@method_aliases(picture="snapshot")
 class RecordSizes:
     """An estimator of the mean record size of each topic, in bytes."""
 

@@ -7,16 +7,14 @@ from collections.abc import Collection, Mapping, Sequence
 from math import nan
 from typing import Final, Generic, NamedTuple, TypeVar
 
-from ktui.adapters.common.steps import Steps
-from ktui.adapters.rates.frames import TIERS, FrameHistory, HistoryTier, RateFrame, unpack_rate
-from ktui.aliases import method_aliases
-from ktui.lower_bound import LowerBound
+from ktui._adapters.common.steps import Steps
+from ktui._adapters.rates.frames import TIERS, FrameHistory, HistoryTier, RateFrame, unpack_rate
+from ktui._lower_bound import LowerBound
 
 K = TypeVar("K")
 NO_VALUE: Final = nan
 
 
-@method_aliases(number="current_rate")
 class SeriesSnapshot(NamedTuple, Generic[K]):
     """A snapshot of keyed rate series for other threads: the slots, the frames and the displayed rates.
 
@@ -38,7 +36,6 @@ class SeriesSnapshot(NamedTuple, Generic[K]):
         return unpack_rate(self.shown[slot]) if slot is not None and slot < len(self.shown) else None
 
 
-@method_aliases(picture="snapshot", rest="set_default")
 class KeyedSeries(Generic[K]):
     """A set of rate series with a shared frame history, in which keys can be added and removed."""
 

@@ -5,13 +5,10 @@ from __future__ import annotations
 import time
 from typing import Final
 
-from ktui.aliases import method_aliases
-
 MIN_DRIFT_S: Final = 3.0
 """The drift between the wall and monotonic clocks that indicates sleep. Time servers make smaller corrections."""
 
 
-@method_aliases(is_over="has_slept")
 class SleepDetector:
     """A detector of system sleep that compares the wall clock with the monotonic clock."""
 

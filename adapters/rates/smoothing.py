@@ -14,9 +14,8 @@ from math import inf
 from operator import not_, sub
 from typing import Final
 
-from ktui.adapters.rates._chance import RUN, are_apart, dispersion, runs_of, strays, surprise
-from ktui.adapters.rates.frames import pack_lower_bound
-from ktui.aliases import method_aliases
+from ktui._adapters.rates.chance import RUN, are_apart, dispersion, runs_of, strays, surprise
+from ktui._adapters.rates.frames import pack_lower_bound
 
 WINDOW_S: Final = 60.0
 _SLACK_S: Final = 0.5
@@ -30,7 +29,6 @@ _MIN_SHIFT: Final = 0.1
 _MAX_BURST_S: Final = 15.0
 
 
-@method_aliases(forget="reset")
 class SmoothedRate:
     """The mean of the last minute, or since the rate last shifted."""
 

@@ -4,10 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ktui.aliases import method_aliases
 
-
-@method_aliases(picture="snapshot")
 class TopicValues:
     """A mapping from topic name to number, with snapshots that are copied only after a change."""
 

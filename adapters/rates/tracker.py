@@ -7,12 +7,11 @@ from collections.abc import Sequence
 from math import inf, nan
 from typing import Final
 
-from ktui.adapters.cluster.partitions import Column, column, partitions_by_leader
-from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.rates.activity import TopicActivity
-from ktui.adapters.rates.last_offsets import LastEndOffsets
-from ktui.adapters.rates.smoothing import SmoothedRate
-from ktui.aliases import method_aliases
+from ktui._adapters.cluster.partitions import Column, column, partitions_by_leader
+from ktui._adapters.cluster.topics import Topic
+from ktui._adapters.rates.activity import TopicActivity
+from ktui._adapters.rates.last_offsets import LastEndOffsets
+from ktui._adapters.rates.smoothing import SmoothedRate
 
 UNKNOWN: Final = -1
 NEVER: Final = -inf
@@ -23,14 +22,6 @@ LeaderPartitions = tuple[int, tuple[int, ...]]
 """A leader's broker ID and the indexes of the partitions that it leads."""
 
 
-@method_aliases(
-    confirm="record_unchanged",
-    follow="update_metadata",
-    knows="set_baseline",
-    take="record_offsets",
-    take_epochs="record_epochs",
-    wake="skip_idle_samples",
-)
 class TopicRateTracker:
     """The end offsets and message rates of the partitions of one sampled topic.
 

@@ -8,21 +8,19 @@ from dataclasses import dataclass, field
 from math import nan
 from typing import Generic, TypeVar
 
-from ktui.adapters.rates.activity import ActivityChange
-from ktui.adapters.rates.exact import BrokerRates
-from ktui.adapters.rates.frames import TIERS, FrameHistory, RateFrame, SlotBackfill, SlotWipe, tier_limits
-from ktui.adapters.rates.keys import ClusterKey, UnmeasuredPartitions
-from ktui.adapters.rates.meter import OwnTraffic
-from ktui.adapters.rates.partition_history import MAX_FRAMES
-from ktui.adapters.rates.series import SeriesSnapshot
-from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.adapters.rates.store import MEMORY_BYTES
-from ktui.aliases import method_aliases
+from ktui._adapters.rates.activity import ActivityChange
+from ktui._adapters.rates.exact import BrokerRates
+from ktui._adapters.rates.frames import TIERS, FrameHistory, RateFrame, SlotBackfill, SlotWipe, tier_limits
+from ktui._adapters.rates.keys import ClusterKey, UnmeasuredPartitions
+from ktui._adapters.rates.meter import OwnTraffic
+from ktui._adapters.rates.partition_history import MAX_FRAMES
+from ktui._adapters.rates.series import SeriesSnapshot
+from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui._adapters.rates.store import MEMORY_BYTES
 
 K = TypeVar("K")
 
 
-@method_aliases(of="from_snapshot", picture="snapshot", rename="set_slots")
 @dataclass
 class ReplayedHistory(Generic[K]):
     """The replayed rate history of a set of topics or brokers, each of which has a slot in the sample arrays."""
@@ -74,7 +72,6 @@ class ReplayedHistory(Generic[K]):
         return SeriesSnapshot(self.slots, self.frames.snapshot(), self.shown)
 
 
-@method_aliases(room="history_budget_bytes")
 @dataclass
 class RatesState:
     """The mutable state from which a replay builds its rates snapshots."""

@@ -9,19 +9,17 @@ import zlib
 from pathlib import Path
 from typing import BinaryIO, Final, Protocol
 
-from ktui.adapters.common._file_lock import lock_now
-from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FrameKind, encode_frame, file_header
-from ktui.adapters.recordings.index import ChapterIndex
-from ktui.adapters.recordings.recording import Recording
-from ktui.aliases import method_aliases
+from ktui._adapters.common.errors import ConfigError
+from ktui._adapters.common.file_lock import lock_now
+from ktui._adapters.recordings.frames import FILE_HEADER_BYTES, FrameKind, encode_frame, file_header
+from ktui._adapters.recordings.index import ChapterIndex
+from ktui._adapters.recordings.recording import Recording
 
 COMPRESSION_LEVEL: Final = 6
 RETAINED_FRACTION: Final = 0.75
 """The fraction of the size limit that is retained when the oldest chapters are dropped."""
 
 
-@method_aliases(make_room="free_space")
 class RecordingStore(Protocol):
     """The destination of a recorder: a file or a directory of files. Failed writes raise OSError."""
 
@@ -67,7 +65,6 @@ class RecordingStore(Protocol):
     def close(self) -> None: ...
 
 
-@method_aliases(make_room="free_space")
 class RecordingFile:
     """A store that appends frames to a single file. The file is locked against other writers while it is open."""
 

@@ -8,23 +8,22 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from ktui.adapters.client._doubt import Doubt
-from ktui.adapters.records._account import ReadAccount, account_for
-from ktui.adapters.records._tail_status import (
+from ktui._adapters.client.doubt import Doubt
+from ktui._adapters.records.account import ReadAccount, account_for
+from ktui._adapters.records.query_spec import RecordCounts
+from ktui._adapters.records.record import Record
+from ktui._adapters.records.tail_spec import TailSpec
+from ktui._adapters.records.tail_status import (
     PartitionerEvidence,
     PartitionPosition,
     StopReason,
     TailCounts,
     TailState,
 )
-from ktui.adapters.records.query_spec import RecordCounts
-from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_spec import TailSpec
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui.adapters.records.decoding._format_sample import Samples
+    from ktui._adapters.records.decoding.format_sample import Samples
 
 __all__ = [
     "PartitionPosition", "PartitionerEvidence", "RecordWindow", "StopReason", "TailCounts", "TailProgress",
@@ -111,7 +110,6 @@ class RecordWindow:
         return [record for number in wanted if (record := self.get(number)) is not None]
 
 
-@method_aliases(topics_without="topics_without_matches")
 @dataclass(frozen=True, eq=False)
 class TailSnapshot:
     """The state of a tail at one point in time, compared by identity.

@@ -6,8 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import Final
 
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._frozen import frozen
 
 
 class ReasonKind(StrEnum):
@@ -247,7 +246,6 @@ class StopVerdict:
         )
 
 
-@method_aliases(of="verdict_for")
 @frozen
 class StopAssessment:
     """The stop verdicts for a set of nodes, with brokers before controllers and each sorted by ID."""

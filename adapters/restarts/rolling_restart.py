@@ -10,8 +10,7 @@ from dataclasses import field, replace
 from enum import StrEnum
 from typing import Final
 
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._frozen import frozen
 
 SETTLE_TIME_S: Final = 10.0
 """The time after which the reported state of a restarted broker is trusted.
@@ -62,7 +61,6 @@ class RestartNodeState:
     """The broker epoch, if the source reports it. A restart always changes it."""
 
 
-@method_aliases(after="advance", left_s="remaining_s")
 @frozen
 class NodeRestart:
     """The progress of one node through a rolling restart."""
@@ -152,7 +150,6 @@ class RestartAdvice(StrEnum):
     DONE = "done"
 
 
-@method_aliases(after="advance", at="in_stages", holds="should_hold", turned="toggle_excluded")
 @frozen
 class RollingRestart:
     """The immutable state of a rolling restart: each node's progress, and any new problems in the cluster."""

@@ -14,36 +14,35 @@ from dataclasses import replace
 from functools import partial, reduce
 from typing import Final
 
-from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.requests.describe_quorum import describe_quorum
-from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
-from ktui.adapters.client.requests.metadata.request import fetch_metadata
-from ktui.adapters.cluster.events import TopicState
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui.adapters.cluster.partitions import (
+from ktui._adapters.client.client import KafkaClient
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.client.connections.pool import BrokerPool
+from ktui._adapters.client.requests.describe_quorum import describe_quorum
+from ktui._adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui._adapters.client.requests.metadata.request import fetch_metadata
+from ktui._adapters.cluster.events import TopicState
+from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui._adapters.cluster.partitions import (
     Column,
     column,
     count_partitions,
     raw_column,
     with_leaders_and_isr,
 )
-from ktui.adapters.cluster.problems._quorum_replicas import with_combined_observers
-from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
-from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupportedError
-from ktui.adapters.common.steps import run_steps
-from ktui.adapters.polling._shared_addresses import SharedAddress, find_shared_addresses
-from ktui.adapters.restarts._failed_replicas import without_failed_replicas
-from ktui.adapters.restarts.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
-from ktui.adapters.restarts.eligible import fetch_eligible_replicas, with_eligible
-from ktui.adapters.restarts.judge import assess_stop
-from ktui.adapters.restarts.majority import CONTROLLERS_UNKNOWN
-from ktui.adapters.restarts.model import MissingEvidence, NodeRole, StopAssessment, StopVerdict, UnsafeReason
-from ktui.adapters.restarts.preconditions import unverified_blocks
-from ktui.adapters.restarts.probes import StopProbes
-from ktui.aliases import method_aliases
+from ktui._adapters.cluster.problems.quorum_replicas import with_combined_observers
+from ktui._adapters.cluster.replica_sets import intern_replicas, lookup_replicas
+from ktui._adapters.cluster.topics import Topic, TopicMap
+from ktui._adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupportedError
+from ktui._adapters.common.steps import run_steps
+from ktui._adapters.polling.shared_addresses import SharedAddress, find_shared_addresses
+from ktui._adapters.restarts.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
+from ktui._adapters.restarts.eligible import fetch_eligible_replicas, with_eligible
+from ktui._adapters.restarts.failed_replicas import without_failed_replicas
+from ktui._adapters.restarts.judge import assess_stop
+from ktui._adapters.restarts.majority import CONTROLLERS_UNKNOWN
+from ktui._adapters.restarts.model import MissingEvidence, NodeRole, StopAssessment, StopVerdict, UnsafeReason
+from ktui._adapters.restarts.preconditions import unverified_blocks
+from ktui._adapters.restarts.probes import StopProbes
 
 RECHECK_DELAY_S: Final = 2.5
 """The delay between two checks. It is longer than a controller may be silent and still count as caught up."""
@@ -56,7 +55,6 @@ QUORUM_TIMEOUT_S: Final = 3.0
 _MIGRATION_HINT: Final = "the cluster is migrating to KRaft; pass -z and --bootstrap-controller"
 
 
-@method_aliases(put_on="apply_to", take="add")
 class IsrConsensus:
     """A collection of the topic states that different brokers reported, for intersecting their ISRs."""
 
@@ -105,7 +103,6 @@ def _intersect_isrs(table: bytes, other: bytes) -> bytes:
     return with_leaders_and_isr(table, raw_column(table, Column.LEADER), in_sync.tobytes())
 
 
-@method_aliases(look="check")
 class StopCheck:
     """A repeatable check of whether some nodes are safe to stop, based on fresh responses from all brokers."""
 

@@ -12,12 +12,11 @@ from dataclasses import replace
 from itertools import chain
 from typing import Final, TypeAlias
 
-from ktui.adapters.cluster.partitions import Column, joined_columns
-from ktui.adapters.cluster.replica_sets import lookup_replicas
-from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
-from ktui.adapters.restarts.model import MissingEvidence, ReasonKind, UnsafeReason
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.cluster.partitions import Column, joined_columns
+from ktui._adapters.cluster.replica_sets import lookup_replicas
+from ktui._adapters.cluster.topics import Topic, TopicMap, TopicSettings
+from ktui._adapters.restarts.model import MissingEvidence, ReasonKind, UnsafeReason
+from ktui._frozen import frozen
 
 _NO_BROKERS: Final = frozenset[int]()
 _SEVERITY_ORDER: Final = {kind: rank for rank, kind in enumerate(ReasonKind)}
@@ -47,7 +46,6 @@ class PartitionAfterStop:
     is_one_from_offline: bool = False
 
 
-@method_aliases(without="after_stopping")
 @frozen
 class PartitionReplicas:
     """A partition's replicas and ISR as broker IDs, with its min ISR."""
@@ -164,7 +162,6 @@ class StopEffectsCache(dict[tuple[int, int], StopEffects]):
 _MOVING: Final = PartitionHarm(ReasonKind.MOVING)
 
 
-@method_aliases(look_at="scan")
 class StopSurvey:
     """An accumulator of the harm that stopping each assessed broker would do to the cluster's partitions."""
 

@@ -9,8 +9,7 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import Final
 
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._frozen import frozen
 
 HOST: Final = "127.0.0.1"
 DEFAULT_BROKERS: Final = 3
@@ -138,7 +137,6 @@ class ConnectionMethod:
     """A client.properties file."""
 
 
-@method_aliases(count_of_brokers="broker_count", is_whole="is_fully_running")
 @frozen(kw_only=True)
 class SandboxStatus:
     """The current status of a sandbox. Addresses are comma-separated `host:port` lists."""

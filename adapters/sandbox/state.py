@@ -7,11 +7,10 @@ from dataclasses import asdict, field, replace
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.common.atomic_file import write_atomically
-from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.spec import MetricsAgent, Role, SandboxMode, SandboxSecurity, SandboxSpec
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.common.atomic_file import write_atomically
+from ktui._adapters.sandbox.errors import SandboxError
+from ktui._adapters.sandbox.spec import MetricsAgent, Role, SandboxMode, SandboxSecurity, SandboxSpec
+from ktui._frozen import frozen
 
 STATE_FILE: Final = "sandbox.json"
 FIRST_CONTROLLER: Final = 101
@@ -63,7 +62,6 @@ class Node:
         return self.id in (1, FIRST_CONTROLLER)
 
 
-@method_aliases(of_role="nodes_with_role")
 @frozen(kw_only=True)
 class SandboxState:
     """The contents of a sandbox's state file."""

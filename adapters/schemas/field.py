@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from ktui.frozen import frozen
+from ktui._frozen import frozen
 
 
 @frozen

@@ -10,18 +10,17 @@ from functools import partial
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
-from ktui.adapters.common.errors import AdapterError, ConfigError
-from ktui.adapters.records.decoding.registry_client import RegistryError, SchemaId
-from ktui.adapters.schemas.difference import FieldChange, diff_fields, version_fields
-from ktui.adapters.schemas.subjects import (
+from ktui._adapters.common.errors import AdapterError, ConfigError
+from ktui._adapters.records.decoding.registry_client import RegistryError, SchemaId
+from ktui._adapters.schemas.difference import FieldChange, diff_fields, version_fields
+from ktui._adapters.schemas.subjects import (
     SchemaSubject,
     SchemaVersion,
     SubjectRegistry,
     SubjectVersion,
     call_registry,
 )
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._frozen import frozen
 
 REFRESH_INTERVAL_S: Final = 30.0
 """The interval at which visible data is fetched again."""
@@ -72,7 +71,6 @@ class _Request(NamedTuple):
     call: Callable[[], object]
 
 
-@method_aliases(look_at="set_visible", make_stale="invalidate", page_wanted="selected_version")
 class SubjectCache:
     """A cache of Schema Registry subjects that loads them in the background, on demand.
 

@@ -10,12 +10,12 @@ from typing import Any, Final, NamedTuple, TypeVar
 from urllib.parse import quote
 from uuid import UUID
 
-from ktui.adapters.authentication.security import TlsSettings
-from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import AdapterError, ConnectionLostError, RequestError, UnknownOutcomeError
-from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
-from ktui.adapters.records.decoding import json_text
-from ktui.adapters.records.decoding.registry_client import (
+from ktui._adapters.authentication.security import TlsSettings
+from ktui._adapters.common import daemon_thread
+from ktui._adapters.common.errors import AdapterError, ConnectionLostError, RequestError, UnknownOutcomeError
+from ktui._adapters.common.exact_json import dump_exact_json, parse_json_last_wins
+from ktui._adapters.records.decoding import json_text
+from ktui._adapters.records.decoding.registry_client import (
     PROTOBUF,
     Query,
     RegistryClient,
@@ -26,11 +26,10 @@ from ktui.adapters.records.decoding.registry_client import (
     RegistryResponseLostError,
     SchemaId,
 )
-from ktui.adapters.schemas.compatibility_levels import NO_COMPATIBILITY
-from ktui.adapters.schemas.protobuf_fields import to_proto_text
-from ktui.adapters.tunnels.tunnel import Tunnel
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.schemas.compatibility_levels import NO_COMPATIBILITY
+from ktui._adapters.schemas.protobuf_fields import to_proto_text
+from ktui._adapters.tunnels.tunnel import Tunnel
+from ktui._frozen import frozen
 
 T = TypeVar("T")
 _INCLUDE_DELETED: Final = (("deleted", "true"),)
@@ -83,7 +82,6 @@ class SchemaReference:
     version: int
 
 
-@method_aliases(laid_out="formatted_text")
 @frozen
 class SchemaVersion:
     """One registered version of a subject. `kind` is AVRO, JSON or PROTOBUF, and `text` is the schema as registered."""
@@ -169,19 +167,6 @@ def possible_topics(subject: str) -> tuple[str, ...]:
     return tuple("-".join(parts[:end]) for end in range(1, len(parts)))
 
 
-@method_aliases(
-    beside_rule="other_config_keys",
-    general_rule="global_compatibility",
-    number_of="version_with_id",
-    numbers="version_numbers",
-    own_rule="subject_compatibility",
-    places="locate_schema",
-    referring="referenced_by",
-    resets_rules="can_reset_compatibility",
-    rule="effective_compatibility",
-    set_rule="set_compatibility",
-    verdict="test_compatibility",
-)
 class SubjectRegistry:
     """A blocking client for a Schema Registry's subjects, versions and compatibility levels.
 

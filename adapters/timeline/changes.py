@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Final, TypeAlias
 
-from ktui.adapters.cluster.events import Stamp
-from ktui.adapters.cluster.replica_sets import lookup_replicas
-from ktui.adapters.common.formats import counted
-from ktui.adapters.timeline.entries import EntryCause, EntryValue, TimelineEntry, event_time
-from ktui.adapters.timeline.kinds import (
+from ktui._adapters.cluster.events import Stamp
+from ktui._adapters.cluster.replica_sets import lookup_replicas
+from ktui._adapters.common.formats import counted
+from ktui._adapters.timeline.entries import EntryCause, EntryValue, TimelineEntry, event_time
+from ktui._adapters.timeline.kinds import (
     ISR_KINDS,
     KIND_NUMBERS,
     KINDS,
@@ -21,7 +21,6 @@ from ktui.adapters.timeline.kinds import (
     REASSIGNMENT_KINDS,
     EventKind,
 )
-from ktui.aliases import method_aliases
 
 ABSENT: Final = -1
 """The column value for a missing broker ID, count or epoch."""
@@ -30,7 +29,6 @@ _NAME_BYTES: Final = 8
 _BLOCK_BYTES: Final = 900
 
 
-@method_aliases(names_topic="has_topic", rows_of="rows_for_topic")
 @dataclass(frozen=True, eq=False)
 class ChangeBlock:
     """An immutable, columnar block of topic and partition changes that were seen together and share a cause."""
@@ -117,7 +115,6 @@ ChangeRow: TypeAlias = tuple[int, int, int, int, int, int]
 """The kind number, topic name index, partition, and the before, after and extra values."""
 
 
-@method_aliases(packed="build")
 class ChangeBlockBuilder:
     """A builder that collects change rows and packs them into columns.
 

@@ -6,14 +6,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import field
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui.adapters.cluster.events import Stamp
-from ktui.adapters.connectors.causes import summarize_trace
-from ktui.adapters.connectors.model import FAILED, TRANSIENT_STATES, Connector
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.incident_tracker import IncidentTracker
-from ktui.adapters.timeline.kinds import EventKind
-from ktui.aliases import method_aliases
-from ktui.frozen import mutable
+from ktui._adapters.cluster.events import Stamp
+from ktui._adapters.connectors.causes import summarize_trace
+from ktui._adapters.connectors.model import FAILED, TRANSIENT_STATES, Connector
+from ktui._adapters.timeline.entries import TimelineEntry
+from ktui._adapters.timeline.incident_tracker import IncidentTracker
+from ktui._adapters.timeline.kinds import EventKind
+from ktui._frozen import mutable
 
 CONNECTOR_ITSELF: Final = -1
 """The task ID that stands for the connector itself."""
@@ -34,7 +33,6 @@ class ConnectorTransition(NamedTuple):
     """Whether the connector has no failures left."""
 
 
-@method_aliases(follow="update")
 @mutable
 class ConnectorChangeDetector:
     """A detector that compares the failed connectors and tasks with those of the previous poll.
@@ -118,7 +116,6 @@ def _sorted_task_ids(task_ids: Iterable[int]) -> tuple[int, ...]:
     return () if CONNECTOR_ITSELF in ordered else ordered
 
 
-@method_aliases(take="update")
 @mutable
 class ConnectorIncidentTracker:
     """A tracker that groups connectors that fail together into one incident, until all of them have recovered."""

@@ -6,16 +6,14 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import TypeAlias
 
-from ktui.adapters.cluster.model import Controller
-from ktui.adapters.timeline.kinds import EventKind
-from ktui.aliases import method_aliases
-from ktui.frozen import mutable
+from ktui._adapters.cluster.model import Controller
+from ktui._adapters.timeline.kinds import EventKind
+from ktui._frozen import mutable
 
 ControllerTransition: TypeAlias = tuple[EventKind, int | None, int | None, str | None]
 """The event kind, the previous and new controller IDs, and optional detail text."""
 
 
-@method_aliases(doubt="allow_epoch_reset", follow="update")
 @mutable
 class ControllerChangeDetector:
     """A detector that compares each reported controller with the previous one."""

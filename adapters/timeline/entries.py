@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Protocol, TypeAlias
 
-from ktui.adapters.cluster.events import SourceName, Stamp
-from ktui.adapters.timeline.kinds import EventKind
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.cluster.events import SourceName, Stamp
+from ktui._adapters.timeline.kinds import EventKind
+from ktui._frozen import frozen
 
 EntryValue: TypeAlias = int | str | tuple[int, ...] | None
 """A broker ID, a list of broker IDs, a count or text. None means no broker, or unknown."""
@@ -23,7 +22,6 @@ class EntryCause:
     broker: int | None
 
 
-@method_aliases(names_topic="has_topic")
 @frozen
 class TimelineEntry:
     """One change in a cluster. Times are in seconds since the epoch."""
@@ -86,7 +84,6 @@ class TimelineEntry:
         return self.topic == name
 
 
-@method_aliases(names_topic="has_topic")
 class EntryBatch(Protocol):
     """One or more timeline entries that were seen together. `TimelineEntry` and `ChangeBlock` implement it."""
 

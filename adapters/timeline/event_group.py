@@ -8,12 +8,10 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import accumulate
 
-from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry, is_observed
-from ktui.adapters.timeline.kinds import EventKind
-from ktui.aliases import method_aliases
+from ktui._adapters.timeline.entries import EntryBatch, TimelineEntry, is_observed
+from ktui._adapters.timeline.kinds import EventKind
 
 
-@method_aliases(names_topic="has_topic")
 @dataclass(frozen=True, eq=False)
 class EventGroup:
     """An immutable group of timeline entries: one cause and the changes that followed from it.

@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass, field, replace
 
-from ktui.adapters.timeline.entries import EntryBatch, EntryCause, TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup
-from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, EventKind
-from ktui.adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
-from ktui.aliases import method_aliases
+from ktui._adapters.timeline.entries import EntryBatch, EntryCause, TimelineEntry
+from ktui._adapters.timeline.event_group import EventGroup
+from ktui._adapters.timeline.kinds import BROKER_DOWN_KINDS, EventKind
+from ktui._adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
 
 _INCIDENT_BYTES = 700
 
@@ -28,7 +27,6 @@ class IncidentItem:
     """Whether it is independent of the earlier entries in the incident."""
 
 
-@method_aliases(story="to_event_group", strip="drop_details")
 @dataclass(slots=True, eq=False)
 class Incident:
     """A cause and the changes that followed from it, while they are being collected.

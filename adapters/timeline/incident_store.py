@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui.adapters.timeline.incident import Incident
-from ktui.aliases import method_aliases
+from ktui._adapters.timeline.event_group import EventGroup, TimelineSnapshot
+from ktui._adapters.timeline.incident import Incident
 
 
-@method_aliases(changed="put", holds="contains", view="snapshot")
 class IncidentStore:
     """A size-limited store of incidents. Its snapshot is a new object only after a change."""
 

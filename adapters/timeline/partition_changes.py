@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from typing import Final, TypeAlias
 
-from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
-from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
-from ktui.adapters.timeline.kinds import EventKind
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED
+from ktui._adapters.cluster.replica_sets import intern_replicas, lookup_replicas
+from ktui._adapters.timeline.kinds import EventKind
+from ktui._frozen import frozen
 
 
-@method_aliases(while_moving="with_reassignment")
 @frozen
 class PossibleCauses:
     """The possible causes of a change: the brokers it removed (`away`) or added (`back`), or a reassignment."""

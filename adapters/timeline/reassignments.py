@@ -10,11 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import field
 
-from ktui.adapters.cluster.partitions import Column, column
-from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.timeline.kinds import EventKind
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen, mutable
+from ktui._adapters.cluster.partitions import Column, column
+from ktui._adapters.cluster.topics import Topic, TopicMap
+from ktui._adapters.timeline.kinds import EventKind
+from ktui._frozen import frozen, mutable
 
 
 @frozen
@@ -28,7 +27,6 @@ class ReassignmentTransition:
     after: int
 
 
-@method_aliases(settled="drain_finished", steps="transitions")
 @mutable
 class ReassignmentDetector:
     """A detector of started and finished reassignments, fed by one source at a time."""

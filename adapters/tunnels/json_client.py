@@ -9,18 +9,16 @@ import urllib.request
 from functools import partial
 from typing import Final
 
-from ktui.adapters.common.web_address import WebAddress
-from ktui.adapters.tunnels._http_responses import rate_limit_for, repeatable
-from ktui.adapters.tunnels.idle_sockets import IdleSocketPool
-from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
-from ktui.adapters.tunnels.tunnel import Tunnel
-from ktui.adapters.tunnels.web import create_opener
-from ktui.aliases import method_aliases
+from ktui._adapters.common.web_address import WebAddress
+from ktui._adapters.tunnels.http_responses import rate_limit_for, repeatable
+from ktui._adapters.tunnels.idle_sockets import IdleSocketPool
+from ktui._adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
+from ktui._adapters.tunnels.tunnel import Tunnel
+from ktui._adapters.tunnels.web import create_opener
 
 _PLAINTEXT_SERVER_ERRORS: Final = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "HTTP_REQUEST"})
 
 
-@method_aliases(ask="request")
 class JsonHttpClient:
     """A thread-safe, blocking HTTP client for one JSON API, with connection reuse and Basic authentication."""
 

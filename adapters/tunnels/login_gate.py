@@ -7,9 +7,8 @@ import time
 from collections.abc import Callable, Iterable
 from typing import Final, TypeVar
 
-from ktui.adapters.common.login_backoff import Clock, LoginBackoff
-from ktui.adapters.common.web_address import WebAddress
-from ktui.aliases import method_aliases
+from ktui._adapters.common.login_backoff import Clock, LoginBackoff
+from ktui._adapters.common.web_address import WebAddress
 
 T = TypeVar("T")
 
@@ -28,7 +27,6 @@ class CredentialsRejectedError(Exception):
         self.told = told
 
 
-@method_aliases(recall="restore", tried="run")
 class LoginGate:
     """A thread-safe gate for one account on one server. It lets one attempt go first, and backs off after a
     rejection.

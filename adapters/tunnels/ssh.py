@@ -20,13 +20,12 @@ from functools import cache
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConfigError, FailureKind
-from ktui.adapters.common.login_backoff import Clock, LoginBackoff
-from ktui.adapters.tunnels.relay_process import has_exited, last_line, wait_for_exit
-from ktui.adapters.tunnels.tunnel import _UNKNOWN_HOST, Tunnel, TunnelError, _tunnel_error
-from ktui.adapters.tunnels.watchdog import ProcessWatchdog
-from ktui.aliases import method_aliases
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.common.errors import ConfigError, FailureKind
+from ktui._adapters.common.login_backoff import Clock, LoginBackoff
+from ktui._adapters.tunnels.relay_process import has_exited, last_line, wait_for_exit
+from ktui._adapters.tunnels.tunnel import _UNKNOWN_HOST, Tunnel, TunnelError, _tunnel_error
+from ktui._adapters.tunnels.watchdog import ProcessWatchdog
 
 PREFIX: Final = "ssh:"
 _DESTINATION: Final = re.compile(
@@ -71,7 +70,6 @@ _master_ids: Final = itertools.count(1)
 """The counter that names control sockets. The masters of several clusters share one directory."""
 
 
-@method_aliases(is_ready="wait_until_ready", last_words="failure_reason", refusal="probe", serves="is_alive")
 class SshConnection:
     """An `ssh` master process that forwards connections. Its sockets are in a directory that only this user can
     access.

@@ -8,9 +8,8 @@ import ssl
 from abc import ABC, abstractmethod
 from typing import Final
 
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import FailureKind
-from ktui.aliases import method_aliases
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.common.errors import FailureKind
 
 _VALID_HOST: Final = re.compile(
     r"[A-Za-z0-9_][A-Za-z0-9_.-]*|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%[A-Za-z0-9_.-]+)?"
@@ -33,13 +32,6 @@ def _tunnel_error(reason: str, kind: FailureKind) -> TunnelError:
     return error
 
 
-@method_aliases(
-    ask_nobody="disable_prompts",
-    explained="explain_error",
-    needs_person="needs_user_input",
-    why_ended="disconnect_reason",
-    wish="retry_now",
-)
 class Tunnel(ABC):
     """A thread-safe way to open sockets to addresses that cannot be reached directly.
 

@@ -15,8 +15,7 @@ import threading
 from pathlib import Path
 from typing import ClassVar, Final
 
-from ktui.adapters.common.open_files import raise_open_file_limit
-from ktui.aliases import method_aliases
+from ktui._adapters.common.open_files import raise_open_file_limit
 
 _SCRIPT: Final = """
 trap '' INT TERM HUP QUIT TSTP
@@ -39,7 +38,6 @@ needs some of them.
 """
 
 
-@method_aliases(here="instance", keep="register", let_go="unregister")
 class ProcessWatchdog:
     """A watchdog process that kills the registered child processes when ktui exits.
 

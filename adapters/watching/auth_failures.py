@@ -15,16 +15,15 @@ from http import HTTPStatus
 from math import inf, isinf
 from typing import Any, Final
 
-from ktui.adapters.authentication.credential_files import credential_file_digest
-from ktui.adapters.authentication.security import OAuthLogin, PasswordLogin, Security
-from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep
-from ktui.adapters.common.login_backoff import LOGIN_BACKOFFS_S
-from ktui.adapters.common.secret import Secret
-from ktui.adapters.common.web_address import WebAddress
-from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
-from ktui.adapters.watching.state_store import WatchStateStore
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.authentication.credential_files import credential_file_digest
+from ktui._adapters.authentication.security import OAuthLogin, PasswordLogin, Security
+from ktui._adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep
+from ktui._adapters.common.login_backoff import LOGIN_BACKOFFS_S
+from ktui._adapters.common.secret import Secret
+from ktui._adapters.common.web_address import WebAddress
+from ktui._adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
+from ktui._adapters.watching.state_store import WatchStateStore
+from ktui._frozen import frozen
 
 _PBKDF2_ITERATIONS: Final = 10_000
 _FINGERPRINT_BYTES: Final = 3
@@ -50,14 +49,6 @@ class AuthFailures:
         return inf if isinf(self.next_at) else min(max(0.0, self.next_at - now), max(LOGIN_BACKOFFS_S))
 
 
-@method_aliases(
-    accepted="record_success",
-    of="failures_for",
-    reached_nobody="undo_attempt",
-    refused="record_failure",
-    tries_again="record_attempt",
-    wish="retry_now",
-)
 class AuthFailureStore:
     """A persistent count of authentication failures at one server, valid while the credentials stay the same."""
 
@@ -116,7 +107,6 @@ class AuthFailureStore:
         self._store.write(self._file, failures and _failures_to_json(failures))
 
 
-@method_aliases(follow="sync")
 class ConnectAuthTracker:
     """A tracker that persists authentication failures at a Connect worker, so that the backoff survives a restart."""
 

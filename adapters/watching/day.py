@@ -7,9 +7,8 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.watching.state_store import WatchStateStore
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.watching.state_store import WatchStateStore
+from ktui._frozen import frozen
 
 FILE: Final = "day"
 DAY_S: Final = 86_400.0
@@ -46,7 +45,6 @@ class HealthPeriod:
     """The summary of the worst problem at the start of the period."""
 
 
-@method_aliases(continued="with_observation")
 @frozen
 class HealthHistory:
     """The health periods of a cluster during the last day, oldest first.

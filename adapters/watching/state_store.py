@@ -12,12 +12,12 @@ from pathlib import Path
 from typing import Any, Final, TypeVar
 from urllib.parse import quote
 
-from ktui.adapters.changes.audit import default_state_folder
-from ktui.adapters.common._file_lock import lock_now
-from ktui.adapters.common.atomic_file import write_atomically
-from ktui.adapters.common.errors import ConfigError
+from ktui._adapters.changes.audit import default_state_folder
+from ktui._adapters.common.atomic_file import write_atomically
+from ktui._adapters.common.errors import ConfigError
+from ktui._adapters.common.file_lock import lock_now
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("ktui.adapters.watching.state_store")
 
 T = TypeVar("T")
 

@@ -10,25 +10,24 @@ from math import inf, isinf
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.alerts.causes import NO_RESPONSE_YET
-from ktui.adapters.client.connections._gate.activity import automatic
-from ktui.adapters.client.connections.blocking._policy import Role
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectStep, WrongClusterError
-from ktui.adapters.common.secret import Secret
-from ktui.adapters.live.connect import LiveCluster, make_cluster
-from ktui.adapters.live.state_publisher import ClusterState, StatePublisher
-from ktui.adapters.problems.limits import NO_LIMITS
-from ktui.adapters.problems.tracker import LATEST_CHANGES
-from ktui.adapters.watching.auth_failures import (
+from ktui._adapters.alerts.causes import NO_RESPONSE_YET
+from ktui._adapters.client.connections.blocking.policy import Role
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.client.connections.gate.activity import automatic
+from ktui._adapters.common import daemon_thread
+from ktui._adapters.common.errors import ConfigError, ConnectError, ConnectStep, WrongClusterError
+from ktui._adapters.common.secret import Secret
+from ktui._adapters.live.connect import LiveCluster, make_cluster
+from ktui._adapters.live.state_publisher import ClusterState, StatePublisher
+from ktui._adapters.problems.limits import NO_LIMITS
+from ktui._adapters.problems.tracker import LATEST_CHANGES
+from ktui._adapters.watching.auth_failures import (
     AuthFailureStore,
     ConnectAuthTracker,
     combined_credentials,
     failed_before_authentication,
 )
-from ktui.adapters.watching.state_store import WatchStateStore
-from ktui.aliases import method_aliases
+from ktui._adapters.watching.state_store import WatchStateStore
 
 MAX_SILENCE_S: Final = 30.0
 RELOAD_INTERVAL_S: Final = 5.0
@@ -43,7 +42,6 @@ CompanionTask = Callable[[LiveCluster], Coroutine[Any, Any, None]]
 """A coroutine function that runs alongside a cluster from its brokers' first response until it is cancelled."""
 
 
-@method_aliases(blindness="unavailable_reason", shut_out="access_error", wish="retry_now")
 class ClusterSupervisor:
     """A supervisor that connects to one watched cluster and keeps its sources running.
 

@@ -13,19 +13,19 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from ktui.adapters.alerts import causes
-from ktui.adapters.alerts._lasting_lag import is_still_lagging
-from ktui.adapters.alerts.causes import NO_RESPONSE_YET
-from ktui.adapters.alerts.model import BLIND, Alert, Sighting
-from ktui.adapters.alerts.receivers import Receiver
-from ktui.adapters.alerts.tracker import AlertTracker, parse_receipt
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.live.connect import LiveCluster
-from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.live.supervision import supervise_watch
-from ktui.adapters.metrics.exporter import MetricsExporter
-from ktui.adapters.metrics.offset_poller import PERIOD_S, STALE_GRACE_S
-from ktui.adapters.metrics.text import (
+from ktui._adapters.alerts import causes
+from ktui._adapters.alerts.causes import NO_RESPONSE_YET
+from ktui._adapters.alerts.lasting_lag import is_still_lagging
+from ktui._adapters.alerts.model import BLIND, Alert, Sighting
+from ktui._adapters.alerts.receivers import Receiver
+from ktui._adapters.alerts.tracker import AlertTracker, parse_receipt
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.live.connect import LiveCluster
+from ktui._adapters.live.state_publisher import ClusterState
+from ktui._adapters.live.supervision import supervise_watch
+from ktui._adapters.metrics.exporter import MetricsExporter
+from ktui._adapters.metrics.offset_poller import PERIOD_S, STALE_GRACE_S
+from ktui._adapters.metrics.text import (
     CompressedPage,
     MetricFamily,
     MetricsPage,
@@ -33,20 +33,19 @@ from ktui.adapters.metrics.text import (
     compress_page,
     format_labels,
 )
-from ktui.adapters.problems.limits import LAG_KINDS, NO_LIMITS
-from ktui.adapters.problems.model import Problem, ProblemKind, Severity
-from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui.adapters.rates.sleep import SleepDetector
-from ktui.adapters.watching import day
-from ktui.adapters.watching._replacement import ReplacementDetector
-from ktui.adapters.watching.active_groups import ActiveGroups
-from ktui.adapters.watching.day import HealthHistory, HealthState
-from ktui.adapters.watching.dispatch import AlertDispatcher, ReceiverLoaders
-from ktui.adapters.watching.recording import WatchRecorder
-from ktui.adapters.watching.state_store import WatchStateStore
-from ktui.adapters.watching.supervisor import ClusterSupervisor
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.problems.limits import LAG_KINDS, NO_LIMITS
+from ktui._adapters.problems.model import Problem, ProblemKind, Severity
+from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui._adapters.rates.sleep import SleepDetector
+from ktui._adapters.watching import day
+from ktui._adapters.watching.active_groups import ActiveGroups
+from ktui._adapters.watching.day import HealthHistory, HealthState
+from ktui._adapters.watching.dispatch import AlertDispatcher, ReceiverLoaders
+from ktui._adapters.watching.recording import WatchRecorder
+from ktui._adapters.watching.replacement import ReplacementDetector
+from ktui._adapters.watching.state_store import WatchStateStore
+from ktui._adapters.watching.supervisor import ClusterSupervisor
+from ktui._frozen import frozen
 
 UP: Final = MetricFamily("ktui_up", "1 if the cluster is reachable.")
 LAST_RESPONSE: Final = MetricFamily(
@@ -144,7 +143,6 @@ class WatchConfig:
     """Whether this is the only cluster that the process watches."""
 
 
-@method_aliases(beat="tick")
 class ClusterWatcher:
     """A monitor for one cluster that raises alerts, exports metrics and keeps a health history.
 

@@ -6,15 +6,13 @@ from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterable
 from typing import ClassVar, TypeAlias
 
-from ktui.adapters.cluster.events import ClusterEvent
-from ktui.adapters.zookeeper.connection.wire import ZNode
-from ktui.aliases import method_aliases
+from ktui._adapters.cluster.events import ClusterEvent
+from ktui._adapters.zookeeper.connection.wire import ZNode
 
 ListChildren: TypeAlias = Callable[[str], Awaitable[Iterable[str]]]
 """A function that lists the children of a znode, and returns nothing if the znode does not exist."""
 
 
-@method_aliases(held="known_paths", take="update")
 class Branch(ABC):
     """A part of the ZooKeeper tree that remembers its znodes and turns their changes into cluster events."""
 

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import time
 
-from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
-from ktui.adapters.cluster.source import EventSink
-from ktui.adapters.common.errors import FailureKind
-from ktui.aliases import method_aliases
+from ktui._adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
+from ktui._adapters.cluster.source import EventSink
+from ktui._adapters.common.errors import FailureKind
 
 WHERE = "zookeeper"
 
@@ -17,7 +16,6 @@ def zookeeper_stamp(happened_at: float | None = None, position: int | None = Non
     return Stamp(SourceName.ZOOKEEPER, time.time(), happened_at, position)
 
 
-@method_aliases(fault="set_fault", tell="emit")
 class SourceReporter:
     """A wrapper around the event sink that tracks open faults and reports a fault only when it changes."""
 

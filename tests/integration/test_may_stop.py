@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import FaultAction
+from ktui._adapters.sandbox.cluster import Sandbox
+from ktui._adapters.sandbox.spec import FaultAction
 from tests.integration.may_stop_command import affected_partitions, stop_verdicts
 from tests.integration.real import Real
 

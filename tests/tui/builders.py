@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import cache
 
-from ktui.adapters.cluster.model import (
+from ktui._adapters.cluster.model import (
     Broker,
     BrokerState,
     ClusterSnapshot,
@@ -17,8 +17,8 @@ from ktui.adapters.cluster.model import (
     Quorum,
     QuorumReplica,
 )
-from ktui.adapters.cluster.partitions import NO_LEADER, Partition, build_table
-from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
+from ktui._adapters.cluster.partitions import NO_LEADER, Partition, build_table
+from ktui._adapters.cluster.topics import Topic, TopicMap, TopicSettings
 
 NOW = 1_795_442_400.0
 """2026-11-23 14:00:00 UTC."""
@@ -137,7 +137,7 @@ def without_broker_2(before: ClusterSnapshot) -> ClusterSnapshot:
 
 
 def _shrunk(before: Topic, extra: int | None) -> Topic:
-    from ktui.adapters.cluster.partitions import partitions
+    from ktui._adapters.cluster.partitions import partitions
 
     gone = {2, extra} if extra is not None else {2}
     rows = []

@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from ktui.tui.actions.commands import BY_NAME, BY_WORD, COMMANDS, Command
-from ktui.tui.actions.resource_type import ResourceType
-from ktui.tui.actions.resource_types import KINDS, resolve_command
-from ktui.tui.resources import FILES
-from ktui.tui.resources.acls import SelectedAcl
-from ktui.tui.resources.connectors import SelectedConnector
-from ktui.tui.resources.groups import SelectedGroup
-from ktui.tui.screen_names import ScreenName
+from ktui._tui.actions.commands import BY_NAME, BY_WORD, COMMANDS, Command
+from ktui._tui.actions.resource_type import ResourceType
+from ktui._tui.actions.resource_types import KINDS, resolve_command
+from ktui._tui.resources import FILES
+from ktui._tui.resources.acls import SelectedAcl
+from ktui._tui.resources.connectors import SelectedConnector
+from ktui._tui.resources.groups import SelectedGroup
+from ktui._tui.screen_names import ScreenName
 
 TUI = Path(__file__).resolve().parents[2] / "tui"
 CENTRE = sorted(
@@ -26,7 +26,7 @@ CENTRE = sorted(
 )
 OF_ALL = {"resources.cluster", "resources.topics", "overview", "problems", "events", "topic", "topics"}
 """Shared by all resource types: the cluster as a whole, and the selected topic."""
-LISTS = {"actions/permissions.py", "views/keys.py", "views/_object_keys.py", "views/_choices.py"}
+LISTS = {"actions/permissions.py", "views/keys.py", "views/object_keys.py", "views/choices.py"}
 """Files that must list every type: the permissions page, the order of the key bar, and the keys that types share."""
 KNOWN = {"console/state.py": {".connectors", ".ConnectorsSnapshot"}, "actions/selection.py": {"partitions"}}
 """False matches: a field of the cluster state, and a change field named like a screen."""
@@ -43,8 +43,8 @@ def names_in(path: Path) -> set[str]:
                 found.add(text)
             case ast.Attribute(ast.Name("ScreenName"), member):
                 found.add(ScreenName[member].value)
-            case ast.ImportFrom(str(module)) if module.startswith("ktui.tui."):
-                found.add(module.removeprefix("ktui.tui."))
+            case ast.ImportFrom(str(module)) if module.startswith("ktui._tui."):
+                found.add(module.removeprefix("ktui._tui."))
             case ast.Name(name) | ast.Attribute(_, name) | ast.FunctionDef(name):
                 found.add(f".{name}")
     return found
@@ -100,4 +100,4 @@ def test_resource_type_names_are_unique() -> None:
 )
 def test_every_command_that_opens_a_dialog_refers_to_an_existing_function(command: Command) -> None:
     module, _, name = command.opens.rpartition(".")
-    assert callable(getattr(import_module(f"ktui.tui.{module}"), name))
+    assert callable(getattr(import_module(f"ktui._tui.{module}"), name))

@@ -7,13 +7,12 @@ from dataclasses import KW_ONLY
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final
 
-from ktui.aliases import field_aliases, method_aliases
-from ktui.frozen import frozen
+from ktui._frozen import field_aliases, frozen
 
 if TYPE_CHECKING:
-    from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.tui.actions.page_stack import Location
-    from ktui.tui.actions.selection import Selection, SelectionSource
+    from ktui._adapters.cluster.model import ClusterSnapshot
+    from ktui._tui.actions.page_stack import Location
+    from ktui._tui.actions.selection import Selection, SelectionSource
 
 
 class CommandError(Exception):
@@ -36,7 +35,6 @@ def _reject_argument(text: str) -> Selection:
     raise CommandError(f"This command does not accept the argument {text!r}.")
 
 
-@method_aliases(is_asked_for="is_required")
 @frozen
 class Argument:
     """The specification of the argument that follows a command on the `:` command line."""
@@ -74,7 +72,6 @@ class CommandLocation:
 
 
 @field_aliases(helps="is_remedy", leads="destination", stands_for="specializes", words="aliases")
-@method_aliases(spoken="display_name")
 @frozen
 class Command:
     """A console command that runs from a key, the `:` command line or the palette.
@@ -104,7 +101,7 @@ class Command:
     operation: str = ""
     """The name of the cluster operation in `adapters.changes.registry`, if the command makes a change."""
     opens: str = ""
-    """The dotted path, below `ktui.tui`, of the function that opens the dialog. If empty, a form is built from
+    """The dotted path, below `ktui._tui`, of the function that opens the dialog. If empty, a form is built from
     the operation's fields.
     """
     specializes: str = ""

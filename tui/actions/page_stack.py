@@ -5,12 +5,11 @@ from __future__ import annotations
 from dataclasses import field
 from typing import TYPE_CHECKING
 
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
-from ktui.tui.screen_names import ScreenName
+from ktui._frozen import frozen
+from ktui._tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
-    from ktui.adapters.records.tail_spec import TailSpec
+    from ktui._adapters.records.tail_spec import TailSpec
 
 __all__ = ("Location", "PageStack", "ScreenName")
 
@@ -34,7 +33,6 @@ class Location:
     """The location where the user began to cycle through a page's tabs, so that its tab stays narrowed."""
 
 
-@method_aliases(has_way_back="can_go_back")
 class PageStack:
     """The navigation history of the console. Opening a numbered screen starts a new history."""
 

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.acls.model import ResourceKind
-from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.acls.model import ResourceKind
+from ktui._adapters.client.protocol.acl_operation import AclOperation
+from ktui._frozen import frozen
 
 
 @frozen
@@ -23,7 +22,6 @@ class RequiredPermission:
         return f"{self.operation.value} on {self.kind.value}"
 
 
-@method_aliases(rights="permissions_text")
 @frozen
 class DataAccess:
     """A piece of data or a feature that ktui offers, with the permissions that it requires.

@@ -6,12 +6,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import field
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeVar
 
-from ktui.aliases import field_aliases, method_aliases
-from ktui.frozen import frozen
+from ktui._frozen import field_aliases, frozen
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.state_publisher import ClusterState
-    from ktui.tui.actions.page_stack import Location
+    from ktui._adapters.live.state_publisher import ClusterState
+    from ktui._tui.actions.page_stack import Location
 
 
 class Resource:
@@ -41,7 +40,6 @@ ResourceT = TypeVar("ResourceT", bound=Resource)
 
 
 @field_aliases(thing="resource")
-@method_aliases(one="resource_as")
 @frozen
 class Selection:
     """The topics, partitions or other resource that a command applies to.
@@ -83,12 +81,6 @@ class Selection:
         return {"topic": self.topic, "topics": self.topics, "partitions": self.partitions, **resource_values}
 
 
-@method_aliases(
-    chosen="current_selection",
-    leads="location_for_command",
-    picture="cluster_state",
-    topic_here="current_topic",
-)
 class SelectionSource(Protocol):
     """The interface through which commands query a view for its selection and cluster state."""
 

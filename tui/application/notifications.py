@@ -9,9 +9,8 @@ from typing import Any, Final
 from textual.app import App
 from textual.notifications import Notification
 
-from ktui.adapters.common._running_work import take_interruptions
-from ktui.aliases import method_aliases
-from ktui.tui.text.sanitise import safe
+from ktui._adapters.common.running_work import take_interruptions
+from ktui._tui.text.sanitise import safe
 
 TRANSIENT_TIMEOUT_S: Final = 5.0
 PERSISTENT_TIMEOUT_S: Final = 3600.0
@@ -23,7 +22,6 @@ UNFINISHED: Final = "▲ Needs attention"
 """The title for a change that was applied but did not have the intended result."""
 
 
-@method_aliases(forget_refusals="dismiss_refusals", saying="progress_notification")
 class NotifyingApp(App[Any]):
     """A Textual application that shows notifications without duplicating one that is still visible."""
 

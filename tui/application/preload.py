@@ -9,20 +9,20 @@ import importlib
 import threading
 from typing import Final
 
-from ktui.adapters.common.ui_priority import ScreenPriority
-from ktui.tui.actions.screens import BY_NAME, NUMBERED
-from ktui.tui.screen_names import ScreenName
+from ktui._adapters.common.ui_priority import ScreenPriority
+from ktui._tui.actions.screens import BY_NAME, NUMBERED
+from ktui._tui.screen_names import ScreenName
 
 MODULES: Final = (
     *dict.fromkeys(
-        f"ktui.tui.views.{view.rpartition('.')[0]}"
+        f"ktui._tui.views.{view.rpartition('.')[0]}"
         for screen in (*NUMBERED, BY_NAME[ScreenName.TOPIC])
         for view in (screen.view, screen.choice)
         if view
     ),
-    "ktui.tui.dialogs._quitting",
-    "ktui.tui.application._help",
-    "ktui.tui.dialogs.opening",
+    "ktui._tui.dialogs.quitting",
+    "ktui._tui.application.help",
+    "ktui._tui.dialogs.opening",
 )
 
 

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from ktui.aliases import method_aliases
-
 REDRAW_INTERVAL_S: Final = 0.95
 """The minimum age of the screen before it is redrawn only because time has passed or the controllers' log has grown.
 """
@@ -14,7 +12,6 @@ IDLE_REDRAW_INTERVAL_S: Final = 1.95
 """The minimum age of the screen before such a redraw while the cluster is idle."""
 
 
-@method_aliases(are_due="is_due", draw="mark_drawn", rest="mark_idle")
 class RedrawSchedule:
     """A schedule that decides when to redraw time-dependent text, less often while the cluster is idle."""
 

@@ -6,21 +6,20 @@ from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 from enum import StrEnum
 
-from ktui.adapters.cluster._displaced_leaders import has_displaced_leader
-from ktui.adapters.cluster._partition_states import State, certain_first, partition_state
-from ktui.adapters.cluster.elections import CandidatesByTopic
-from ktui.adapters.cluster.health import PartitionClass
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.partitions import NO_LEADER, Partition
-from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
-from ktui.adapters.cluster.problems.stalls import Stalls
-from ktui.adapters.cluster.topics import Topic
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
-from ktui.tui.text._partition_states import partition_state_text
-from ktui.tui.text.formats import UNKNOWN, ids
-from ktui.tui.text.node_states import stall_label
-from ktui.widgets.text.cells import Cell, TextRun, Tone
+from ktui._adapters.cluster.displaced_leaders import has_displaced_leader
+from ktui._adapters.cluster.elections import CandidatesByTopic
+from ktui._adapters.cluster.health import PartitionClass
+from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui._adapters.cluster.partition_states import State, certain_first, partition_state
+from ktui._adapters.cluster.partitions import NO_LEADER, Partition
+from ktui._adapters.cluster.problems.node_states import NodeCondition, brokers_in
+from ktui._adapters.cluster.problems.stalls import Stalls
+from ktui._adapters.cluster.topics import Topic
+from ktui._frozen import frozen
+from ktui._tui.text.formats import UNKNOWN, ids
+from ktui._tui.text.node_states import stall_label
+from ktui._tui.text.partition_states import partition_state_text
+from ktui._widgets.text.cells import Cell, TextRun, Tone
 
 GONE = "✕"
 """The suffix for a replica whose broker is not up, or whose log directory has failed."""
@@ -60,7 +59,6 @@ class ChangedPart(StrEnum):
     EPOCH = "epoch"
 
 
-@method_aliases(of="from_brokers")
 @frozen
 class BrokerStates:
     """The broker liveness and leader candidates needed to describe partitions. `up` is None if liveness is unknown."""
@@ -109,7 +107,6 @@ class BrokerStates:
         return self.up is not None and broker not in self.up
 
 
-@method_aliases(of="for_partition")
 @frozen
 class RecentChanges:
     """The partition attributes that changed recently, keyed by topic name and partition index."""

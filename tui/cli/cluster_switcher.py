@@ -7,20 +7,19 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import ConfigError
-from ktui.aliases import method_aliases
-from ktui.tui.cli.exits import report_internal_error
-from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, is_on_command_line, target_from_options
-from ktui.tui.profiles.config import Config, read_config
-from ktui.tui.tty import terminal
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.common.errors import ConfigError
+from ktui._tui.cli.exits import report_internal_error
+from ktui._tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, is_on_command_line, target_from_options
+from ktui._tui.profiles.config import Config, read_config
+from ktui._tui.tty import terminal
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.feed import Feed
-    from ktui.tui.cli.choose_cluster import ClusterPicker
-    from ktui.tui.clusters.app import ClusterListState, NextAction
-    from ktui.tui.clusters.known import KnownClusters
-    from ktui.tui.clusters.watched import WatchedCluster
+    from ktui._adapters.live.feed import Feed
+    from ktui._tui.cli.choose_cluster import ClusterPicker
+    from ktui._tui.clusters.app import ClusterListState, NextAction
+    from ktui._tui.clusters.known import KnownClusters
+    from ktui._tui.clusters.watched import WatchedCluster
 
 _PROFILE_OVERRIDES: Final = (
     *NO_CLUSTER_OPTIONS,
@@ -33,13 +32,6 @@ _PROFILE_OVERRIDES: Final = (
 )
 
 
-@method_aliases(
-    after="choose_next",
-    feed_of="existing_feed",
-    first="choose_first",
-    opened="mark_opened",
-    running="stoppable_for",
-)
 class ClusterSwitcher:
     """A coordinator that shows the cluster list between consoles and hands feeds over to them.
 
@@ -111,7 +103,7 @@ class ClusterSwitcher:
     def _known_clusters(self, config: Config) -> KnownClusters:
         """Return the known clusters, creating them on first use."""
         if self._known is None:
-            from ktui.tui.clusters.known import KnownClusters
+            from ktui._tui.clusters.known import KnownClusters
 
             self._known = KnownClusters(config, is_read_only=bool(self._options["read_only"]))
         return self._known
@@ -138,10 +130,10 @@ class ClusterSwitcher:
 
     def _run_list_app(self, known: KnownClusters, *, has_way_back: bool, message: str) -> NextAction:
         """Run the cluster list and return the action that the user chose. Exits the process on quit or crash."""
-        from ktui.tui.application.notifications import _show_interruptions
-        from ktui.tui.clusters.app import ClusterListState, ClustersApp
-        from ktui.tui.text.times import TimeFormatter
-        from ktui.tui.themes.palettes import resolve_appearance
+        from ktui._tui.application.notifications import _show_interruptions
+        from ktui._tui.clusters.app import ClusterListState, ClustersApp
+        from ktui._tui.text.times import TimeFormatter
+        from ktui._tui.themes.palettes import resolve_appearance
 
         self._list_position = self._list_position or ClusterListState(
             TimeFormatter(bool(self._options.get("utc")) or known.config.uses_utc)
@@ -160,10 +152,10 @@ class ClusterSwitcher:
         self, action: NextAction, known: KnownClusters, current: ConnectionConfig | None
     ) -> ConnectionConfig | None:
         """Perform an action from the cluster list. Return the cluster to open, or None to show the list again."""
-        from ktui.tui.cli.choose_cluster import choose_other_target
-        from ktui.tui.clusters.app import ChooseOther, EditProfile, OpenConsole
-        from ktui.tui.connect.choices import UseTarget
-        from ktui.tui.profiles.editing import edit_profile
+        from ktui._tui.cli.choose_cluster import choose_other_target
+        from ktui._tui.clusters.app import ChooseOther, EditProfile, OpenConsole
+        from ktui._tui.connect.choices import UseTarget
+        from ktui._tui.profiles.editing import edit_profile
 
         match action:
             case OpenConsole(name=name):
@@ -209,7 +201,7 @@ class ClusterSwitcher:
 
     def _load_profile_target(self, name: str) -> ConnectionConfig:
         """Build and validate the target of the named profile. Raises ConfigError if it is invalid."""
-        from ktui.adapters.live.connect import make_cluster
+        from ktui._adapters.live.connect import make_cluster
 
         target = target_from_options({**self._effective_options(), **NO_ADDRESS, "profile": name})
         # Fail here on an unusable file, so that the list shows the error instead of exiting.
@@ -219,7 +211,7 @@ class ClusterSwitcher:
 
 def _read_valid_config() -> Config:
     """Read `config.toml`. Raises ConfigError if the file or its theme is invalid."""
-    from ktui.tui.themes.palettes import resolve_appearance
+    from ktui._tui.themes.palettes import resolve_appearance
 
     config = read_config()
     resolve_appearance(config)

@@ -11,14 +11,12 @@ from collections.abc import Iterable
 from functools import partial
 from typing import Final
 
-from ktui.adapters.common import daemon_thread
-from ktui.aliases import method_aliases
+from ktui._adapters.common import daemon_thread
 
 POLL_INTERVAL_S: Final = 0.5
 _STDOUT_FD: Final = 1
 
 
-@method_aliases(gone="wait_closed")
 class AsyncStdout:
     """An asynchronous writer for standard output.
 

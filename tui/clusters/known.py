@@ -6,18 +6,16 @@ import threading
 from collections.abc import Callable
 from dataclasses import replace
 
-from ktui.adapters.client.connections._guarded_profiles import with_masks
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.open_files import raise_open_file_limit
-from ktui.adapters.live.feed import Feed
-from ktui.aliases import method_aliases
-from ktui.tui.clusters.summary import ClusterSummary
-from ktui.tui.clusters.watched import WatchedCluster
-from ktui.tui.profiles.config import Config
-from ktui.tui.profiles.profile import Profile
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.client.connections.guarded_profiles import with_masks
+from ktui._adapters.common.open_files import raise_open_file_limit
+from ktui._adapters.live.feed import Feed
+from ktui._tui.clusters.summary import ClusterSummary
+from ktui._tui.clusters.watched import WatchedCluster
+from ktui._tui.profiles.config import Config
+from ktui._tui.profiles.profile import Profile
 
 
-@method_aliases(feed_of="find_feed", follow="apply_config", glances="summaries", left_out="hidden_profiles")
 class KnownClusters:
     """The registry of monitored clusters. It lives as long as the program, across the list and the consoles
     opened from it.

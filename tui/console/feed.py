@@ -6,15 +6,14 @@ from collections.abc import Awaitable, Callable, Collection, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
-from ktui.adapters.common.ui_priority import ScreenPriority
-from ktui.adapters.groups.snapshot import GroupInterest
-from ktui.adapters.live.state_publisher import StateCallback
-from ktui.adapters.recordings.playback_status import PlaybackStatus
-from ktui.aliases import method_aliases
+from ktui._adapters.common.ui_priority import ScreenPriority
+from ktui._adapters.groups.snapshot import GroupInterest
+from ktui._adapters.live.state_publisher import StateCallback
+from ktui._adapters.recordings.playback_status import PlaybackStatus
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
-    from ktui.adapters.records.reading.start import TailedCluster
+    from ktui._adapters.live.connect import LiveCluster
+    from ktui._adapters.records.reading.start import TailedCluster
 
 T = TypeVar("T")
 
@@ -26,7 +25,6 @@ class RecordSource(Protocol):
         """Schedule `work` with the cluster to read from, and return a future for its result."""
 
 
-@method_aliases(wish="retry_now")
 class FeedPort(Protocol):
     """The interface to the feed of updates for one cluster, which runs on its own thread."""
 
@@ -76,7 +74,6 @@ class FeedPort(Protocol):
         """Schedule `work` on the feed's thread with the connected cluster, and return a future for its result."""
 
 
-@method_aliases(leap="seek_by", play_at="scale_speed")
 class PlayerPort(Protocol):
     """The playback controls of a replay. The same object is also the feed, and times are seconds since the epoch."""
 

@@ -6,22 +6,21 @@ from collections.abc import Mapping
 from dataclasses import field, replace
 from typing import TYPE_CHECKING
 
-from ktui.adapters.authentication.security import TlsSettings
-from ktui.adapters.changes.lock import WriteLock
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.data_formats import DecoderCommand
-from ktui.adapters.common.masking import MaskRule
-from ktui.adapters.common.schema_file import SchemaFile
-from ktui.adapters.tunnels.tunnel import Tunnel
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
-from ktui.tui.actions.page_stack import Location
-from ktui.tui.actions.screens import BY_WORD
-from ktui.tui.resources.topics import topic_location
-from ktui.tui.tty.charset import Charset
+from ktui._adapters.authentication.security import TlsSettings
+from ktui._adapters.changes.lock import WriteLock
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.common.data_formats import DecoderCommand
+from ktui._adapters.common.masking import MaskRule
+from ktui._adapters.common.schema_file import SchemaFile
+from ktui._adapters.tunnels.tunnel import Tunnel
+from ktui._frozen import frozen
+from ktui._tui.actions.page_stack import Location
+from ktui._tui.actions.screens import BY_WORD
+from ktui._tui.resources.topics import topic_location
+from ktui._tui.tty.charset import Charset
 
 if TYPE_CHECKING:
-    from ktui.adapters.common._guarded_profile import GuardedProfile
+    from ktui._adapters.common.guarded_profile import GuardedProfile
 
 
 @frozen
@@ -37,7 +36,6 @@ class ConsoleAppearance:
     """Whether `config.toml` sets the theme, which then overrides the one saved by `:theme`."""
 
 
-@method_aliases(first_place="initial_location")
 @frozen
 class ConsoleSettings:
     """The startup settings of the console, built by the command line."""
@@ -91,7 +89,7 @@ class ConsoleSettings:
         """Return the settings with the safeguards that profiles enforce on this cluster, and engage their lock."""
         if self._target is None or not self._target._guarded_profiles:
             return self
-        from ktui.adapters.client.connections._guarded_profiles import recognize, with_safeguards
+        from ktui._adapters.client.connections.guarded_profiles import recognize, with_safeguards
 
         target = with_safeguards(self._target, cluster_id)
         if target.is_locked:

@@ -11,13 +11,12 @@ from math import inf, isfinite
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.changes.audit import default_state_folder
-from ktui.adapters.common.atomic_file import write_atomically
-from ktui.adapters.problems.model import Problem, Severity
-from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
-from ktui.aliases import method_aliases
+from ktui._adapters.changes.audit import default_state_folder
+from ktui._adapters.common.atomic_file import write_atomically
+from ktui._adapters.problems.model import Problem, Severity
+from ktui._adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("ktui.tui.console.snoozed_problems")
 
 SnoozeEntries = dict[str, dict[str, Any]]
 """The snoozes by problem key, each with the problem's severity, the time of the snooze and an optional end time."""
@@ -30,7 +29,6 @@ def default_snooze_path() -> Path:
     return default_state_folder() / "not-now.json"
 
 
-@method_aliases(of="apply_to", turn="toggle")
 class SnoozedProblems:
     """The snoozed problems of one cluster, persisted in a file that all clusters share."""
 

@@ -8,9 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
-from ktui.adapters.cluster.model import is_same_except_quorum
-from ktui.adapters.live.state_publisher import ClusterState
-from ktui.aliases import method_aliases
+from ktui._adapters.cluster.model import is_same_except_quorum
+from ktui._adapters.live.state_publisher import ClusterState
 
 SLOW_S: Final = 0.15
 """The event loop lag above which updates are throttled."""
@@ -60,7 +59,6 @@ class StateMailbox:
         return arrived
 
 
-@method_aliases(judge="record_lag")
 class UpdateThrottle:
     """An adaptive delay between screen updates, which is zero until the UI's event loop lags."""
 

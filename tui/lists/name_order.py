@@ -9,8 +9,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from typing import NamedTuple
 
-from ktui.adapters.cluster.topics import TopicMap
-from ktui.aliases import method_aliases
+from ktui._adapters.cluster.topics import TopicMap
 
 
 def count_names_before(topics: TopicMap, name: str) -> int:
@@ -18,7 +17,6 @@ def count_names_before(topics: TopicMap, name: str) -> int:
     return bisect_left(range(len(topics)), name, key=lambda index: topics.topic_at(index).name)
 
 
-@method_aliases(of_partitions="for_partitions", of_topics="for_topics")
 class NameOrder(NamedTuple):
     """A mapping between display rows and positions in name order that moves underscore topics to the end.
 

@@ -11,10 +11,9 @@ from typing import Final, Generic, TypeVar, cast
 
 from textual.widget import Widget
 
-from ktui.adapters.common.steps import Steps
-from ktui.aliases import method_aliases
-from ktui.tui.lists.slices import SlicedRun
-from ktui.widgets.output.ordered_keys import OrderedKeysApp
+from ktui._adapters.common.steps import Steps
+from ktui._tui.lists.slices import SlicedRun
+from ktui._widgets.output.ordered_keys import OrderedKeysApp
 
 T = TypeVar("T")
 _PAUSE_S: Final = 0.001
@@ -50,7 +49,6 @@ class InputPriority:
         return cast(T, run.result)
 
 
-@method_aliases(ask="request")
 class IncrementalRebuilder(Generic[T]):
     """A runner that recomputes a view's content in time slices and displays the result.
 

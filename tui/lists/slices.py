@@ -6,15 +6,13 @@ from collections.abc import Callable
 from time import perf_counter
 from typing import Final
 
-from ktui.adapters.common.steps import Steps, run_steps_sync
-from ktui.aliases import method_aliases
+from ktui._adapters.common.steps import Steps, run_steps_sync
 
 __all__ = ("BUDGET_S", "SlicedRun", "Steps", "run_steps_sync")
 
 BUDGET_S: Final = 0.004
 
 
-@method_aliases(go_on="run_slice")
 class SlicedRun:
     """A computation that advances in time-limited slices. `result` is set once `is_done` is true."""
 

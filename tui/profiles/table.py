@@ -9,22 +9,11 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from ktui.adapters.common.errors import ConfigError
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
-from ktui.tui.profiles.toml_lines import find_setting_line
+from ktui._adapters.common.errors import ConfigError
+from ktui._frozen import frozen
+from ktui._tui.profiles.toml_lines import find_setting_line
 
 
-@method_aliases(
-    bad="error",
-    flag_of="get_bool",
-    place_of="resolve_path",
-    refuse_unknown="reject_unknown",
-    size_of="get_size",
-    table_of="get_table",
-    text_of="get_string",
-    texts_of="get_strings",
-)
 @frozen
 class ConfigTable:
     """One table of `config.toml`, with typed accessors. `path` is its key path, and `text` is the whole file's text."""
@@ -80,7 +69,7 @@ class ConfigTable:
         """
         value = self.values.get(name)
         if isinstance(value, str):
-            from ktui.adapters.parsing.sizes import parse_size_bytes
+            from ktui._adapters.parsing.sizes import parse_size_bytes
 
             with suppress(ValueError):
                 value = parse_size_bytes(value)

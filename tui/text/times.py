@@ -6,8 +6,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, tzinfo
 from typing import Final
 
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._frozen import frozen
 
 MAX_TIMESTAMP_S: Final = 250_000_000_000
 """A timestamp close to the latest date that Python supports. Records exceed it if their producer writes
@@ -15,7 +14,6 @@ microseconds or nanoseconds.
 """
 
 
-@method_aliases(moment="to_datetime")
 @frozen
 class TimeFormatter:
     """A formatter for timestamps (seconds since the epoch) in local time or UTC."""

@@ -8,8 +8,7 @@ from typing import Final
 from textual.timer import Timer
 from textual.widget import Widget
 
-from ktui.aliases import method_aliases
-from ktui.widgets.output.ordered_keys import SETTLE_DELAY_S
+from ktui._widgets.output.ordered_keys import SETTLE_DELAY_S
 
 MIN_DRAW_INTERVAL_S: Final = 0.1
 FAST_SCROLL_INTERVAL_S: Final = 0.25
@@ -18,7 +17,6 @@ MAX_DRAW_INTERVAL_S: Final = 2.0
 _LATE_THRESHOLD_S: Final = 0.15
 
 
-@method_aliases(ask="request_draw")
 class DrawThrottle:
     """A rate limiter that coalesces redraw requests.
 

@@ -10,22 +10,20 @@ from typing import TYPE_CHECKING, Final, Generic, TypeVar
 
 from textual.widget import Widget
 
-from ktui.adapters.client.connections._gate.activity import Activity, automatic
-from ktui.adapters.cluster.model import ReadFailure
-from ktui.adapters.common.concurrency import shielded
-from ktui.adapters.common.errors import AdapterError, FailureKind
-from ktui.aliases import method_aliases
-from ktui.tui.console.state import ConsoleState
+from ktui._adapters.client.connections.gate.activity import Activity, automatic
+from ktui._adapters.cluster.model import ReadFailure
+from ktui._adapters.common.concurrency import shielded
+from ktui._adapters.common.errors import AdapterError, FailureKind
+from ktui._tui.console.state import ConsoleState
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+    from ktui._adapters.live.connect import LiveCluster
 
 T = TypeVar("T")
 MAX_RETRY_INTERVAL_S: Final = 10.0
 """The longest wait before a failed request is retried, regardless of its normal period."""
 
 
-@method_aliases(keep_fresh="refresh_if_due", make_stale="invalidate")
 class PeriodicReader(Generic[T]):
     """A cache for the result of one request, which is repeated when the owning view finds it out of date.
 

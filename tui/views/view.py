@@ -14,33 +14,32 @@ from textual.containers import Vertical
 from textual.widget import Widget
 from textual.worker import Worker, WorkerState
 
-from ktui.adapters.cluster.model import _CUT_OFF, _LISTED_AS_PROBLEMS, BrokerState, ReadFailure
-from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
-from ktui.adapters.live.state_publisher import ClusterState
-from ktui.aliases import method_aliases
-from ktui.tui._subject import NO_SUBJECT, Kind, Ref, Subject, subject_of
-from ktui.tui.actions.command import CommandError
-from ktui.tui.actions.commands import BY_NAME
-from ktui.tui.actions.page_stack import Location
-from ktui.tui.actions.resource_types import KINDS
-from ktui.tui.actions.screens import BY_NAME as SCREENS
-from ktui.tui.actions.selection import Resource, Selection
-from ktui.tui.console.state import ConsoleState
-from ktui.tui.text.formats import age
-from ktui.tui.text.names import short_name
-from ktui.tui.text.read_failures import DEFAULT_FAILURE_LINES, read_failure_lines
-from ktui.tui.text.sanitise import safe
-from ktui.tui.views import _object_keys
-from ktui.tui.views._choices import commands_with_choice
-from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.keys import FILTER_KEY_HINTS, NO_PRIORITY_KEYS, KeyEntry
-from ktui.tui.views.messages import Navigate, OffersChanged, TaskFailed, _SubjectChanged
-from ktui.widgets.bars.status_line import StatusLine
-from ktui.widgets.lines.lines_panel import LinesPanel
-from ktui.widgets.lines.segments import StatusSegment
-from ktui.widgets.output.ordered_keys import OrderedKeysApp
-from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
-from ktui.widgets.text.fitting import cell_width, cut_start
+from ktui._adapters.cluster.model import _CUT_OFF, _LISTED_AS_PROBLEMS, BrokerState, ReadFailure
+from ktui._adapters.groups.snapshot import NO_INTEREST, GroupInterest
+from ktui._adapters.live.state_publisher import ClusterState
+from ktui._tui.actions.command import CommandError
+from ktui._tui.actions.commands import BY_NAME
+from ktui._tui.actions.page_stack import Location
+from ktui._tui.actions.resource_types import KINDS
+from ktui._tui.actions.screens import BY_NAME as SCREENS
+from ktui._tui.actions.selection import Resource, Selection
+from ktui._tui.console.state import ConsoleState
+from ktui._tui.subject import NO_SUBJECT, Kind, Ref, Subject, subject_of
+from ktui._tui.text.formats import age
+from ktui._tui.text.names import short_name
+from ktui._tui.text.read_failures import DEFAULT_FAILURE_LINES, read_failure_lines
+from ktui._tui.text.sanitise import safe
+from ktui._tui.views import object_keys
+from ktui._tui.views.choices import commands_with_choice
+from ktui._tui.views.help_page import HelpPage
+from ktui._tui.views.keys import FILTER_KEY_HINTS, NO_PRIORITY_KEYS, KeyEntry
+from ktui._tui.views.messages import Navigate, OffersChanged, TaskFailed, _SubjectChanged
+from ktui._widgets.bars.status_line import StatusLine
+from ktui._widgets.lines.lines_panel import LinesPanel
+from ktui._widgets.lines.segments import StatusSegment
+from ktui._widgets.output.ordered_keys import OrderedKeysApp
+from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui._widgets.text.fitting import cell_width, cut_start
 
 MAX_BREADCRUMBS: Final = 4
 """The maximum number of locations shown. A longer history is cut to its most recent entries."""
@@ -50,26 +49,6 @@ CONTROLLER_DEPENDENT_READS: Final = frozenset({"reassignments"})
 """The reads that are expected to fail while the cluster has no controller."""
 
 
-@method_aliases(
-    chosen="current_selection",
-    chosen_for="selection_for_command",
-    copied_text="clipboard_text",
-    first_keys="priority_keys",
-    history_here="history_location",
-    keep_filter="retain_filter",
-    leads="location_for_command",
-    looked_at="visible_topics",
-    offers="offered_commands",
-    picture="cluster_state",
-    pinned="pinned_topics",
-    room="available_width",
-    run_typed="run_with_argument",
-    select_for="select_row_for",
-    show_place="show_location",
-    topic_here="current_topic",
-    try_filter="preview_filter",
-    unless_paused="replace_if_paused",
-)
 class View(Vertical):
     """The base class for a console screen, with a title line, content and a panel that lists read failures.
 
@@ -222,12 +201,12 @@ class View(Vertical):
 
     def _key_targets(self, subject: Subject | None = None) -> Mapping[str, Ref]:
         screen = "" if self._location is None else self._location.screen
-        return _object_keys.key_targets(screen, subject or self._current_subject())
+        return object_keys.key_targets(screen, subject or self._current_subject())
 
     def _key_labels(self) -> Mapping[str, str]:
         """Return the labels that name a command's target, where that is not the selected row."""
         subject = self._current_subject()
-        return _object_keys.key_labels(subject, self._key_targets(subject))
+        return object_keys.key_labels(subject, self._key_targets(subject))
 
     def _commands_with_choice(self) -> frozenset[str]:
         """Return the commands that apply to one of the row's topics, which the user may have to pick."""
@@ -235,11 +214,11 @@ class View(Vertical):
         return commands_with_choice(subject, self._key_targets(subject))
 
     def _can_apply(self, command: str, target: Ref) -> bool:
-        if command in _object_keys.PAGE_COMMANDS and self._is_showing(
-            _object_keys.destination(command, target)
+        if command in object_keys.PAGE_COMMANDS and self._is_showing(
+            object_keys.destination(command, target)
         ):
             return False
-        return _object_keys.is_available(command, target, self.state)
+        return object_keys.is_available(command, target, self.state)
 
     def _is_showing(self, place: Location | None) -> bool:
         return place == self._location
@@ -275,11 +254,11 @@ class View(Vertical):
 
     def why_unavailable(self, command: str) -> str | None:
         """Explain why a command does not apply right now, or return None for the general message."""
-        return _object_keys.why_unavailable(command, self.state, self.current_topic())
+        return object_keys.why_unavailable(command, self.state, self.current_topic())
 
     def _premature_commands(self) -> frozenset[str]:
         """Return the commands that the key bar should not suggest until a broker is back."""
-        return _object_keys.AFTER_RECOVERY if self._awaits_broker else frozenset()
+        return object_keys.AFTER_RECOVERY if self._awaits_broker else frozenset()
 
     # Hooks for subclasses
 
@@ -335,7 +314,7 @@ class View(Vertical):
         target = self._key_targets().get(command)
         if target is not None and target.kind is Kind.TOPIC:  # A subclass can override `current_topic`.
             target = subject_of(Kind.TOPIC, self.current_topic()).object
-        return None if target is None else _object_keys.destination(command, target)
+        return None if target is None else object_keys.destination(command, target)
 
     def history_location(self) -> Location | None:
         """Return the location of the selected resource's history, or None if it has no history."""
@@ -343,18 +322,18 @@ class View(Vertical):
         if target is None or target.kind is Kind.TOPIC:
             target = subject_of(Kind.TOPIC, self.current_topic()).object
         is_offered = target is not None and self._can_apply("history", target)
-        return _object_keys.destination("history", target) if target and is_offered else None
+        return object_keys.destination("history", target) if target and is_offered else None
 
     def current_selection(self) -> Selection:
         """Return the selected resources, which a change command would apply to."""
         if (topic := self.current_topic()) is not None:
             return Selection(topics=(topic,))
-        return _object_keys.selection_of(next(iter(self._current_subject().chain), None))
+        return object_keys.selection_of(next(iter(self._current_subject().chain), None))
 
     def selection_for_command(self, command: str) -> Selection:
         """Return the resources that `command` applies to."""
         shown, target = self.current_selection(), self._key_targets().get(command)
-        return shown if target is None else _object_keys.selection_for(command, target, shown)
+        return shown if target is None else object_keys.selection_for(command, target, shown)
 
     def pinned_topics(self) -> Collection[str]:
         """Return the topics marked in this view, whose partition history is kept even while they are not visible."""

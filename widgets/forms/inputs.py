@@ -14,21 +14,19 @@ from textual.strip import Strip
 from textual.widgets import TextArea
 from textual.widgets.text_area import DocumentNavigator
 
-from ktui.aliases import method_aliases
-from ktui.widgets.forms._exact_text import (
+from ktui._widgets.forms.exact_text import (
     ExactDocument,
     MaskedWrapping,
     masked_text,
     take_invisible_character,
     take_paste,
 )
-from ktui.widgets.lines.line_widget import LineWidget
-from ktui.widgets.text.cells import Line, TextRun, Tone, line
+from ktui._widgets.lines.line_widget import LineWidget
+from ktui._widgets.text.cells import Line, TextRun, Tone, line
 
 LINES_HEIGHT = 3
 
 
-@method_aliases(line_here="text_before_cursor")
 class LinesInput(TextArea):
     """A multi-line plain text input. Tab moves the focus out of it."""
 

@@ -21,9 +21,8 @@ from textual.screen import Screen
 from textual.timer import Timer
 from textual.widget import Widget
 
-from ktui.aliases import method_aliases
-from ktui.widgets.output._compositor import CullingCompositor
-from ktui.widgets.output.screen_buffer import DiffUpdate, ScreenBuffer
+from ktui._widgets.output.compositor import CullingCompositor
+from ktui._widgets.output.screen_buffer import DiffUpdate, ScreenBuffer
 
 WINDOW_BYTES: Final = 1_000
 """The number of unread bytes below which another frame may be sent, so that small changes go out immediately."""
@@ -47,9 +46,6 @@ class _SentFrame(NamedTuple):
     at: float
 
 
-@method_aliases(
-    answered="acknowledge", is_asking="has_pending", most_bytes="max_frame_bytes", question="register_frame"
-)
 class FrameTracker:
     """A tracker of the frames that the terminal has not yet acknowledged.
 

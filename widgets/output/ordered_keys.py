@@ -19,8 +19,7 @@ from textual.command import CommandPalette
 from textual.keys import key_to_character
 from textual.message_pump import MessagePump
 
-from ktui.aliases import method_aliases
-from ktui.widgets.output._pointer import AimedEvent, PointerEvent, PointerGuard
+from ktui._widgets.output.pointer import AimedEvent, PointerEvent, PointerGuard
 
 Result = TypeVar("Result")
 InputEvent = events.Key | events.Paste
@@ -39,7 +38,6 @@ LIVENESS_INTERVAL_S: Final = 0.5
 """The interval between checks that a widget is still running while waiting for its queue."""
 
 
-@method_aliases(forget_text="discard_queued_text", give_back="requeue_key")
 class OrderedKeysApp(App[Result]):
     """An app that queues each key until the previous one has been fully handled.
 

@@ -17,8 +17,13 @@ from textual._compositor import ChopsUpdate, CompositorUpdate, LayoutUpdate
 from textual.geometry import Size
 from textual.strip import Strip
 
-from ktui.aliases import method_aliases
-from ktui.widgets.output.cell_styles import PLAIN, CellStyle, style_for_space, style_transition, to_cell_style
+from ktui._widgets.output.cell_styles import (
+    PLAIN,
+    CellStyle,
+    style_for_space,
+    style_transition,
+    to_cell_style,
+)
 
 _SINGLE_WIDTH: Final = re.compile(
     r"[ -~\u00a0-\u02ff\u0370-\u0482\u2010-\u2027\u2190-\u21ff\u2500-\u25ff\u2800-\u28ff]*"
@@ -32,7 +37,6 @@ _MIN_SKIP: Final = 4
 _RESET: Final = "\x1b[m"
 
 
-@method_aliases(become="copy_from")
 class CellRow:
     """The characters and styles of a terminal row, by column.
 
@@ -141,7 +145,6 @@ def _split_into_cells(text: str) -> list[str]:
     return cells
 
 
-@method_aliases(forget="invalidate", is_sent="mark_sent", take="apply_update")
 class ScreenBuffer:
     """A double buffer of the wanted and the displayed screen contents.
 

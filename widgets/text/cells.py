@@ -6,8 +6,7 @@ from dataclasses import KW_ONLY, field
 from enum import StrEnum
 from typing import Final
 
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._frozen import frozen
 
 SELECTED_MARK: Final = "▌"
 """The marker at the left of the selected row."""
@@ -68,7 +67,6 @@ Line = tuple[TextRun, ...]
 Cell = TextRun | Line
 
 
-@method_aliases(least="narrowest_width")
 @frozen
 class ColumnSpec:
     """The definition of a table column, with widths in terminal cells.

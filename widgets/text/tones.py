@@ -9,8 +9,7 @@ from textual.css.styles import RenderStyles
 from textual.dom import DOMNode
 from textual.widget import Widget
 
-from ktui.aliases import method_aliases
-from ktui.widgets.text.cells import Tone
+from ktui._widgets.text.cells import Tone
 
 TONE_CLASS: dict[Tone, str] = {tone: f"tone--{tone.value}" for tone in Tone}
 SELECTED_CLASS: Final = "selected"
@@ -87,7 +86,6 @@ def badge_css(widget_type: str) -> str:
     )
 
 
-@method_aliases(forget="invalidate")
 class ToneStyles:
     """A cache of a widget's Rich styles by tone, valid until the theme or the widget's style changes.
 

@@ -8,24 +8,23 @@ from dataclasses import replace
 from functools import partial
 from typing import Final, TypeVar
 
-from ktui.adapters.changes._outdated_plans import outdated_plan_error
-from ktui.adapters.changes._preconditions import Precondition
-from ktui.adapters.changes.connectors.connector_operation import (
+from ktui._adapters.changes.connectors.connector_operation import (
     CONFIRM_BY_NAME,
     ConnectorChange,
     ConnectorOperation,
     connector_undo_command,
 )
-from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common._request_errors import PreconditionError
-from ktui.adapters.common.errors import NothingToDoError
-from ktui.adapters.connectors.model import STOPPED, Connector
-from ktui.adapters.connectors.offsets import SourceOffset
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.changes.evidence import ChangeEvidence
+from ktui._adapters.changes.operation import ApplyContext, PlanContext
+from ktui._adapters.changes.outdated_plans import outdated_plan_error
+from ktui._adapters.changes.plan import ChangePlan, PlanDraft
+from ktui._adapters.changes.preconditions import Precondition
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.common.errors import NothingToDoError
+from ktui._adapters.common.request_errors import PreconditionError
+from ktui._adapters.connectors.model import STOPPED, Connector
+from ktui._adapters.connectors.offsets import SourceOffset
+from ktui._frozen import frozen
 
 _EXTERNAL_OFFSETS_NOTE: Final = (
     "This connector may also store offsets in an external system. Change those offsets separately."
@@ -46,7 +45,6 @@ class ConnectorOffsetsChange(ConnectorChange):
 C = TypeVar("C", bound=ConnectorOffsetsChange)
 
 
-@method_aliases(are_so="offsets_match", steps="diff_lines")
 class ConnectorOffsetsOperation(ConnectorOperation[C]):
     """The base class for operations that change the offsets of a stopped connector."""
 

@@ -13,47 +13,47 @@ from functools import partial
 from threading import Event
 from typing import Final
 
-from ktui.adapters.changes.dead_letters.delivery import Delivery, deliver
-from ktui.adapters.changes.dead_letters.selection import (
+from ktui._adapters.changes.dead_letters.delivery import Delivery, deliver
+from ktui._adapters.changes.dead_letters.selection import (
     OutgoingRecord,
     SendBack,
     SendBackSelection,
     prepare_outgoing,
 )
-from ktui.adapters.changes.evidence import with_message
-from ktui.adapters.changes.operation import ApplyContext
-from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, best_effort
-from ktui.adapters.changes.topic_checks import require_topic
-from ktui.adapters.client.producer import Producer
-from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui.adapters.common.concurrency import shielded
-from ktui.adapters.common.errors import (
+from ktui._adapters.changes.evidence import with_message
+from ktui._adapters.changes.operation import ApplyContext
+from ktui._adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, best_effort
+from ktui._adapters.changes.topic_checks import require_topic
+from ktui._adapters.client.producer import Producer
+from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui._adapters.common.concurrency import shielded
+from ktui._adapters.common.errors import (
     AdapterError,
     ConfigError,
     NoResponseError,
     RequestError,
     UnknownOutcomeError,
 )
-from ktui.adapters.common.formats import counted
-from ktui.adapters.dead_letters._receipts import Receipt
-from ktui.adapters.dead_letters.journal import (
+from ktui._adapters.common.formats import counted
+from ktui._adapters.dead_letters.journal import (
     BatchOutcome,
     Journal,
     JournalBatch,
     ProducedRecordLocation,
     check_batch_outcome,
 )
-from ktui.adapters.dead_letters.letter import (
+from ktui._adapters.dead_letters.letter import (
     SENT_BACK_HEADER,
     DeadLetter,
     FailureCause,
     LetterId,
     parse_dead_letter,
 )
-from ktui.adapters.dead_letters.originals import OriginalFetcher
-from ktui.adapters.dead_letters.topic_log import TopicLog
-from ktui.adapters.records.reading.partition_cursor import format_partitions
-from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
+from ktui._adapters.dead_letters.originals import OriginalFetcher
+from ktui._adapters.dead_letters.receipts import Receipt
+from ktui._adapters.dead_letters.topic_log import TopicLog
+from ktui._adapters.records.reading.partition_cursor import format_partitions
+from ktui._adapters.records.writing.record_sizes import JAVA_LIMIT
 
 _POLL_INTERVAL_S: Final = 0.25
 _MAX_BATCH_RECORDS: Final = 500

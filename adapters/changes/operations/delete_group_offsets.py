@@ -9,34 +9,34 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes._preconditions import Precondition, Preconditions
-from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import DocumentedChange, PermissionTemplate, SubjectKind
-from ktui.adapters.changes.groups import _share_groups
-from ktui.adapters.changes.groups.coordinators import (
+from ktui._adapters.changes.admin import AdminClient
+from ktui._adapters.changes.change import DocumentedChange, PermissionTemplate, SubjectKind
+from ktui._adapters.changes.groups import share_groups
+from ktui._adapters.changes.groups.coordinators import (
     CurrentGroup,
     reject_active_group,
     reject_hidden_topics,
     require_group,
 )
-from ktui.adapters.changes.groups.offsets_operation import OffsetsChange, OffsetsOperation
-from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
-from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common._request_errors import kafka_error
-from ktui.adapters.common.errors import ConfigError, RequestError
-from ktui.adapters.common.formats import counted
-from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.groups.requests._share_offsets import delete_share_offsets
-from ktui.adapters.groups.requests.delete_groups import delete_offsets
-from ktui.adapters.parsing.fields import Field
-from ktui.frozen import frozen
+from ktui._adapters.changes.groups.offsets_operation import OffsetsChange, OffsetsOperation
+from ktui._adapters.changes.groups.recent_commits import overwrite_warnings
+from ktui._adapters.changes.operation import PlanContext
+from ktui._adapters.changes.plan import ChangePlan, PlanDraft
+from ktui._adapters.changes.preconditions import Precondition, Preconditions
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.client.connections.link import Link
+from ktui._adapters.client.protocol.acl_operation import AclOperation
+from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui._adapters.client.requests.change_result import ChangeResult
+from ktui._adapters.client.types import TopicPartition
+from ktui._adapters.common.errors import ConfigError, RequestError
+from ktui._adapters.common.formats import counted
+from ktui._adapters.common.request_errors import kafka_error
+from ktui._adapters.common.shell_words import Positional
+from ktui._adapters.groups.requests.delete_groups import delete_offsets
+from ktui._adapters.groups.requests.share_offsets import delete_share_offsets
+from ktui._adapters.parsing.fields import Field
+from ktui._frozen import frozen
 
 _SHARE_WARNING: Final = (
     "This also discards the share group's acknowledgements and delivery counts. If the group consumes these topics "
@@ -99,13 +99,13 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         prefix = f"{change.group} was not changed"
         await reject_hidden_topics(context.admin, state, change.topics, prefix)
         keys = (key for key in state.offsets if key[0] in change.topics)
-        offsets = await _share_groups.restorable_offsets(context.admin, state, keys)
+        offsets = await share_groups.restorable_offsets(context.admin, state, keys)
         chosen = tuple((*key, offset) for key, offset in sorted(offsets.items()))
         if not chosen:
             text = f"{prefix}: it has no offsets for {', '.join(change.topics)}."
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "NOT_FOUND", text)
         change = replace(
-            change, offsets=chosen, is_share_group=_share_groups.is_share_group(state), _group=state
+            change, offsets=chosen, is_share_group=share_groups.is_share_group(state), _group=state
         )
         draft = PlanDraft(
             change,
@@ -159,7 +159,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
 
 def _check_topics_not_consumed(state: CurrentGroup, change: DeleteGroupOffsets, prefix: str) -> None:
     """Raise RequestError if a member of the group is consuming any of the topics, or a share group has members."""
-    if _share_groups.is_share_group(state):
+    if share_groups.is_share_group(state):
         reject_active_group(state, prefix)
     consumed = next((topic for topic in change.topics if state.seen.reads(topic)), None)
     if consumed is not None:

@@ -7,14 +7,10 @@ from dataclasses import asdict, replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes._offsets_at_time import require_offsets_at_time
-from ktui.adapters.changes._outdated_plans import outdated_plan_error
-from ktui.adapters.changes._preconditions import Precondition, Preconditions
-from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui.adapters.changes.groups import _share_groups
-from ktui.adapters.changes.groups._streams_state import streams_state_warnings
-from ktui.adapters.changes.groups.coordinators import (
+from ktui._adapters.changes.admin import AdminClient
+from ktui._adapters.changes.change import YES, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui._adapters.changes.groups import share_groups
+from ktui._adapters.changes.groups.coordinators import (
     ACTIVE_GROUP_CODES,
     CurrentGroup,
     fetch_group_or_new,
@@ -23,15 +19,15 @@ from ktui.adapters.changes.groups.coordinators import (
     reject_active_group,
     require_group,
 )
-from ktui.adapters.changes.groups.offsets_file import read_offsets
-from ktui.adapters.changes.groups.offsets_operation import OffsetsOperation
-from ktui.adapters.changes.groups.partition_reads import (
+from ktui._adapters.changes.groups.offsets_file import read_offsets
+from ktui._adapters.changes.groups.offsets_operation import OffsetsOperation
+from ktui._adapters.changes.groups.partition_reads import (
     preview_next_records,
     record_to_skip,
     summarize_record,
 )
-from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
-from ktui.adapters.changes.groups.reset_change import (
+from ktui._adapters.changes.groups.recent_commits import overwrite_warnings
+from ktui._adapters.changes.groups.reset_change import (
     RESET_FIELDS,
     TARGETS_WITH_VALUE,
     PlannedOffset,
@@ -39,33 +35,37 @@ from ktui.adapters.changes.groups.reset_change import (
     ResetTarget,
     reset_from_file,
 )
-from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
-from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
-from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.changes.topic_checks import require_topic, topic_recreated_error
-from ktui.adapters.client._confirmation.topics import doubt_warnings, undisputed
-from ktui.adapters.client.client import all_values, known_values
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.leaders import LeaderMap
-from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
-from ktui.adapters.common._request_errors import kafka_error
-from ktui.adapters.common._suggestions import STATUS
-from ktui.adapters.common.concurrency import gather_pair
-from ktui.adapters.common.errors import ConfigError, RequestError
-from ktui.adapters.common.formats import counted, first_few
-from ktui.adapters.common.shell_words import Positional
-from ktui.adapters.dead_letters.masks import DeadLetterMasks
-from ktui.adapters.groups.requests._share_offsets import alter_share_offsets
-from ktui.adapters.groups.requests.commit_offsets import commit_offsets
-from ktui.adapters.parsing.fields import Values, ZonedTimestamp
-from ktui.adapters.parsing.timestamps import future_time_warning, iso_utc
-from ktui.adapters.records.record import Record
-from ktui.frozen import frozen
+from ktui._adapters.changes.groups.streams_state import streams_state_warnings
+from ktui._adapters.changes.mistaken_timestamps import reject_timestamp_offset
+from ktui._adapters.changes.offsets_at_time import require_offsets_at_time
+from ktui._adapters.changes.operation import PlanContext
+from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui._adapters.changes.outdated_plans import outdated_plan_error
+from ktui._adapters.changes.plan import ChangePlan, PlanDraft
+from ktui._adapters.changes.preconditions import Precondition, Preconditions
+from ktui._adapters.changes.topic_checks import require_topic, topic_recreated_error
+from ktui._adapters.client.client import all_values, known_values
+from ktui._adapters.client.confirmation.topics import doubt_warnings, undisputed
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.client.connections.link import Link
+from ktui._adapters.client.leaders import LeaderMap
+from ktui._adapters.client.protocol.acl_operation import AclOperation
+from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui._adapters.client.requests.change_result import ChangeResult
+from ktui._adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
+from ktui._adapters.common.concurrency import gather_pair
+from ktui._adapters.common.errors import ConfigError, RequestError
+from ktui._adapters.common.formats import counted, first_few
+from ktui._adapters.common.request_errors import kafka_error
+from ktui._adapters.common.shell_words import Positional
+from ktui._adapters.common.suggestions import STATUS
+from ktui._adapters.dead_letters.masks import DeadLetterMasks
+from ktui._adapters.groups.requests.commit_offsets import commit_offsets
+from ktui._adapters.groups.requests.share_offsets import alter_share_offsets
+from ktui._adapters.parsing.fields import Values, ZonedTimestamp
+from ktui._adapters.parsing.timestamps import future_time_warning, iso_utc
+from ktui._adapters.records.record import Record
+from ktui._frozen import frozen
 
 _MAX_PLAN_LINES: Final = 200
 _MAX_NAMED_PARTITIONS: Final = 5
@@ -144,8 +144,8 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         prefix = f"{change.group} was not changed"
         state = await _describe_group(context.admin, change)
         _check_group(change, state)
-        change = replace(change, is_share_group=_share_groups.is_share_group(state), _group=state)
-        known = () if change.only else await _share_groups.known_partitions(context.admin, state)
+        change = replace(change, is_share_group=share_groups.is_share_group(state), _group=state)
+        known = () if change.only else await share_groups.known_partitions(context.admin, state)
         topics = await _describe_topics(context.admin, change, known)
         keys, warnings = _select_partitions(change, known, topics)
         if not keys:
@@ -213,7 +213,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         """Return the change with its topics filled in from the group's committed offsets, if none were named."""
         if change.only:
             return change
-        known = await _share_groups.known_partitions(admin, await _describe_group(admin, change))
+        known = await share_groups.known_partitions(admin, await _describe_group(admin, change))
         topics = sorted({topic for topic, _ in known})
         return replace(change, only=tuple((topic, None) for topic in topics))
 
@@ -256,7 +256,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
 def _check_group(change: ResetOffsets, group: CurrentGroup) -> None:
     """Raise RequestError if the group is active, or if a share group is gone, which Kafka would recreate."""
     not_done = f"{change.group} was not changed"
-    if change.is_share_group and not _share_groups.is_share_group(group):
+    if change.is_share_group and not share_groups.is_share_group(group):
         raise kafka_error(ErrorCode.GROUP_ID_NOT_FOUND, f"{not_done}: it is no longer a share group.")
     reject_active_group(group, not_done)
 
@@ -292,7 +292,7 @@ async def _client_warnings(
     admin: AdminClient, state: CurrentGroup, topics: Collection[str]
 ) -> tuple[str, ...]:
     """Warn about clients that may undo the reset or that keep state. A share group has neither."""
-    if _share_groups.is_share_group(state):
+    if share_groups.is_share_group(state):
         return ()
     running, stateful = await gather_pair(
         overwrite_warnings(admin, state, topics), streams_state_warnings(admin, state)
@@ -303,7 +303,7 @@ async def _client_warnings(
 async def _has_share_group_moved(admin: AdminClient, change: ResetOffsets) -> bool:
     """Return whether a share group is at the planned offsets. That proves nothing if it already was before."""
     planned = _new_offsets(change)
-    offsets = await _share_groups.current_offsets(admin, await require_group(admin, change.group), planned)
+    offsets = await share_groups.current_offsets(admin, await require_group(admin, change.group), planned)
     return offsets == planned and any(move.before != move.after for move in change.moves)
 
 
@@ -459,10 +459,10 @@ async def _current_offsets(
     """Return the offsets that the reset starts from, and the warnings about them."""
     if not change.is_share_group:
         return state.offsets, []
-    positions = await _share_groups.read_positions(admin, state, ends)
+    positions = await share_groups.read_positions(admin, state, ends)
     if change.aim is ResetTarget.SKIP:
-        _share_groups.reject_inexact_skip(positions, f"{change.group} was not changed")
-    return positions.offsets, list(_share_groups.reset_warnings(positions))
+        share_groups.reject_inexact_skip(positions, f"{change.group} was not changed")
+    return positions.offsets, list(share_groups.reset_warnings(positions))
 
 
 def _gap_note(committed: int, skipped: int) -> str:

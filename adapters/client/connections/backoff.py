@@ -6,8 +6,7 @@ import random
 from collections.abc import Callable
 from typing import Final
 
-from ktui.adapters.common.errors import ConnectError
-from ktui.aliases import method_aliases
+from ktui._adapters.common.errors import ConnectError
 
 INITIAL_BACKOFF_S: Final = 0.1
 MAX_BACKOFF_S: Final = 5.0
@@ -16,7 +15,6 @@ MAX_REFUSED_BACKOFF_S: Final = 1.0
 _JITTER: Final = 0.2
 
 
-@method_aliases(failed="record_failure", holds="active_error")
 class Backoff:
     """An exponential reconnect backoff that doubles with each consecutive failure, with 20% jitter."""
 

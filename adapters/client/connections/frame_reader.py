@@ -17,8 +17,7 @@ from contextlib import suppress
 from time import monotonic
 from typing import Any, Final, cast
 
-from ktui.adapters.client.connections.reasons import UnexpectedBytesError
-from ktui.aliases import method_aliases
+from ktui._adapters.client.connections.reasons import UnexpectedBytesError
 
 _LENGTH_BYTES: Final = 4
 """The size of a frame's length prefix."""
@@ -40,7 +39,6 @@ Packets take more space than their payload, and data that does not fit would nev
 """
 
 
-@method_aliases(after="take_bytes", memory_after="take_buffer", start="peek")
 class ResponseFrame:
     """One raw response frame, including its length prefix. Its content can be taken only once."""
 

@@ -7,9 +7,8 @@ from collections.abc import Mapping
 from io import SEEK_CUR, BytesIO
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.common.errors import ProtocolError
-from ktui.aliases import method_aliases
+from ktui._adapters.client.connections.link import VersionRange
+from ktui._adapters.common.errors import ProtocolError
 
 API_VERSIONS: Final = 18
 
@@ -22,7 +21,6 @@ class ResponseHeader(NamedTuple):
     """The size of the header in bytes."""
 
 
-@method_aliases(header_of="parse_response_header")
 class RawRequest:
     """A request whose body is already encoded, with the methods that aiokafka's `send` calls.
 

@@ -13,9 +13,9 @@ from contextlib import contextmanager
 from functools import lru_cache
 from typing import Final
 
-from ktui.adapters.common.errors import ProtocolError
+from ktui._adapters.common.errors import ProtocolError
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("ktui.adapters.client.protocol.primitive_types")
 
 _INT16: Final = struct.Struct(">h")
 _INT32: Final = struct.Struct(">i")

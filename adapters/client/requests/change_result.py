@@ -4,12 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui.adapters.client.protocol.error_codes import describe_error_code, error_code_name
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.client.protocol.error_codes import describe_error_code, error_code_name
+from ktui._frozen import frozen
 
 
-@method_aliases(by="from_entry", sentence="reason")
 @frozen
 class ChangeResult:
     """The server's result for one item of a change request. Code 0 means success."""

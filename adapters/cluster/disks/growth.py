@@ -7,9 +7,8 @@ from collections.abc import Sequence
 from dataclasses import field, replace
 from typing import Final
 
-from ktui.adapters.cluster.model import LogDirUsage
-from ktui.aliases import method_aliases
-from ktui.frozen import mutable
+from ktui._adapters.cluster.model import LogDirUsage
+from ktui._frozen import mutable
 
 FORECAST_HORIZON_S: Final = 86_400.0
 """The forecast horizon. A disk that fills up later than this is not reported."""
@@ -23,7 +22,6 @@ FreeSpaceSamples = deque[tuple[float, int]]
 """The samples of one directory, as pairs of timestamp and free bytes."""
 
 
-@method_aliases(judged="forecast")
 @mutable
 class DiskGrowth:
     """A history of the free space in each log directory, used to predict when it will be full."""

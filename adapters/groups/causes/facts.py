@@ -11,11 +11,10 @@ from math import inf
 from statistics import median
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.groups.causes._jumps import Jump
-from ktui.adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, Committed, Member
-from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionVerdict
-from ktui.aliases import method_aliases
+from ktui._adapters.client.types import TopicPartition
+from ktui._adapters.groups.causes.jumps import Jump
+from ktui._adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, Committed, Member
+from ktui._adapters.transactions.verdict import NO_VERDICT, TransactionVerdict
 
 RECENT_COMMITS: Final = 20
 """The number of recent commits from which a group's commit pattern is derived."""
@@ -93,7 +92,6 @@ class BrokerIssue(NamedTuple):
     """The partition that cannot be read, or None if the group's coordinator has failed."""
 
 
-@method_aliases(patience_s="stall_timeout_s", stands_since="stalled_since")
 @dataclass(frozen=True, eq=False)
 class PartitionFacts:
     """The offsets, commit history and next record of one partition that a group has committed or is assigned.

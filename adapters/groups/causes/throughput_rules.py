@@ -12,23 +12,22 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from ktui.adapters.groups.causes.churn import flapping_members
-from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
-from ktui.adapters.groups.causes.finding import Finding, LagCause, ThroughputEvidence
-from ktui.adapters.groups.causes.stalls import (
+from ktui._adapters.groups.causes.churn import flapping_members
+from ktui._adapters.groups.causes.facts import GroupFacts, PartitionFacts
+from ktui._adapters.groups.causes.finding import Finding, LagCause, ThroughputEvidence
+from ktui._adapters.groups.causes.stalls import (
     exceeds_stall_timeout,
     partitions_by_member,
     stuck_partitions,
     uses_manual_assignment,
 )
-from ktui.adapters.groups.causes.throughput import (
+from ktui._adapters.groups.causes.throughput import (
     BEHIND_S,
     MemberThroughput,
     throughput_if_falling_behind,
     time_lag_s,
     written_per_s,
 )
-from ktui.aliases import method_aliases
 
 _HOT_RATE_FACTOR: Final = 3.0
 """A hot partition receives at least this multiple of the other partitions' average produce rate."""
@@ -46,7 +45,6 @@ class TopicLoad(NamedTuple):
     lag: int
 
 
-@method_aliases(late="lagging_partitions")
 class SlowMember(NamedTuple):
     """A member that is falling behind, with those of its partitions that receive writes."""
 

@@ -1,10 +1,10 @@
-"""The record batches of the metadata log, which `_reader.py` produces. Records are left as bytes."""
+"""The record batches of the metadata log, which `reader.py` produces. Records are left as bytes."""
 
 from __future__ import annotations
 
 from typing import Final
 
-from ktui.frozen import frozen
+from ktui._frozen import frozen
 
 MAX_BATCH_BYTES: Final = 64 << 20
 """The largest accepted batch. Kafka's controllers write none above 8 MiB."""

@@ -12,16 +12,15 @@ from itertools import accumulate
 from operator import add, itemgetter
 from typing import Final, TypeAlias
 
-from ktui.adapters.client.requests.metadata.tables import ascending
-from ktui.adapters.metadata_log.decoding.partition_records import MAX_TOPIC_PARTITIONS
-from ktui.adapters.metadata_log.decoding.record_shapes import (
+from ktui._adapters.client.requests.metadata.tables import ascending
+from ktui._adapters.metadata_log.decoding.partition_records import MAX_TOPIC_PARTITIONS
+from ktui._adapters.metadata_log.decoding.record_shapes import (
     RecordParts,
     RecordShape,
     RowLayout,
     partition_record_shape,
 )
-from ktui.adapters.metadata_log.decoding.records import PartitionRun
-from ktui.aliases import method_aliases
+from ktui._adapters.metadata_log.decoding.records import PartitionRun
 
 _INT: Final = 4
 _UUID: Final = 16
@@ -41,7 +40,6 @@ PositionedRun: TypeAlias = tuple[int, PartitionRun | bytes]
 """A position in a run's first record, used for sorting, and the decoded run or its raw bytes."""
 
 
-@method_aliases(cut="flush", take="collect")
 class PartitionRunDecoder:
     """A bulk decoder that collects runs of Partition records in a batch, and converts them to columns together."""
 

@@ -10,11 +10,10 @@ from itertools import pairwise
 from operator import itemgetter
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui.adapters.client.requests.metadata.tables import big_endian_column
-from ktui.adapters.cluster.replica_sets import UNREPORTED_REPLICA_SET, intern_replica_column
-from ktui.adapters.metadata_log.decoding.partition_records import replica_set_number
-from ktui.adapters.metadata_log.decoding.records import RecordType, TopicCreated
-from ktui.aliases import method_aliases
+from ktui._adapters.client.requests.metadata.tables import big_endian_column
+from ktui._adapters.cluster.replica_sets import UNREPORTED_REPLICA_SET, intern_replica_column
+from ktui._adapters.metadata_log.decoding.partition_records import replica_set_number
+from ktui._adapters.metadata_log.decoding.records import RecordType, TopicCreated
 
 _INT: Final = 4
 _UUID: Final = 16
@@ -159,7 +158,6 @@ class _ReplicaSetCache(dict[bytes, bytes]):
 _sets: Final = _ReplicaSetCache()
 
 
-@method_aliases(filled="pad_rows")
 class RecordShape:
     """The layout of Partition records of one length, and the padding that turns them into fixed-width rows."""
 
@@ -245,7 +243,6 @@ def partition_record_shape(data: bytes, frame: RecordParts) -> RecordShape | Non
     return shape if shape.stride == frame.end - frame.start else None
 
 
-@method_aliases(known="try_decode")
 class TopicRecordDecoder:
     """A fast decoder for the Topic records of a batch, which reuses field positions among records of equal length."""
 

@@ -6,10 +6,9 @@ from collections.abc import Collection, Iterable, Iterator
 from math import ceil
 from typing import Final
 
-from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.common.steps import Steps
-from ktui.adapters.rates.tracker import TopicRateTracker
-from ktui.aliases import method_aliases
+from ktui._adapters.cluster.topics import Topic, TopicMap
+from ktui._adapters.common.steps import Steps
+from ktui._adapters.rates.tracker import TopicRateTracker
 
 SMALL_CLUSTER_PARTITIONS: Final = 1_000
 """The partition count up to which all topics of a cluster are sampled every tick."""
@@ -20,7 +19,6 @@ MAX_VISIBLE_PARTITIONS: Final = 5_000
 TOPICS_PER_STEP: Final = 500
 
 
-@method_aliases(follow="update_metadata", is_due_always="is_sampled_every_tick", turns_of="build_schedule")
 class BusyTopics:
     """The set of frequently sampled ("hot") topics and their rate trackers.
 

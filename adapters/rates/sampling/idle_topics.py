@@ -6,10 +6,9 @@ from array import array
 from collections.abc import Iterable, Mapping, Sequence, Set
 from typing import Final, NamedTuple
 
-from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.common.steps import Steps
-from ktui.adapters.rates.tracker import ENTRY_BYTES, TOPIC_BYTES, TopicRateTracker
-from ktui.aliases import method_aliases
+from ktui._adapters.cluster.topics import Topic, TopicMap
+from ktui._adapters.common.steps import Steps
+from ktui._adapters.rates.tracker import ENTRY_BYTES, TOPIC_BYTES, TopicRateTracker
 
 NOT_REPORTED: Final = -1
 NO_LEADER: Final = -2
@@ -98,7 +97,6 @@ class OffsetSample:
         return self._offsets.items()
 
 
-@method_aliases(judge="classify")
 class IdleTopics:
     """The last sampled end offsets of every idle topic. A small topic takes at most 100 bytes."""
 

@@ -8,21 +8,20 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import Final, NamedTuple, Protocol
 
-from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.connections.response_times import timed
-from ktui.adapters.client.requests.offsets._denied_topics import request_offsets
-from ktui.adapters.client.requests.offsets.wire import (
+from ktui._adapters.client.connections.lane import Lane
+from ktui._adapters.client.connections.link import Link
+from ktui._adapters.client.connections.response_times import timed
+from ktui._adapters.client.requests.offsets.denied_topics import request_offsets
+from ktui._adapters.client.requests.offsets.wire import (
     API_KEY,
     LATEST,
     OffsetsEntry,
     encode,
     version_for,
 )
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError
-from ktui.aliases import method_aliases
-from ktui.frozen import mutable
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.common.errors import AdapterError
+from ktui._frozen import mutable
 
 RESPONSE_TIMEOUT_S: Final = 2.0
 FAILURE_EXPIRY_S: Final = 15.0
@@ -66,7 +65,6 @@ class LeaderOffsetsRequest:
         return body
 
 
-@method_aliases(ask="send", forgive="reset_failures", is_left_alone="is_backing_off", wait="throttle")
 class OffsetsChannel:
     """A channel that sends ListOffsets requests to one broker, one at a time, and tracks its failures.
 
@@ -131,7 +129,6 @@ class OffsetsChannel:
             self._throttled_until = time.monotonic() + throttle_ms / 1000
 
 
-@method_aliases(to="for_broker")
 class OffsetsChannels:
     """The offset channels of all brokers, each created on first use."""
 

@@ -11,11 +11,10 @@ import json
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Generic, NamedTuple, TypeVar
 
-from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.common.gc_tuning import CONSOLE_MIN_OBJECTS_TO_FREEZE, freeze_allocations
-from ktui.adapters.recordings.json_codec import Plain
-from ktui.adapters.recordings.payload import Blobs, blob_appender
-from ktui.aliases import method_aliases
+from ktui._adapters.common.errors import ProtocolError
+from ktui._adapters.common.gc_tuning import CONSOLE_MIN_OBJECTS_TO_FREEZE, freeze_allocations
+from ktui._adapters.recordings.json_codec import Plain
+from ktui._adapters.recordings.payload import Blobs, blob_appender
 
 T = TypeVar("T")
 Pieces = list[Any]
@@ -29,7 +28,6 @@ class _EncodedItem(NamedTuple):
     blob: bytes
 
 
-@method_aliases(take="encode_delta", whole="encode_full")
 class ListWriter(Generic[T]):
     """An encoder that writes each version of a list as a delta from the previous version."""
 
@@ -75,7 +73,6 @@ def _append_reference(pieces: Pieces, index: int) -> None:
         pieces.append([index, 1])
 
 
-@method_aliases(is_whole="is_complete", take="apply_delta")
 class ListReader(Generic[T]):
     """A decoder that rebuilds a list from deltas and decodes its items lazily."""
 

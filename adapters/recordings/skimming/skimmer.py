@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
-from ktui.adapters.cluster.events import (
+from ktui._adapters.cluster.events import (
     BrokersChanged,
     ClusterIdentified,
     ControllerChanged,
@@ -16,13 +16,12 @@ from ktui.adapters.cluster.events import (
     TopicsReplaced,
     VersionsInferred,
 )
-from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.recordings.derived.codec import CONNECTORS
-from ktui.adapters.recordings.documents import DerivedStep, EventsStep, Step, decode_events_step
-from ktui.adapters.recordings.frames import FrameHeader
-from ktui.adapters.recordings.payload import unpack_payload
-from ktui.adapters.recordings.stored_names import STORED_NAMES
-from ktui.aliases import method_aliases
+from ktui._adapters.common.errors import ProtocolError
+from ktui._adapters.recordings.derived.codec import CONNECTORS
+from ktui._adapters.recordings.documents import DerivedStep, EventsStep, Step, decode_events_step
+from ktui._adapters.recordings.frames import FrameHeader
+from ktui._adapters.recordings.payload import unpack_payload
+from ktui._adapters.recordings.stored_names import STORED_NAMES
 
 SKIPPED: Final = (QuorumObserved, LogDirsObserved)
 """The event types that the timeline does not use. The newest event of each type replaces all earlier ones."""
@@ -37,7 +36,6 @@ _ROUTINE_FRAMES_KEPT: Final = 2
 _Subject = tuple[object, ...]
 
 
-@method_aliases(end="flush", frame="skim_frame")
 class Skimmer:
     """A filter that reduces the frames of one chapter to the steps that the timeline needs."""
 

@@ -18,11 +18,11 @@ import fastavro
 from fastavro.read import LOGICAL_READERS
 from fastavro.schema import SchemaParseException, UnknownType
 
-from ktui.adapters.common.decoded_text import SchemaReader
-from ktui.adapters.common.text_files import parse_commented_json
-from ktui.adapters.records.decoding import _avro_types
-from ktui.adapters.records.decoding.avro_logical import READERS, LogicalReader, prepare_schema
-from ktui.adapters.records.decoding.registry_client import Schema
+from ktui._adapters.common.decoded_text import SchemaReader
+from ktui._adapters.common.text_files import parse_commented_json
+from ktui._adapters.records.decoding import avro_types
+from ktui._adapters.records.decoding.avro_logical import READERS, LogicalReader, prepare_schema
+from ktui._adapters.records.decoding.registry_client import Schema
 
 __all__ = ["FAILURES", "UnknownType", "create_reader", "parse_avro_schema", "serialize_avro"]
 
@@ -41,7 +41,7 @@ def _as_fastavro_reader(read: LogicalReader) -> Callable[[Any, Any, Any], Any]:
 
 
 LOGICAL_READERS.update(
-    {name: _as_fastavro_reader(read) for name, read in (READERS | _avro_types.READERS).items()}
+    {name: _as_fastavro_reader(read) for name, read in (READERS | avro_types.READERS).items()}
 )
 
 
@@ -76,8 +76,8 @@ def create_reader(schema: Schema) -> SchemaReader:
     for node in (parsed, *named.values()):
         _check_arrays(node, named)
     displayed, displayed_named = parse_avro_schema(schema)
-    is_annotated = _avro_types.annotate(displayed, displayed_named)
-    nodes = list(_avro_types.schema_nodes((displayed, *displayed_named.values())))
+    is_annotated = avro_types.annotate(displayed, displayed_named)
+    nodes = list(avro_types.schema_nodes((displayed, *displayed_named.values())))
 
     def type_of(payload: bytes) -> str:
         """Return the name of the payload's type, which for a union is the branch that was written."""
@@ -91,9 +91,9 @@ def create_reader(schema: Schema) -> SchemaReader:
         type_of,
         _fingerprint(parsed, named),
         _read_underlying=partial(_read, parsed) if is_annotated else None,
-        _branch_names=_avro_types.branch_names(nodes),
-        _needles=partial(_avro_types.value_needles, nodes),
-        _decimal_fields=_avro_types.decimal_fields(displayed, nodes),
+        _branch_names=avro_types.branch_names(nodes),
+        _needles=partial(avro_types.value_needles, nodes),
+        _decimal_fields=avro_types.decimal_fields(displayed, nodes),
     )
 
 

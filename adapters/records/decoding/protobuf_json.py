@@ -13,12 +13,9 @@ from typing import Any, Final
 
 from google.protobuf import json_format, message, message_factory
 
-from ktui.aliases import method_aliases
-
 _CONVERSION_ERRORS: Final = (json_format.Error, ValueError, TypeError)
 
 
-@method_aliases(json_of="to_json")
 class ProtobufJsonWriter:
     """A converter from Protobuf messages to JSON values, using the types of one descriptor pool."""
 

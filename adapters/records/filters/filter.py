@@ -8,16 +8,16 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import Final, Protocol
 
-from ktui.adapters.common import daemon_thread
-from ktui.adapters.parsing.json_fields import EvaluationPendingError
-from ktui.adapters.parsing.safe_regex import RegexTimeoutError
-from ktui.adapters.records.filters.by_schema import (
+from ktui._adapters.common import daemon_thread
+from ktui._adapters.parsing.json_fields import EvaluationPendingError
+from ktui._adapters.parsing.safe_regex import RegexTimeoutError
+from ktui._adapters.records.filters.by_schema import (
     NO_TEXT_DECODERS,
     TextDecoders,
     apply_decoders,
     leaf_conditions,
 )
-from ktui.adapters.records.filters.conditions import (
+from ktui._adapters.records.filters.conditions import (
     KEY_CONDITIONS,
     AnyOf,
     Condition,
@@ -29,8 +29,7 @@ from ktui.adapters.records.filters.conditions import (
     ReadJson,
     RecordContents,
 )
-from ktui.adapters.records.record import Record
-from ktui.aliases import method_aliases
+from ktui._adapters.records.record import Record
 
 _MAX_ALTERNATIVES: Final = 8
 """The maximum number of needle sets to search for. With more, testing each record is just as fast."""
@@ -63,15 +62,6 @@ class Interpreter(Protocol):
     def explain(self, *, has_matches: bool) -> Iterator[str]: ...
 
 
-@method_aliases(
-    has_times="has_time_range",
-    joined="intersect",
-    looks_at_values="inspects_values",
-    reading_by="with_decoders",
-    takes_all="matches_all",
-    takes_partition="includes_partition",
-    ways="needle_sets",
-)
 @dataclass(frozen=True)
 class Filter:
     """A set of conditions that records must all satisfy, optionally limited to some partitions.

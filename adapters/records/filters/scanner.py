@@ -6,9 +6,8 @@ import json
 import re
 from typing import Final, NamedTuple, NoReturn
 
-from ktui.adapters.parsing.json_field_syntax import QUOTED
-from ktui.adapters.records._key_values import WINDOW_SUFFIX
-from ktui.aliases import method_aliases
+from ktui._adapters.parsing.json_field_syntax import QUOTED
+from ktui._adapters.records.key_values import WINDOW_SUFFIX
 
 _OPERATOR_PATTERN: Final = r"==|=~|!=|!~|<>|<=|>=|\^=|\*=|=|<|>|~"
 OPERATOR: Final = re.compile(_OPERATOR_PATTERN)
@@ -30,15 +29,6 @@ class Operand(NamedTuple):
     is_quoted: bool
 
 
-@method_aliases(
-    is_over="is_at_end",
-    operand="read_operand",
-    quoted="read_quoted",
-    sees="peek",
-    sign="read_operator",
-    skip_blanks="skip_whitespace",
-    word="read_word",
-)
 class FilterScanner:
     """A cursor over filter text. The methods that read a token skip leading whitespace."""
 

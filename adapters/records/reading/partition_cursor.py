@@ -6,29 +6,18 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.reader import RecordSet
-from ktui.adapters.client.requests.fetch_wire import NOTHING
-from ktui.adapters.common._offset_account import OffsetAccount
-from ktui.adapters.records._account import name_partitions
-from ktui.adapters.records.tail_snapshot import PartitionPosition
-from ktui.aliases import method_aliases
+from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui._adapters.client.reader import RecordSet
+from ktui._adapters.client.requests.fetch_wire import NOTHING
+from ktui._adapters.common.offset_account import OffsetAccount
+from ktui._adapters.records.account import name_partitions
+from ktui._adapters.records.tail_snapshot import PartitionPosition
 
 SILENCE_TIMEOUT_S: Final = 2.0
 """The time that records of other partitions wait for a silent partition, to keep timestamp order."""
 _END_UNCONFIRMED: Final = "its new leader does not report the end offset until the ISR recovers"
 
 
-@method_aliases(
-    answered="mark_responded",
-    asked="mark_waiting",
-    failed="mark_failed",
-    give_back="release",
-    is_cut_short="is_truncated",
-    is_left_out="is_stalled",
-    place="snapshot",
-    works="mark_healthy",
-)
 @dataclass(slots=True, eq=False)
 class PartitionCursor:
     """The read position, leader and error state of one partition in a tail.

@@ -8,8 +8,8 @@ from collections.abc import Generator, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple, Protocol
 
-from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
-from ktui.adapters.client.batches.compiled_reader import (
+from ktui._adapters.client.batches.aborted import AbortedTransactionFilter
+from ktui._adapters.client.batches.compiled_reader import (
     RawRecord,
     decompress_records,
     first_keys,
@@ -19,23 +19,21 @@ from ktui.adapters.client.batches.compiled_reader import (
     is_intact,
     iter_record_chunks,
 )
-from ktui.adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, NOT_PLAIN, RecordBatch
-from ktui.adapters.common.errors import AdapterError, ProtocolError
-from ktui.adapters.parsing.json_fields import EvaluationPendingError
-from ktui.adapters.records.decoding._format_sample import FormatSampler
-from ktui.adapters.records.filters.by_schema import leaf_conditions
-from ktui.adapters.records.filters.conditions import KEY_CONDITIONS
-from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.filters.needles import find_last
-from ktui.adapters.records.lazy_records import LazyRecords
-from ktui.adapters.records.record import TimestampType
-from ktui.aliases import method_aliases
+from ktui._adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, NOT_PLAIN, RecordBatch
+from ktui._adapters.common.errors import AdapterError, ProtocolError
+from ktui._adapters.parsing.json_fields import EvaluationPendingError
+from ktui._adapters.records.decoding.format_sample import FormatSampler
+from ktui._adapters.records.filters.by_schema import leaf_conditions
+from ktui._adapters.records.filters.conditions import KEY_CONDITIONS
+from ktui._adapters.records.filters.filter import Filter
+from ktui._adapters.records.filters.needles import find_last
+from ktui._adapters.records.lazy_records import LazyRecords
+from ktui._adapters.records.record import TimestampType
 
 _LARGE_RECORD_BYTES: Final = 2_000
 """The mean record size above which parsing, which skips over values, finds keys faster than a byte search."""
 
 
-@method_aliases(hear="observe", looks="claim_samples")
 class ScanFilter(Protocol):
     """The source of the current filter for a scan, and the receiver of its sampled keys.
 
@@ -63,7 +61,6 @@ class ScanStep(NamedTuple):
     """A dependency that the caller must wait for before the next step."""
 
 
-@method_aliases(has_nothing_for="can_skip")
 @dataclass(slots=True)
 class ScanJob:
     """The batches of one partition from one fetch response, and the offset range to scan."""

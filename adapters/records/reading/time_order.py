@@ -11,10 +11,9 @@ from dataclasses import dataclass, field
 from itertools import accumulate, chain
 from typing import Final
 
-from ktui.adapters.records._record_columns import RecordColumns
-from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords, RecordsSize
-from ktui.aliases import method_aliases
+from ktui._adapters.records.filters.filter import Filter
+from ktui._adapters.records.lazy_records import BatchOrigin, LazyRecords, MixedRecords, RecordsSize
+from ktui._adapters.records.record_columns import RecordColumns
 
 _SEGMENT_RECORDS: Final = 2_000
 """The number of records per partition that are merged in one step, so that the UI thread is not kept waiting."""
@@ -81,7 +80,6 @@ class _PartitionQueue:
         return taken
 
 
-@method_aliases(look_through="refilter", passed="advance")
 class TimestampMerger:
     """A buffer that merges the records of several partitions by timestamp.
 

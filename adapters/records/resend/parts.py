@@ -7,13 +7,12 @@ from dataclasses import field, replace
 from enum import Enum, auto
 from typing import Final
 
-from ktui.adapters.common.decoded_text import DecodedText
-from ktui.adapters.common.exact_json import parse_json, parse_json_last_wins
-from ktui.adapters.common.schema_ids import PREFIX, schema_id
-from ktui.adapters.records.decoding.json_text import compact_json, indent_json, is_json
-from ktui.adapters.records.encoding.part_encoder import PartEncoder
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.common.decoded_text import DecodedText
+from ktui._adapters.common.exact_json import parse_json, parse_json_last_wins
+from ktui._adapters.common.schema_ids import PREFIX, schema_id
+from ktui._adapters.records.decoding.json_text import compact_json, indent_json, is_json
+from ktui._adapters.records.encoding.part_encoder import PartEncoder
+from ktui._frozen import frozen
 
 MAX_EDITABLE_BYTES: Final = 64 << 10
 """The size of the largest key or value that can be edited. Larger ones are sent unchanged."""
@@ -31,7 +30,6 @@ class EditFormat(Enum):
     """The key or value cannot be edited."""
 
 
-@method_aliases(bytes_of="serialize")
 @frozen
 class EditablePart:
     """A record's key or value: its original bytes, its editable text and how to encode edits."""

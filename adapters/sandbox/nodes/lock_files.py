@@ -7,7 +7,7 @@ import fcntl
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from ktui.adapters.common._file_lock import try_lock
+from ktui._adapters.common.file_lock import try_lock
 
 
 @contextlib.contextmanager

@@ -10,9 +10,8 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.sandbox.errors import SandboxError
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
+from ktui._adapters.sandbox.errors import SandboxError
+from ktui._frozen import frozen
 
 TIMEOUT_S: Final = 30
 _KEY_OPTIONS: Final = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes")
@@ -63,7 +62,6 @@ class CertificateSpec:
     last_day: int = 3_650
 
 
-@method_aliases(make="create")
 class CertificateAuthority:
     """A certificate authority that is stored in its own directory, which only its owner can read."""
 

@@ -8,8 +8,6 @@ from collections.abc import Sequence
 from select import POLLIN, POLLOUT, poll
 from typing import Any, Final
 
-from ktui.aliases import method_aliases
-
 READ_BUFFER_BYTES: Final = 1 << 18
 LENGTH_PREFIX_BYTES: Final = 4
 """The size of the length prefix before each frame."""
@@ -58,7 +56,6 @@ class BufferedSocket:
         self._sock.close()
 
 
-@method_aliases(of="select")
 class SocketSelector:
     """A replacement for `select` that accounts for buffered data, for the one thread that reads frames.
 

@@ -6,11 +6,10 @@ from collections.abc import Callable, Sequence
 from enum import StrEnum
 from typing import Protocol
 
-from ktui.adapters.common.errors import ConnectError
-from ktui.adapters.zookeeper.connection.ensemble import Ensemble
-from ktui.adapters.zookeeper.connection.wire import ZNode
-from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
-from ktui.aliases import method_aliases
+from ktui._adapters.common.errors import ConnectError
+from ktui._adapters.zookeeper.connection.ensemble import Ensemble
+from ktui._adapters.zookeeper.connection.wire import ZNode
+from ktui._adapters.zookeeper.connection.zk_config import ZkConfig
 
 
 class SessionState(StrEnum):
@@ -27,7 +26,6 @@ class SessionState(StrEnum):
     """The session has ended permanently: it was closed, or authentication failed."""
 
 
-@method_aliases(under_way="timeout_error")
 class ZkSession(Protocol):
     """A read-only ZooKeeper session. Every read raises `NoResponseError` if there is no connection or it breaks.
 

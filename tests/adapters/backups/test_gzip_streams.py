@@ -12,9 +12,9 @@ from typing import BinaryIO
 
 import pytest
 
-from ktui.adapters.backups import _gzip_reader, _gzip_writer
-from ktui.adapters.backups._gzip_reader import open_gzip
-from ktui.adapters.backups._gzip_writer import GzipState, GzipWriter
+from ktui._adapters.backups import gzip_reader, gzip_writer
+from ktui._adapters.backups.gzip_reader import open_gzip
+from ktui._adapters.backups.gzip_writer import GzipState, GzipWriter
 
 GZIP_HEADER_BYTES = 10
 
@@ -35,7 +35,7 @@ def content_or_none(open_stream: Callable[[BinaryIO], io.BufferedIOBase], data: 
 
 
 def test_pieces_form_one_gzip_member_whose_end_can_be_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_gzip_writer, "_PIECE_BYTES", 50)
+    monkeypatch.setattr(gzip_writer, "_PIECE_BYTES", 50)
     for seed in range(50):
         parts, file = random_parts(random.Random(seed)), io.BytesIO()
         with closing(GzipWriter(file.write)) as writer:
@@ -55,8 +55,8 @@ def test_reader_accepts_and_rejects_the_same_files_as_the_gzip_module(
 ) -> None:
     for seed in range(100):
         chance = random.Random(seed)
-        monkeypatch.setattr(_gzip_reader, "_INPUT_BYTES", chance.choice((1, 7, 1_000)))
-        monkeypatch.setattr(_gzip_reader, "_PIECE_BYTES", chance.choice((50, 10_000)))
+        monkeypatch.setattr(gzip_reader, "_INPUT_BYTES", chance.choice((1, 7, 1_000)))
+        monkeypatch.setattr(gzip_reader, "_PIECE_BYTES", chance.choice((50, 10_000)))
         members = [
             gzip.compress(part, mtime=0) + bytes(chance.choice((0, 9))) for part in random_parts(chance)
         ]

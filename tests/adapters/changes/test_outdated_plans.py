@@ -11,30 +11,30 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui.adapters.changes import _disputes
-from ktui.adapters.changes._outdated_plans import as_reviewed, outdated_plan_error
-from ktui.adapters.changes._preconditions import unchanged
-from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.groups import offsets_operation, readers
-from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
-from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.operations import alter_config, delete_topic
-from ktui.adapters.changes.operations.alter_config import AlterConfig
-from ktui.adapters.changes.operations.alter_configs import build_config_change
-from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
-from ktui.adapters.changes.operations.delete_records import DeleteRecords
-from ktui.adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
-from ktui.adapters.changes.plan import ChangePlan
-from ktui.adapters.changes.registry import operation_for
-from ktui.adapters.changes.topic_spec import DeleteTopic
-from ktui.adapters.changes.topics.configs import ConfigOwner
-from ktui.adapters.changes.topics.definition import load_definition
-from ktui.adapters.client._doubt import Doubt, Verdict
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common._suggestions import split_commands
-from ktui.adapters.common.errors import GuardError, NoResponseError, RequestError
-from ktui.tui.cli.changes import run_change
+from ktui._adapters.changes import disputes
+from ktui._adapters.changes.change import Change
+from ktui._adapters.changes.groups import offsets_operation, readers
+from ktui._adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui._adapters.changes.guard import GuardName
+from ktui._adapters.changes.operations import alter_config, delete_topic
+from ktui._adapters.changes.operations.alter_config import AlterConfig
+from ktui._adapters.changes.operations.alter_configs import build_config_change
+from ktui._adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from ktui._adapters.changes.operations.delete_records import DeleteRecords
+from ktui._adapters.changes.operations.delete_topics import DeleteTopics, write_warnings
+from ktui._adapters.changes.outdated_plans import as_reviewed, outdated_plan_error
+from ktui._adapters.changes.plan import ChangePlan
+from ktui._adapters.changes.preconditions import unchanged
+from ktui._adapters.changes.registry import operation_for
+from ktui._adapters.changes.topic_spec import DeleteTopic
+from ktui._adapters.changes.topics.configs import ConfigOwner
+from ktui._adapters.changes.topics.definition import load_definition
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.client.doubt import Doubt, Verdict
+from ktui._adapters.cluster.model import Mode
+from ktui._adapters.common.errors import GuardError, NoResponseError, RequestError
+from ktui._adapters.common.suggestions import split_commands
+from ktui._tui.cli.changes import run_change
 from tests.adapters.changes.in_memory_cluster import InMemoryCluster, with_orders
 from tests.adapters.changes.operations.group_stage import MEMBER, Stage
 from tests.tui.builders import partition
@@ -270,7 +270,7 @@ async def test_dispute_during_the_prompt_saves_the_records(
 async def test_lasting_dispute_has_an_audited_override(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     stage.admin.topics["orders"] = in_doubt(stage, Verdict.DISPUTED)
-    assert _disputes.IGNORE_DISPUTE in await stage.refused(DeleteTopic("orders"))
+    assert disputes.IGNORE_DISPUTE in await stage.refused(DeleteTopic("orders"))
     plan = await stage.plan(DeleteTopic("orders", _ignores_dispute=True))
     assert (await refusal(stage, plan), "orders" in stage.admin.topics) == (None, False)
     assert stage.audited["ignore_disputed_metadata"]
@@ -287,7 +287,7 @@ async def test_silent_replica_refuses_a_deletion_unless_the_plan_shows_it(
     InMemoryCluster(stage.admin)
     doubts = (broker and Doubt(Verdict.UNCONFIRMED, f"of broker {broker}") for broker in (planned, checked))
     views = [replace(stage.admin.topics["orders"], _doubt=doubt) for doubt in doubts]
-    monkeypatch.setattr(_disputes, "describe_on_all_brokers", AsyncMock(side_effect=views))
+    monkeypatch.setattr(disputes, "describe_on_all_brokers", AsyncMock(side_effect=views))
     plan = await stage.plan(DeleteTopic("orders"))
     assert ("of broker 2" in str(plan.warnings), await refusal(stage, plan)) == (bool(planned), guard)
 
@@ -304,7 +304,7 @@ async def test_fewer_unresponsive_brokers_do_not_refuse_a_deletion(
         Doubt(Verdict.UNCONFIRMED, f"of {brokers}", frozenset(brokers)) for brokers in ({2, 3}, checked)
     )
     views = [replace(stage.admin.topics["orders"], _doubt=doubt) for doubt in doubts]
-    monkeypatch.setattr(_disputes, "describe_on_all_brokers", AsyncMock(side_effect=views))
+    monkeypatch.setattr(disputes, "describe_on_all_brokers", AsyncMock(side_effect=views))
     assert await refusal(stage, await stage.plan(DeleteTopic("orders"))) == guard
 
 
@@ -375,7 +375,7 @@ async def test_groups_that_go_offline_refuse_a_deletion_once(tmp_path: Path, mon
     InMemoryCluster(stage.admin)
     plan = await stage.plan(change)
     offline = AsyncMock(return_value=SimpleNamespace(gap="some groups are offline"))
-    monkeypatch.setattr("ktui.adapters._topic_users.groups.read_coverage", offline)
+    monkeypatch.setattr("ktui._adapters.topic_users.groups.read_coverage", offline)
     assert await refusal(stage, plan) is GuardName.OUTDATED
     plan = await stage.plan(change)
     assert readers.CONSUMERS_UNKNOWN in str(plan.warnings)
@@ -387,5 +387,5 @@ async def test_advice_to_ignore_a_dispute_admits_that_there_is_no_backup(tmp_pat
     stage.admin.topics["orders"] = in_doubt(stage, Verdict.DISPUTED)
     text = await stage.refused(DeleteTopic("orders", backup_directory=tmp_path))
     *_, (prose, _, command), _ = split_commands(text)
-    assert command.words == ("topic", "delete", "orders", _disputes.IGNORE_DISPUTE)
+    assert command.words == ("topic", "delete", "orders", disputes.IGNORE_DISPUTE)
     assert "without a backup" in prose

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui.adapters.cluster.events import SourceName, Stamp, TopicState
-from ktui.adapters.cluster.model import Broker, BrokerState
-from ktui.adapters.cluster.partitions import Partition, build_table
-from ktui.adapters.cluster.topics import Topic, TopicSettings
+from ktui._adapters.cluster.events import SourceName, Stamp, TopicState
+from ktui._adapters.cluster.model import Broker, BrokerState
+from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.topics import Topic, TopicSettings
 
 
 def stamp(seen_at: float = 100.0, source: SourceName = SourceName.POLL) -> Stamp:

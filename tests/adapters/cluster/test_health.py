@@ -8,7 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui.adapters.cluster.health import (
+from ktui._adapters.cluster.health import (
     ALL_HEALTHY,
     PartitionClass,
     PartitionHealth,
@@ -20,8 +20,8 @@ from ktui.adapters.cluster.health import (
     unhealthy_partitions,
     update_health,
 )
-from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, build_table, changed_rows
-from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED, build_table, changed_rows
+from ktui._adapters.cluster.replica_sets import lookup_replicas
 from tests.adapters.cluster.clusters import partition, table
 
 

@@ -5,7 +5,7 @@ from array import array
 
 import pytest
 
-from ktui.adapters.cluster import partitions as p
+from ktui._adapters.cluster import partitions as p
 from tests.adapters.cluster.clusters import partition, table
 
 

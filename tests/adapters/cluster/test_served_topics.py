@@ -7,10 +7,10 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui.adapters.cluster.broker_shares import BrokerShare, in_sync_counts
-from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, build_table, partition_at
-from ktui.adapters.cluster.served_topics import ServedTopics
-from ktui.adapters.cluster.topics import TopicMap
+from ktui._adapters.cluster.broker_shares import BrokerShare, in_sync_counts
+from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED, build_table, partition_at
+from ktui._adapters.cluster.served_topics import ServedTopics
+from ktui._adapters.cluster.topics import TopicMap
 from tests.adapters.cluster.clusters import partition, topic
 
 

@@ -5,10 +5,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.events import TopicsReplaced, TopicState
-from ktui.adapters.cluster.partitions import Partition, build_table, partitions, unpack_changed_rows
-from ktui.adapters.cluster.source_topics import SourceTopics
-from ktui.adapters.cluster.topics import CHUNK_SIZE, Topic, TopicMap, TopicSettings
+from ktui._adapters.cluster.events import TopicsReplaced, TopicState
+from ktui._adapters.cluster.partitions import Partition, build_table, partitions, unpack_changed_rows
+from ktui._adapters.cluster.source_topics import SourceTopics
+from ktui._adapters.cluster.topics import CHUNK_SIZE, Topic, TopicMap, TopicSettings
 from tests.adapters.cluster.clusters import partition, stamp, state
 
 

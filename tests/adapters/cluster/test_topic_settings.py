@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui._adapters.client.protocol.topic_settings import topic_settings
 
 ROOT = Path(__file__).parents[3]
 
@@ -36,6 +36,6 @@ def test_no_other_module_interprets_these_configs() -> None:
         "adapters/cluster/topics.py",
         "adapters/cluster/topic_names.py",
         "adapters/client/protocol/topic_settings.py",
-        "adapters/client/requests/_topic_defaults.py",  # The default of the config.
+        "adapters/client/requests/topic_defaults.py",  # The default of the config.
         "adapters/changes/topics/config_risks.py",  # The risk of changing the config, not its meaning.
     }

@@ -3,7 +3,7 @@ from __future__ import annotations
 import subprocess
 import sys
 
-from ktui.adapters.common._relaunch import module_command
+from ktui._adapters.common.relaunch import module_command
 from tests.support.programs.terminal import ROOT
 
 
@@ -20,5 +20,5 @@ def test_new_process_has_the_parents_modules_but_not_those_of_the_working_direct
 def test_nothing_else_starts_python_with_a_module():
     sources = (path for package in ("adapters", "tui") for path in (ROOT / package).rglob("*.py"))
     assert not [
-        path for path in sources if "[sys.executable" in path.read_text() and path.name != "_relaunch.py"
+        path for path in sources if "[sys.executable" in path.read_text() and path.name != "relaunch.py"
     ]

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.common.errors import AuthorizationError, ConfigError
-from ktui.adapters.dead_letters.journal import (
+from ktui._adapters.common.errors import AuthorizationError, ConfigError
+from ktui._adapters.dead_letters.journal import (
     BatchOutcome,
     Journal,
     JournalBatch,

@@ -7,16 +7,16 @@ from collections.abc import Callable
 
 import pytest
 
-from ktui.adapters.dead_letters.conventions import CONVENTIONS
-from ktui.adapters.dead_letters.letter import (
+from ktui._adapters.dead_letters.conventions import CONVENTIONS
+from ktui._adapters.dead_letters.letter import (
     DeadLetter,
     application_headers,
     normalize_error_message,
     parse_dead_letter,
     times_sent_back,
 )
-from ktui.adapters.dead_letters.names import has_dead_letter_name, may_be_dead_letter_topic
-from ktui.adapters.records.record import Record, TimestampType
+from ktui._adapters.dead_letters.names import has_dead_letter_name, may_be_dead_letter_topic
+from ktui._adapters.records.record import Record, TimestampType
 from tests.support.clients.dead_letters import (
     Headers,
     connect_headers,

@@ -6,7 +6,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui.adapters.dead_letters._receipts import Receipt
+from ktui._adapters.dead_letters.receipts import Receipt
 
 
 @pytest.mark.parametrize(("partitions", "is_lost"), [(1, True), (2, False)])

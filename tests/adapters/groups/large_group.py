@@ -11,12 +11,12 @@ from typing import Any, Final, Protocol
 from kio.index import load_request_schema
 from kio.serial import entity_reader
 
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.requests.offsets.wire import EARLIEST
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.partitions import Partition, build_table
-from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.client.connections.link import VersionRange
+from ktui._adapters.client.requests.offsets.wire import EARLIEST
+from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.topics import Topic, TopicMap
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.groups.coordinators import TOPIC

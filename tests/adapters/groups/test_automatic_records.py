@@ -8,17 +8,17 @@ import time
 
 import pytest
 
-from ktui.adapters.client.connections._gate.gate import gate_of
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.cluster.topics import TopicMap, TopicSettings
-from ktui.adapters.groups import _automatic_records, _batch_times
-from ktui.adapters.groups._automatic_records import AutomaticRecords
-from ktui.adapters.groups._record_search import POSTPONED
-from ktui.adapters.groups.lag import LagSeries, Sample
-from ktui.adapters.groups.model import PartitionOffset
-from ktui.adapters.groups.ranges import OffsetRangeCache, WriteTimeEstimate
-from ktui.adapters.groups.unread import FirstRecord, read_first_records
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.client.connections.gate.gate import gate_of
+from ktui._adapters.client.connections.link import VersionRange
+from ktui._adapters.cluster.topics import TopicMap, TopicSettings
+from ktui._adapters.groups import automatic_records, batch_times
+from ktui._adapters.groups.automatic_records import AutomaticRecords
+from ktui._adapters.groups.lag import LagSeries, Sample
+from ktui._adapters.groups.model import PartitionOffset
+from ktui._adapters.groups.ranges import OffsetRangeCache, WriteTimeEstimate
+from ktui._adapters.groups.record_search import POSTPONED
+from ktui._adapters.groups.unread import FirstRecord, read_first_records
 from tests.support.clusters.log_cluster import NOW_MS, LogCluster
 
 
@@ -87,7 +87,7 @@ async def test_batches_of_a_replaced_log_are_not_reused(is_recreated: bool) -> N
 
 
 async def test_full_cache_drops_its_oldest_batch(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_batch_times, "MAX_CACHE_BYTES", 4_000)
+    monkeypatch.setattr(batch_times, "MAX_CACHE_BYTES", 4_000)
     polled = PolledLog(3)
     for offset in (0, 100, 200, 101, 1):
         await polled.poll(offset)
@@ -97,7 +97,7 @@ async def test_full_cache_drops_its_oldest_batch(monkeypatch: pytest.MonkeyPatch
 async def test_fetches_are_bounded_without_a_traffic_limit_and_continue_in_the_next_round(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(_automatic_records, "ROUND_BYTES", 250_000)
+    monkeypatch.setattr(automatic_records, "ROUND_BYTES", 250_000)
     polled, offsets = PolledLog(5), range(0, 500, 100)
     for _ in range(2):
         assert (await polled.poll(*offsets)).count(POSTPONED) == 2
@@ -109,13 +109,13 @@ async def test_fetches_are_bounded_without_a_traffic_limit_and_continue_in_the_n
 def start_next_round(monkeypatch: pytest.MonkeyPatch) -> None:
     loop = asyncio.get_running_loop()
     clock = loop.time
-    monkeypatch.setattr(loop, "time", lambda: clock() + _automatic_records.ROUND_S)
+    monkeypatch.setattr(loop, "time", lambda: clock() + automatic_records.ROUND_S)
 
 
 async def test_search_through_aborted_records_ends_even_with_one_fetch_per_round(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(_automatic_records, "ROUND_BYTES", 1)
+    monkeypatch.setattr(automatic_records, "ROUND_BYTES", 1)
     polled, offset = PolledLog(), 0
     for commit in (False, False, True):
         polled.log.begin_transaction(value=bytes(5_000))

@@ -9,21 +9,21 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui.adapters.alerts.causes import is_confirmed_recovered
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.groups import group_lists
-from ktui.adapters.groups import poller as watch_module
-from ktui.adapters.groups.history.lag import GroupHistory
-from ktui.adapters.groups.history.model import GroupLog
-from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
-from ktui.adapters.groups.oneshot import GroupReader
-from ktui.adapters.groups.snapshot import GroupInterest
-from ktui.adapters.live.problem_detector import ProblemDetector
-from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.problems.model import ProblemKind
-from ktui.tui.cli.groups import _opening, history, reading
+from ktui._adapters.alerts.causes import is_confirmed_recovered
+from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui._adapters.cluster.topics import TopicMap
+from ktui._adapters.common.errors import NoResponseError
+from ktui._adapters.groups import group_lists
+from ktui._adapters.groups import poller as watch_module
+from ktui._adapters.groups.history.lag import GroupHistory
+from ktui._adapters.groups.history.model import GroupLog
+from ktui._adapters.groups.history.offsets_topic import OFFSETS, partition_of
+from ktui._adapters.groups.oneshot import GroupReader
+from ktui._adapters.groups.snapshot import GroupInterest
+from ktui._adapters.live.problem_detector import ProblemDetector
+from ktui._adapters.live.state_publisher import ClusterState
+from ktui._adapters.problems.model import ProblemKind
+from ktui._tui.cli.groups import history, opening, reading
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
 from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, pool_of, snapshot_of
@@ -111,7 +111,7 @@ async def test_describing_a_group_exits_2_if_its_offsets_partition_is_offline(
         snapshot = AsyncMock(return_value=with_offsets(snapshot_of({1: broker.address}), -1))
         cluster = SimpleNamespace(pool=pool, snapshot=snapshot, load_topics=snapshot, newest=None)
         cluster._preliminary_snapshot = snapshot
-        monkeypatch.setattr(_opening, "open_cluster", lambda target, **_: nullcontext(cluster))
+        monkeypatch.setattr(opening, "open_cluster", lambda target, **_: nullcontext(cluster))
         monkeypatch.setattr(reading, "require_topics", lambda snapshot: snapshot)
         try:
             found = await reading.describe_groups(Mock(timeout_s=30), names, over_s=None, as_json=True)

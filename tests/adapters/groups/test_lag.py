@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.groups.lag import (
+from ktui._adapters.groups.lag import (
     Sample,
     Samples,
     count_lost_records,
@@ -10,7 +10,7 @@ from ktui.adapters.groups.lag import (
     evaluate_status,
     trend,
 )
-from ktui.adapters.groups.model import Committed, LagStatus
+from ktui._adapters.groups.model import Committed, LagStatus
 
 
 def sample(at: float, committed: int, end: int) -> Sample:

@@ -9,13 +9,13 @@ from typing import Any, Final, TypeVar
 
 import pytest
 
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.cluster.model import BrokerState
-from ktui.adapters.groups.schedule import MAX_CYCLE_S
-from ktui.adapters.live.connect import make_cluster
-from ktui.adapters.polling import _rest, topics
-from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.rates.sampling import poller as rates_poller
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.cluster.model import BrokerState
+from ktui._adapters.groups.schedule import MAX_CYCLE_S
+from ktui._adapters.live.connect import make_cluster
+from ktui._adapters.polling import rest, topics
+from ktui._adapters.rates.keys import CLUSTER
+from ktui._adapters.rates.sampling import poller as rates_poller
 from tests.support.network import simulated_cluster
 from tests.support.network.simulated_cluster import BROKERS, GROUP, SimulatedCluster, Values
 from tests.support.virtual_time import seconds_until
@@ -25,7 +25,7 @@ T = TypeVar("T")
 NAMES: Final = [f"topic-{number:02}" for number in range(30)]
 VISIBLE, HIDDEN = NAMES[0], NAMES[-1]
 """The first twenty topics keep their partitions' history and are all on broker 1. The others are spread."""
-SETTLED_S: Final = _rest.REST_AFTER_S + 10
+SETTLED_S: Final = rest.REST_AFTER_S + 10
 
 
 class Console:
@@ -134,7 +134,7 @@ def test_only_off_screen_idle_topics_are_polled_less_often(
 
 
 @pytest.mark.thorough_except("2-False-0", "3-True-0")
-@pytest.mark.parametrize("phase", range(_rest.REST_PERIOD_S))
+@pytest.mark.parametrize("phase", range(rest.REST_PERIOD_S))
 @pytest.mark.parametrize(("broker", "is_fenced"), [(1, False), (2, False), (3, True)])
 def test_reduced_polling_of_an_idle_cluster_does_not_delay_broker_failure_detection(
     monkeypatch: pytest.MonkeyPatch, broker: int, is_fenced: bool, phase: int
@@ -156,7 +156,7 @@ def test_reduced_polling_of_an_idle_cluster_does_not_delay_broker_failure_detect
 
 
 @pytest.mark.thorough_except("0")
-@pytest.mark.parametrize("phase", range(_rest.REST_PERIOD_S))
+@pytest.mark.parametrize("phase", range(rest.REST_PERIOD_S))
 def test_burst_on_an_idle_topic_is_counted_in_full_and_restores_normal_polling(
     monkeypatch: pytest.MonkeyPatch, phase: int
 ) -> None:
@@ -167,7 +167,7 @@ def test_burst_on_an_idle_topic_is_counted_in_full_and_restores_normal_polling(
         await asyncio.sleep(15 + phase)
         assert rates.view.spark(HIDDEN, 20) == rates.view.spark(CLUSTER, 20) == (0,) * 20
         console.end_offsets[HIDDEN] += 300
-        assert await seconds_until(lambda: bool(rates.view.per_s(HIDDEN))) <= _rest.REST_PERIOD_S
+        assert await seconds_until(lambda: bool(rates.view.per_s(HIDDEN))) <= rest.REST_PERIOD_S
         await asyncio.sleep(4.5)
         assert (await console.polls(HIDDEN))[1] == 6
         await asyncio.sleep(SETTLED_S)
@@ -180,7 +180,7 @@ def test_burst_on_an_idle_topic_is_counted_in_full_and_restores_normal_polling(
     console.run(scenario)
 
 
-@pytest.mark.parametrize(("changed", "within_s"), [([HIDDEN], _rest.REST_PERIOD_S), ([VISIBLE, HIDDEN], 1)])
+@pytest.mark.parametrize(("changed", "within_s"), [([HIDDEN], rest.REST_PERIOD_S), ([VISIBLE, HIDDEN], 1)])
 def test_isr_shrink_on_an_idle_topic_restores_the_normal_poll_rate(
     monkeypatch: pytest.MonkeyPatch, changed: list[str], within_s: float
 ) -> None:

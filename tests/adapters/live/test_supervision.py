@@ -7,10 +7,10 @@ from functools import partial
 
 import pytest
 
-from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState
-from ktui.adapters.cluster.source import EventSink
-from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.live.supervision import supervise, supervise_watch
+from ktui._adapters.cluster.events import ClusterEvent, SourceName, SourceState
+from ktui._adapters.cluster.source import EventSink
+from ktui._adapters.common.errors import NoResponseError
+from ktui._adapters.live.supervision import supervise, supervise_watch
 from tests.support.patience import PATIENCE_S
 
 
@@ -46,7 +46,7 @@ async def test_failing_metadata_source_is_reported_and_restarted(caplog: pytest.
     def sink(events: Sequence[ClusterEvent]) -> None:
         emitted.extend(events)
 
-    with caplog.at_level(logging.CRITICAL, logger="ktui.adapters.live.supervision"):
+    with caplog.at_level(logging.CRITICAL, logger="ktui._adapters.live.supervision"):
         task = asyncio.create_task(supervise(source, sink, pause_s=0.01))
         async with asyncio.timeout(PATIENCE_S):
             await source.recovered.wait()
@@ -61,7 +61,7 @@ async def test_crashed_group_poller_is_restarted_and_reported_as_a_non_blocking_
 ) -> None:
     source = FailingSource(ZeroDivisionError("a bug"))
     events: list[ClusterEvent] = []
-    with caplog.at_level(logging.CRITICAL, logger="ktui.adapters.live.supervision"):
+    with caplog.at_level(logging.CRITICAL, logger="ktui._adapters.live.supervision"):
         run = partial(source.run, events.extend)
         task = asyncio.create_task(supervise_watch("groups", run, events.extend, pause_s=0.01))
         async with asyncio.timeout(PATIENCE_S):

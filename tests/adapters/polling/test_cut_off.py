@@ -9,12 +9,12 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui.adapters.client.requests.describe_quorum import QuorumResponse
-from ktui.adapters.cluster.model import Quorum
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.polling import _cut_off
-from ktui.adapters.polling._cut_off import CutOffPoller
+from ktui._adapters.client.requests.describe_quorum import QuorumResponse
+from ktui._adapters.cluster.model import Quorum
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.common.errors import NoResponseError
+from ktui._adapters.polling import cut_off
+from ktui._adapters.polling.cut_off import CutOffPoller
 from tests.adapters.polling.poll_states import UnconnectedLink, state
 from tests.support.broker_faults import replica
 from tests.support.virtual_time import run_virtual
@@ -33,8 +33,8 @@ class Brokers:
         self.state.pool.learn({3: Address("host3", 9092)})
         self.state.pool.choice = self.choice = Mock()
         self._monkeypatch = monkeypatch
-        monkeypatch.setattr(_cut_off, "api_versions", self._api_versions)
-        monkeypatch.setattr(_cut_off, "describe_quorum", self._describe_quorum)
+        monkeypatch.setattr(cut_off, "api_versions", self._api_versions)
+        monkeypatch.setattr(cut_off, "describe_quorum", self._describe_quorum)
 
     async def _api_versions(self, link: UnconnectedLink) -> None:
         self.requests += 1
@@ -44,7 +44,7 @@ class Brokers:
     async def _describe_quorum(self, link: UnconnectedLink) -> QuorumResponse:
         self.requests += 1
         if not self.forwards:
-            await asyncio.sleep(_cut_off.CONFIRM_S)
+            await asyncio.sleep(cut_off.CONFIRM_S)
             raise NoResponseError("timed out")
         return QuorumResponse(WITHOUT_3, {})
 

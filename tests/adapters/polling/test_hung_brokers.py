@@ -7,15 +7,15 @@ from collections.abc import Sequence
 
 import pytest
 
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.connections.network_meter import NodeMeter
-from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.cluster.model import HUNG, Mode
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
-from ktui.adapters.polling import _missed_updates
-from ktui.adapters.polling._hung_brokers import report_hung_brokers
-from ktui.adapters.polling.poller import PollState
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.client.connections.network_meter import NodeMeter
+from ktui._adapters.client.connections.pool import BrokerPool
+from ktui._adapters.cluster.model import HUNG, Mode
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.common.errors import ConnectError, ConnectStep, FailureKind
+from ktui._adapters.polling import missed_updates
+from ktui._adapters.polling.hung_brokers import report_hung_brokers
+from ktui._adapters.polling.poller import PollState
 from tests.adapters.polling.poll_states import EmittedEvents
 
 IGNORED = (ConnectStep.PROTOCOL, FailureKind.TIMEOUT)
@@ -67,7 +67,7 @@ async def test_inactive_broker_is_hung_if_its_address_accepts_connections_and_ne
         pool = BrokerPool((address,))
         try:
             pool.learn({3: address} if is_address_known else {})
-            await _missed_updates.read_view(pool, address, timeout_s=0.3)
+            await missed_updates.read_view(pool, address, timeout_s=0.3)
         finally:
             await pool.close()
     state = PollState(target, pool, pool, EmittedEvents(), Mode.ZOOKEEPER)

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.cluster.partitions import Partition, build_table
-from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import NoResponseError, NotSupportedError
-from ktui.adapters.polling.last_writes import MAX_BATCH_PARTITIONS, fetch_last_writes
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.topics import Topic
+from ktui._adapters.common.errors import NoResponseError, NotSupportedError
+from ktui._adapters.polling.last_writes import MAX_BATCH_PARTITIONS, fetch_last_writes
 from tests.adapters.client.fake_cluster import FakeCluster
 
 

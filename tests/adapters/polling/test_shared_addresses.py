@@ -6,11 +6,11 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.polling import _shared_addresses
-from ktui.adapters.polling._shared_addresses import SharedAddressPoller
+from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.common.errors import NoResponseError
+from ktui._adapters.polling import shared_addresses
+from ktui._adapters.polling.shared_addresses import SharedAddressPoller
 from tests.adapters.polling.poll_states import state
 
 UNIQUE = {broker: Address("host", 9090 + broker) for broker in (1, 2, 3)}
@@ -33,7 +33,7 @@ async def test_shared_address_is_tested_once_and_is_critical_if_it_hides_a_broke
     up: tuple[int, ...], responses: list[object], expected: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(
-        _shared_addresses, "describe_broker_configs", describe := AsyncMock(side_effect=responses)
+        shared_addresses, "describe_broker_configs", describe := AsyncMock(side_effect=responses)
     )
     polled, events = state(brokers=up)
     poller = SharedAddressPoller(polled)
@@ -50,8 +50,8 @@ async def test_shared_address_is_tested_once_and_is_critical_if_it_hides_a_broke
 
 async def test_timeout_does_not_resolve_a_proven_duplicate(monkeypatch: pytest.MonkeyPatch) -> None:
     responses = [{}, WRONG_BROKER, NoResponseError("timed out"), {}, {}]
-    monkeypatch.setattr(_shared_addresses, "describe_broker_configs", AsyncMock(side_effect=responses))
-    monkeypatch.setattr(_shared_addresses, "_RECHECK_S", 0)
+    monkeypatch.setattr(shared_addresses, "describe_broker_configs", AsyncMock(side_effect=responses))
+    monkeypatch.setattr(shared_addresses, "_RECHECK_S", 0)
     polled, events = state()
     polled.pool.learn({**UNIQUE, 3: UNIQUE[2]})
     poller = SharedAddressPoller(polled)

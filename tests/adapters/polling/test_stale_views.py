@@ -11,19 +11,19 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui.adapters.client._confirmation.model import BrokerView, Confirmation
-from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.cluster.events import TopicState
-from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ClusterSnapshot, Mode, ReadFailure
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.live.problem_detector import ProblemDetector
-from ktui.adapters.polling import _missed_updates, _stale_views
-from ktui.adapters.polling._cut_off import CutOffPoller
-from ktui.adapters.polling._stale_views import StaleViewPoller
-from ktui.adapters.polling.brokers import PROBE_TIMEOUT_S
-from ktui.adapters.problems.model import SuggestedAction
+from ktui._adapters.client.confirmation.model import BrokerView, Confirmation
+from ktui._adapters.client.connections.lane import Lane
+from ktui._adapters.client.connections.pool import BrokerPool
+from ktui._adapters.cluster.events import TopicState
+from ktui._adapters.cluster.model import _CUT_OFF, BrokerState, ClusterSnapshot, Mode, ReadFailure
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.common.errors import NoResponseError
+from ktui._adapters.live.problem_detector import ProblemDetector
+from ktui._adapters.polling import missed_updates, stale_views
+from ktui._adapters.polling.brokers import PROBE_TIMEOUT_S
+from ktui._adapters.polling.cut_off import CutOffPoller
+from ktui._adapters.polling.stale_views import StaleViewPoller
+from ktui._adapters.problems.model import SuggestedAction
 from tests.adapters.polling.poll_states import NowherePool, state
 from tests.support.broker_faults import cluster, counted
 from tests.tui.builders import NOW, partition, topic
@@ -62,9 +62,9 @@ async def stale_after_each_check(
     async def read_view(_: object, address: Address, *options: object) -> BrokerView | None:
         return next(responses) if address == ADDRESSES[1] else current
 
-    for module in (_missed_updates, _stale_views):
+    for module in (missed_updates, stale_views):
         monkeypatch.setattr(module, "read_view", read_view)
-    monkeypatch.setattr(_missed_updates, "CONFIRM_S", 0)
+    monkeypatch.setattr(missed_updates, "CONFIRM_S", 0)
     polled, _ = state(Mode.ZOOKEEPER)
     polled.pool.learn(ADDRESSES)
     polled.pool.choice = Mock()
@@ -150,7 +150,7 @@ def test_comparison_from_before_a_broker_rejoined_is_no_evidence(at: float, seve
 async def test_broker_that_is_still_stale_after_rejoining_gets_a_new_fault(
     at: float, reports: list[bool], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(_missed_updates.MissedUpdates, "find", AsyncMock(return_value={1}))
+    monkeypatch.setattr(missed_updates.MissedUpdates, "find", AsyncMock(return_value={1}))
     polled, events = state(Mode.ZOOKEEPER)
     polled.pool.learn(ADDRESSES)
     polled.pool.choice = Mock()
@@ -172,9 +172,9 @@ async def test_all_lanes_move_to_the_controller_if_stale_brokers_outvote_it(
     async def read_view(_: object, address: Address, *options: object) -> BrokerView:
         return views[address.port]
 
-    for module in (_missed_updates, _stale_views):
+    for module in (missed_updates, stale_views):
         monkeypatch.setattr(module, "read_view", read_view)
-    monkeypatch.setattr(_missed_updates, "CONFIRM_S", 0)
+    monkeypatch.setattr(missed_updates, "CONFIRM_S", 0)
     polled, _ = state(Mode.ZOOKEEPER)
     pool = polled.pool = BrokerPool([ADDRESSES[bootstrap]])
     pool.learn(ADDRESSES)
@@ -193,9 +193,9 @@ async def test_all_lanes_move_to_the_controller_if_stale_brokers_outvote_it(
 async def test_huge_topic_is_not_compared_in_every_round_while_a_broker_lags(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(_missed_updates, "read_view", read := AsyncMock(return_value=view(2)))
+    monkeypatch.setattr(missed_updates, "read_view", read := AsyncMock(return_value=view(2)))
     rows = [partition(n, ALL, (2, 3) if n else ALL, leader=2 if n else 1) for n in range(10_000)]
-    snapshot, check = cluster(topic("orders", rows)), _missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
+    snapshot, check = cluster(topic("orders", rows)), missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
 
     for _ in range(3):
         await check.find(view(2), snapshot)
@@ -217,8 +217,8 @@ async def test_slow_response_does_not_hide_a_stale_broker(
         return views[broker].metadata
 
     monkeypatch.setattr(NowherePool, "link", lambda _, at, lane, timeout_s: (at.port, timeout_s))
-    monkeypatch.setattr(_missed_updates, "read_named_metadata", read_metadata)
-    check = _missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
+    monkeypatch.setattr(missed_updates, "read_named_metadata", read_metadata)
+    check = missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
 
     assert await check.find(view(3), cluster(orders((2, 3)))) == {1}
 
@@ -236,12 +236,12 @@ async def test_busy_broker_stays_stale_and_a_hung_one_delays_no_comparison(
             return None
         return None if at.port == 1 and next(delays) > timeout_s else views[at.port]
 
-    monkeypatch.setattr(_missed_updates, "read_view", read_view)
-    monkeypatch.setattr(_missed_updates, "CONFIRM_S", 0)
-    monkeypatch.setattr(_missed_updates.MissedUpdates, "_usual_brokers", lambda *_: ALL)
+    monkeypatch.setattr(missed_updates, "read_view", read_view)
+    monkeypatch.setattr(missed_updates, "CONFIRM_S", 0)
+    monkeypatch.setattr(missed_updates.MissedUpdates, "_usual_brokers", lambda *_: ALL)
     polled = state(Mode.ZOOKEEPER)[0]
     polled.silent = silent
-    check = _missed_updates.MissedUpdates(polled)
+    check = missed_updates.MissedUpdates(polled)
 
     assert [await check.find(view(2), cluster(orders((2, 3)))) for _ in range(2)] == [{1}, {1}]
     assert waits_s == ({PROBE_TIMEOUT_S} if silent else set())
@@ -252,15 +252,15 @@ async def test_old_evidence_expires_while_ktui_cannot_reach_the_controller(
 ) -> None:
     views: dict[int, BrokerView | None] = {1: view(1, isr=ALL), 2: view(2)}
     monkeypatch.setattr(
-        _missed_updates, "read_view", AsyncMock(side_effect=lambda _, at, *options: views[at.port])
+        missed_updates, "read_view", AsyncMock(side_effect=lambda _, at, *options: views[at.port])
     )
-    monkeypatch.setattr(_missed_updates, "CONFIRM_S", 0)
-    snapshot, check = cluster(orders((2, 3))), _missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
+    monkeypatch.setattr(missed_updates, "CONFIRM_S", 0)
+    snapshot, check = cluster(orders((2, 3))), missed_updates.MissedUpdates(state(Mode.ZOOKEEPER)[0])
     assert await check.find(view(3), snapshot) == {1}
 
     views[2] = None
     assert await check.find(view(3), snapshot) == {1}
-    monkeypatch.setattr(_missed_updates, "_EVIDENCE_VALID_S", 0)
+    monkeypatch.setattr(missed_updates, "_EVIDENCE_VALID_S", 0)
     assert await check.find(view(3), snapshot) == set()
 
 
@@ -278,8 +278,8 @@ async def test_old_evidence_expires_while_ktui_cannot_reach_the_controller(
 async def test_single_check_compares_a_suspect_with_a_later_reference(
     reads: list[BrokerView | None], is_stale: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(_stale_views, "read_view", AsyncMock(side_effect=reads))
-    monkeypatch.setattr(_stale_views, "_SETTLE_S", 0)
+    monkeypatch.setattr(stale_views, "read_view", AsyncMock(side_effect=reads))
+    monkeypatch.setattr(stale_views, "_SETTLE_S", 0)
     polled, _ = state(Mode.KRAFT)
     polled.pool.learn(ADDRESSES)
     polled.pool.choice = Mock()

@@ -9,15 +9,15 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.link import Link, VersionRange
-from ktui.adapters.cluster.partitions import Partition, build_table
-from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
-from ktui.adapters.polling._transaction_markers import has_recent_markers
-from ktui.adapters.polling.topic_producers import fetch_topic_producers
-from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui._adapters.client.connections.lane import Lane
+from ktui._adapters.client.connections.link import Link, VersionRange
+from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.topics import Topic
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
+from ktui._adapters.polling.topic_producers import fetch_topic_producers
+from ktui._adapters.polling.transaction_markers import has_recent_markers
+from ktui._adapters.transactions.verdict import TransactionStatus
 from tests.adapters.client.connections.scripted_link import ScriptedLink, response
 from tests.adapters.client.fake_cluster import KnownBrokers
 

@@ -8,11 +8,11 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui.adapters.client.connections.blocking._persistence import MARKER, has_persistent_state
-from ktui.adapters.client.connections.blocking._policy import Reach, Role
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.cluster.events import SourceName, SourceState, Stamp
-from ktui.adapters.cluster.model import (
+from ktui._adapters.client.connections.blocking.persistence import MARKER, has_persistent_state
+from ktui._adapters.client.connections.blocking.policy import Reach, Role
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.cluster.events import SourceName, SourceState, Stamp
+from ktui._adapters.cluster.model import (
     _ZOOKEEPER_ROUTE,
     NO_ZOOKEEPER,
     VERSIONS,
@@ -20,21 +20,21 @@ from ktui.adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui.adapters.common.errors import FailureKind, NoResponseError, RequestWithheldError
-from ktui.adapters.groups.snapshot import EMPTY_GROUPS
-from ktui.adapters.live.problem_detector import ProblemDetector
-from ktui.adapters.live.snapshot_reducer import SnapshotReducer
-from ktui.adapters.polling import _zookeeper_witness
-from ktui.adapters.polling._zookeeper_witness import ZooKeeperWitnessPoller
-from ktui.adapters.polling.scope import WHOLE_CLUSTER
-from ktui.adapters.problems.recovery import recovery_steps
-from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
-from ktui.adapters.zookeeper.connection.server_status import _NO_QUORUM, ServerStatus
-from ktui.adapters.zookeeper.source import ZooKeeperSource
-from ktui.tui.cli.cluster.status_check import StatusReport
-from ktui.tui.cli.printing import print_read_failures
-from ktui.tui.problems.outage import summarize_outage
-from ktui.tui.text.times import TimeFormatter
+from ktui._adapters.common.errors import FailureKind, NoResponseError, RequestWithheldError
+from ktui._adapters.groups.snapshot import EMPTY_GROUPS
+from ktui._adapters.live.problem_detector import ProblemDetector
+from ktui._adapters.live.snapshot_reducer import SnapshotReducer
+from ktui._adapters.polling import zookeeper_witness
+from ktui._adapters.polling.scope import WHOLE_CLUSTER
+from ktui._adapters.polling.zookeeper_witness import ZooKeeperWitnessPoller
+from ktui._adapters.problems.recovery import recovery_steps
+from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
+from ktui._adapters.zookeeper.connection.server_status import _NO_QUORUM, ServerStatus
+from ktui._adapters.zookeeper.source import ZooKeeperSource
+from ktui._tui.cli.cluster.status_check import StatusReport
+from ktui._tui.cli.printing import print_read_failures
+from ktui._tui.problems.outage import summarize_outage
+from ktui._tui.text.times import TimeFormatter
 from tests.adapters.polling.poll_states import state
 from tests.tui.builders import NOW, kraft, topic
 
@@ -56,9 +56,9 @@ CONFIGS = ({"orders": object()}, {})
 async def test_unreachable_zookeeper_is_not_an_outage_while_a_broker_reads_from_it(
     responses: list[object], is_down: bool, threads: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(_zookeeper_witness, "fetch_topic_settings", fetch := AsyncMock(side_effect=responses))
+    monkeypatch.setattr(zookeeper_witness, "fetch_topic_settings", fetch := AsyncMock(side_effect=responses))
     configs = {"num.io.threads": Mock(value=str(threads))}
-    monkeypatch.setattr(_zookeeper_witness, "describe_broker_configs", AsyncMock(return_value=configs))
+    monkeypatch.setattr(zookeeper_witness, "describe_broker_configs", AsyncMock(return_value=configs))
     is_down |= threads == 2
     polled, events = state(Mode.ZOOKEEPER, zookeeper="z:2181")
     pool = polled.pool = Mock()
@@ -108,9 +108,9 @@ async def test_guard_gets_registrations_from_a_broker_only_while_it_reads_from_z
 ) -> None:
     fetch = AsyncMock(return_value=CONFIGS, side_effect=None if is_up else NoResponseError("timed out"))
     configs = {"num.io.threads": Mock(value=str(threads))}
-    monkeypatch.setattr(_zookeeper_witness, "fetch_topic_settings", fetch)
-    monkeypatch.setattr(_zookeeper_witness, "describe_broker_configs", AsyncMock(return_value=configs))
-    monkeypatch.setattr(_zookeeper_witness, "read_view", AsyncMock(return_value=Mock(brokers=(1, 3))))
+    monkeypatch.setattr(zookeeper_witness, "fetch_topic_settings", fetch)
+    monkeypatch.setattr(zookeeper_witness, "describe_broker_configs", AsyncMock(return_value=configs))
+    monkeypatch.setattr(zookeeper_witness, "read_view", AsyncMock(return_value=Mock(brokers=(1, 3))))
     polled, _ = state(Mode.ZOOKEEPER, zookeeper="z:2181")
     pool = polled.pool = Mock()
     pool.sibling.return_value = pool
@@ -145,9 +145,9 @@ async def test_single_check_in_a_new_container_risks_no_thread_and_claims_no_out
     if situation == "persistent state":
         os.utime(tmp_path / MARKER, (0, 0))
     monkeypatch.setattr(
-        _zookeeper_witness, "fetch_topic_settings", fetch := AsyncMock(side_effect=NoResponseError(""))
+        zookeeper_witness, "fetch_topic_settings", fetch := AsyncMock(side_effect=NoResponseError(""))
     )
-    monkeypatch.setattr(_zookeeper_witness, "_can_spare_a_thread", AsyncMock(return_value=True))
+    monkeypatch.setattr(zookeeper_witness, "_can_spare_a_thread", AsyncMock(return_value=True))
     polled, events = state(Mode.ZOOKEEPER, zookeeper="z:2181")
     pool = polled.pool = Mock()
     pool.sibling.return_value, polled.scope = pool, WHOLE_CLUSTER

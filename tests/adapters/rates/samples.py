@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.cluster.partitions import build_table
-from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.adapters.rates.store import RateStore, Tick
-from ktui.adapters.rates.tracker import TopicRateTracker
+from ktui._adapters.cluster.partitions import build_table
+from ktui._adapters.cluster.topics import Topic
+from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui._adapters.rates.store import RateStore, Tick
+from ktui._adapters.rates.tracker import TopicRateTracker
 from tests.adapters.cluster.clusters import partition
 
 EPOCH: Final = 1_700_000_000.0

@@ -7,13 +7,13 @@ from random import Random
 
 import pytest
 
-from ktui.adapters.rates import _changes
-from ktui.adapters.rates._change_rule import find_change
-from ktui.adapters.rates._changes import ChangeFinder
-from ktui.adapters.rates._periods import Period
-from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.adapters.rates.tracker import TopicRateTracker
-from ktui.tui.lists.slices import run_steps_sync
+from ktui._adapters.rates import changes
+from ktui._adapters.rates.change_rule import find_change
+from ktui._adapters.rates.changes import ChangeFinder
+from ktui._adapters.rates.periods import Period
+from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui._adapters.rates.tracker import TopicRateTracker
+from ktui._tui.lists.slices import run_steps_sync
 from tests.adapters.rates.arrivals import arrivals, mixed_topics, watch
 from tests.adapters.rates.samples import EPOCH, Cluster, topic
 
@@ -73,7 +73,7 @@ def test_check_applies_the_rule_to_at_most_100_topics_and_starves_none(
 ) -> None:
     *_, rates = watch({f"t{number}": [500 - number] * 100 + [0] * 40 for number in range(150)})
     calls = []
-    monkeypatch.setattr(_changes, "find_change", lambda *args: calls.append(args) or find_change(*args))
+    monkeypatch.setattr(changes, "find_change", lambda *args: calls.append(args) or find_change(*args))
     finder = ChangeFinder()
     run_steps_sync(finder.check(rates, rates.topics.slots))
     assert len(calls) == 100

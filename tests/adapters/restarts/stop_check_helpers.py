@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.restarts.stop_check import StopCheck
+from ktui._adapters.cluster.model import ClusterSnapshot
+from ktui._adapters.restarts.stop_check import StopCheck
 from tests.adapters.client.requests.metadata.responses import topic
 from tests.adapters.restarts.fake_brokers import FakeBrokers
 from tests.tui.builders import kraft

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.restarts.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
-from ktui.adapters.restarts.judge import assess_stop
+from ktui._adapters.restarts.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
+from ktui._adapters.restarts.judge import assess_stop
 from tests.adapters.restarts.fake_brokers import FakeBrokers
 from tests.tui.builders import kraft, partition, topic
 

@@ -1,8 +1,8 @@
 from __future__ import annotations
 
-from ktui.adapters.restarts.eligible import with_eligible
-from ktui.adapters.restarts.judge import assess_stop
-from ktui.adapters.restarts.model import ReasonKind, UnsafeReason
+from ktui._adapters.restarts.eligible import with_eligible
+from ktui._adapters.restarts.judge import assess_stop
+from ktui._adapters.restarts.model import ReasonKind, UnsafeReason
 from tests.tui.builders import kraft, partition, topic
 
 ROWS = [partition(0, (1, 2, 3), (1,)), partition(1, (1, 2, 3), (1,)), partition(2, (1, 2, 3), (1, 2))]

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import (
+from ktui._adapters.cluster.model import (
     _CUT_OFF,
     BrokerState,
     Controller,
@@ -16,10 +16,10 @@ from ktui.adapters.cluster.model import (
     QuorumReplica,
     ReadFailure,
 )
-from ktui.adapters.cluster.partitions import NO_LEADER
-from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.restarts.judge import assess_stop, combine_verdicts
-from ktui.adapters.restarts.model import MissingEvidence, NodeRole, ReasonKind, UnsafeReason
+from ktui._adapters.cluster.partitions import NO_LEADER
+from ktui._adapters.cluster.topics import TopicSettings
+from ktui._adapters.restarts.judge import assess_stop, combine_verdicts
+from ktui._adapters.restarts.model import MissingEvidence, NodeRole, ReasonKind, UnsafeReason
 from tests.adapters.restarts.verdict_builders import YES, orders, reason_summary, verdict, voters
 from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper
 

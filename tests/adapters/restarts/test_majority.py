@@ -7,8 +7,8 @@ from itertools import combinations, product
 
 import pytest
 
-from ktui.adapters.cluster.model import ClusterSnapshot, ControllerProbe, Mode, Quorum, QuorumReplica
-from ktui.adapters.restarts.majority import CONTROLLERS_UNKNOWN, ControllerQuorum, controller_quorum
+from ktui._adapters.cluster.model import ClusterSnapshot, ControllerProbe, Mode, Quorum, QuorumReplica
+from ktui._adapters.restarts.majority import CONTROLLERS_UNKNOWN, ControllerQuorum, controller_quorum
 from tests.adapters.restarts.verdict_builders import voters
 from tests.support.broker_faults import replica
 

@@ -7,11 +7,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster._displaced_leaders import count_displaced_leaders
-from ktui.adapters.cluster.model import BrokerState, ControllerProbe
-from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui.adapters.restarts.judge import assess_stop
-from ktui.adapters.restarts.observation import node_statuses, unexplained_problems
+from ktui._adapters.cluster.displaced_leaders import count_displaced_leaders
+from ktui._adapters.cluster.model import BrokerState, ControllerProbe
+from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui._adapters.restarts.judge import assess_stop
+from ktui._adapters.restarts.observation import node_statuses, unexplained_problems
 from tests.tui.builders import (
     NOW,
     broker,

@@ -8,7 +8,7 @@ from itertools import combinations, product
 
 import pytest
 
-from ktui.adapters.cluster.model import (
+from ktui._adapters.cluster.model import (
     _CUT_OFF,
     HIDDEN_TOPICS,
     NO_TOPICS_RETURNED,
@@ -22,8 +22,8 @@ from ktui.adapters.cluster.model import (
     QuorumReplica,
     ReadFailure,
 )
-from ktui.adapters.restarts.judge import assess_stop
-from ktui.adapters.restarts.preconditions import ProbeResults
+from ktui._adapters.restarts.judge import assess_stop
+from ktui._adapters.restarts.preconditions import ProbeResults
 from tests.adapters.restarts.verdict_builders import orders, reason_summary, verdict, voters
 from tests.support.decoded import decoded
 from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.restarts.rolling_restart import (
+from ktui._adapters.restarts.rolling_restart import (
     SETTLE_TIME_S,
     RestartAdvice,
     RestartNodeState,

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui.adapters.cluster.model import ClusterSnapshot, Quorum, QuorumReplica
-from ktui.adapters.cluster.topics import Topic, TopicSettings
-from ktui.adapters.restarts.judge import assess_stop
-from ktui.adapters.restarts.model import StopVerdict
+from ktui._adapters.cluster.model import ClusterSnapshot, Quorum, QuorumReplica
+from ktui._adapters.cluster.topics import Topic, TopicSettings
+from ktui._adapters.restarts.judge import assess_stop
+from ktui._adapters.restarts.model import StopVerdict
 from tests.tui.builders import partition, topic
 
 YES = ("yes",)

@@ -9,18 +9,18 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.groups import _visibility
-from ktui.adapters.groups.history.model import GroupLog
-from ktui.adapters.groups.model import Committed, GroupDescription, GroupListing, GroupType, Member
-from ktui.adapters.groups.reading import GroupReport
-from ktui.adapters.rates.exact import BrokerCounters
-from ktui.adapters.review import consumers
-from ktui.adapters.review.facts import GroupPosition, TopicFacts, Traffic
-from ktui.adapters.review.unused import find_unused
-from ktui.tui.text.topic_review import explain
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.client.protocol.acl_operation import AclOperation
+from ktui._adapters.common.errors import NoResponseError
+from ktui._adapters.groups import visibility
+from ktui._adapters.groups.history.model import GroupLog
+from ktui._adapters.groups.model import Committed, GroupDescription, GroupListing, GroupType, Member
+from ktui._adapters.groups.reading import GroupReport
+from ktui._adapters.rates.exact import BrokerCounters
+from ktui._adapters.review import consumers
+from ktui._adapters.review.facts import GroupPosition, TopicFacts, Traffic
+from ktui._adapters.review.unused import find_unused
+from ktui._tui.text.topic_review import explain
 from tests.adapters.changes.groups.sample_commits import NOW, commit
 from tests.adapters.review.simulated import Log, Simulated, review_of
 from tests.tui.builders import small, topic
@@ -93,7 +93,7 @@ async def test_topic_review_is_incomplete_if_it_cannot_tell_which_topics_a_group
 
     monkeypatch.setattr(consumers.GroupSurvey, "list_all", list_all)
     monkeypatch.setattr(consumers, "read_groups", read_groups)
-    monkeypatch.setattr(_visibility, "describe_cluster", describe_cluster)
+    monkeypatch.setattr(visibility, "describe_cluster", describe_cluster)
     facts = TopicFacts(topic("orders"))
     survey = consumers.GroupSurvey(Mock(), small(), {"orders": facts}, timeout_s=1.0)
     await survey.run()

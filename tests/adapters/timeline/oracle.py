@@ -6,10 +6,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from random import Random
 
-from ktui.adapters.cluster.events import TopicState
-from ktui.adapters.cluster.partitions import Partition, build_table
-from ktui.adapters.timeline.entries import EntryValue
-from ktui.adapters.timeline.kinds import EventKind
+from ktui._adapters.cluster.events import TopicState
+from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.timeline.entries import EntryValue
+from ktui._adapters.timeline.kinds import EventKind
 
 Row = tuple[str, str, int | None, EntryValue, EntryValue]
 """The kind, topic, partition, old value and new value."""

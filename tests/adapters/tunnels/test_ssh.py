@@ -12,12 +12,12 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.security import Security
-from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
-from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import (
+from ktui._adapters.authentication.security import Security
+from ktui._adapters.client.connections.connection import Connection, ConnectionOpener
+from ktui._adapters.client.connections.lane import Lane
+from ktui._adapters.client.connections.pool import BrokerPool
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.common.errors import (
     AllAddressesFailedError,
     ConfigError,
     ConnectError,
@@ -25,10 +25,10 @@ from ktui.adapters.common.errors import (
     ConnectStep,
     FailureKind,
 )
-from ktui.adapters.tunnels.parse import parse_via
-from ktui.adapters.tunnels.tunnel import TunnelError
-from ktui.adapters.tunnels.web import create_opener
-from ktui.adapters.zookeeper.connection import _port_check
+from ktui._adapters.tunnels.parse import parse_via
+from ktui._adapters.tunnels.tunnel import TunnelError
+from ktui._adapters.tunnels.web import create_opener
+from ktui._adapters.zookeeper.connection import port_check
 from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.tunnels.route_helpers import REQUEST, children
 from tests.support.network import sshd
@@ -159,13 +159,13 @@ async def test_connection_error_names_the_address_that_the_ssh_host_cannot_reach
 
 def test_port_check_through_ssh_notices_a_refusal(server: Sshd, monkeypatch: pytest.MonkeyPatch) -> None:
     tunnel = parse_via(server.via)
-    monkeypatch.setattr(_port_check, "_RELAY_WAIT_S", 0.1)
+    monkeypatch.setattr(port_check, "_RELAY_WAIT_S", 0.1)
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        _port_check.check_port(Address(*listener.getsockname()), tunnel)
-    monkeypatch.setattr(_port_check, "_RELAY_WAIT_S", PROCESS_PATIENCE_S)
+        port_check.check_port(Address(*listener.getsockname()), tunnel)
+    monkeypatch.setattr(port_check, "_RELAY_WAIT_S", PROCESS_PATIENCE_S)
     host, _, port = closed_port().partition(":")
     with pytest.raises(TunnelError) as caught:
-        _port_check.check_port(Address(host, int(port)), tunnel)
+        port_check.check_port(Address(host, int(port)), tunnel)
     assert caught.value.kind is FailureKind.REFUSED
 
 
@@ -182,8 +182,8 @@ async def test_ssh_prompts_to_confirm_a_new_host_key(server: Sshd, tmp_path: Pat
 async def connect_with_terminal_prompt(server: Sshd, prompt: str, reply: str) -> None:
     """Answer a single prompt, then connect through the tunnel to the SSH server itself."""
     script = f"""
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.tunnels.parse import parse_via
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.tunnels.parse import parse_via
 route = parse_via({server.via!r})
 route.log_in()
 route.log_in()

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.watching.day import (
+from ktui._adapters.common.errors import ConfigError
+from ktui._adapters.watching.day import (
     DAY_S,
     FILE,
     MAX_GAP_S,
@@ -17,7 +17,7 @@ from ktui.adapters.watching.day import (
     HealthState,
     read_health_history,
 )
-from ktui.adapters.watching.state_store import WatchStateStore
+from ktui._adapters.watching.state_store import WatchStateStore
 
 
 def test_health_history_has_gaps_only_for_times_when_no_watcher_was_running() -> None:

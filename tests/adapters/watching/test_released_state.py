@@ -5,8 +5,8 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
-from ktui.adapters.watching.state_store import WatchStateStore
+from ktui._adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+from ktui._adapters.watching.state_store import WatchStateStore
 from tests.adapters.watching.scripted_watcher import Pager, ScriptedWatcher, with_problems
 from tests.tui.builders import NOW
 

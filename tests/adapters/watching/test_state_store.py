@@ -2,7 +2,7 @@
 
 import pytest
 
-from ktui.adapters.watching.state_store import WatchStateStore
+from ktui._adapters.watching.state_store import WatchStateStore
 
 
 @pytest.mark.parametrize("damaged", ['{"index": 1e999}', '{"index": null}', "{}", '{"ind'])

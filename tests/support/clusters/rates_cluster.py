@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import random
 
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.partitions import build_table
-from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui._adapters.cluster.partitions import build_table
+from ktui._adapters.cluster.topics import Topic, TopicMap
 from tests.adapters.cluster.clusters import partition
 
 

@@ -18,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
-from ktui.adapters.client.connections.blocking._persistence import MARKER, has_persistent_state
+from ktui._adapters.client.connections.blocking.persistence import MARKER, has_persistent_state
 
 ROOT: Final = Path(__file__).resolve().parents[3]
 _POLL_S: Final = 0.002
@@ -144,7 +144,7 @@ def _run_ktui(action: str, words: Sequence[str], *setting: Any) -> NoReturn:
     try:
         (_enter_home if action == "start" else _inherit)(*setting)
         sys.argv = ["ktui", *words]
-        importlib.import_module("ktui.tui.cli").main()
+        importlib.import_module("ktui._tui.cli").main()
     finally:
         os._exit(os.EX_SOFTWARE)  # ktui exits the process itself.
 
@@ -163,7 +163,7 @@ def _respond(request: list[Any], children: set[int]) -> int | None:
 
 def main() -> None:
     gc.disable()  # As ktui does during its own imports.
-    for package in ("ktui.adapters", "ktui.tui.cli"):
+    for package in ("ktui._adapters", "ktui._tui.cli"):
         for module in pkgutil.walk_packages(importlib.import_module(package).__path__, f"{package}."):
             importlib.import_module(module.name)
     gc.freeze()

@@ -16,27 +16,27 @@ TARGETS: Final = {
     "guards": (
         "changes/guard.py changes/lock.py changes/change.py changes/permissions.py changes/topic_checks.py"
         " common/topic_patterns.py changes/topics/remote_metadata.py"
-        " changes/reassignments/batched/_unclean_cancellation.py"
+        " changes/reassignments/batched/unclean_cancellation.py"
     ),
-    "executor": "changes/executor.py changes/evidence.py changes/operation.py changes/_preconditions.py",
+    "executor": "changes/executor.py changes/evidence.py changes/operation.py changes/preconditions.py",
     "destructive operations": (
-        "changes/operations/delete_*.py changes/backups.py changes/bulk_deletion.py changes/_disputes.py"
+        "changes/operations/delete_*.py changes/backups.py changes/bulk_deletion.py changes/disputes.py"
         " changes/operations/elect_unclean.py changes/operations/abort_transaction.py"
         " changes/operations/reset_offsets.py changes/operations/cancel_reassignment.py"
-        " changes/_offsets_at_time.py changes/groups/offsets_operation.py"
-        " changes/operations/alter_config*.py changes/elections/_config_effects.py changes/_inheritors.py"
+        " changes/offsets_at_time.py changes/groups/offsets_operation.py"
+        " changes/operations/alter_config*.py changes/elections/config_effects.py changes/inheritors.py"
         " changes/operations/reassign.py changes/operations/balance.py changes/reassignments/fewer_replicas.py"
         " changes/reassignments/current_replicas.py changes/operations/restore_*.py changes/restores/target.py"
-        " changes/operations/unregister_broker.py changes/operations/_remove_voter.py changes/_quorum/voter_*.py"
+        " changes/operations/unregister_broker.py changes/operations/remove_voter.py changes/quorum/voter_*.py"
         " changes/operations/*_connector_offsets.py changes/connectors/offsets_operation.py"
         " changes/operations/stop_connector.py changes/operations/fence_producer.py"
         " changes/operations/finalize_upgrade.py changes/operations/add_partitions.py"
     ),
     "safe to stop": "restarts/judge.py restarts/majority.py restarts/preconditions.py restarts/stop_check.py",
-    "account of a read": "records/_account.py client/_fetching/account.py common/_offset_account.py",
+    "account of a read": "records/account.py client/fetching/account.py common/offset_account.py",
     "partition health": (
-        "cluster/health.py cluster/_partition_states.py cluster/served_topics.py"
-        " cluster/_reassigning.py cluster/problems/stalls.py"
+        "cluster/health.py cluster/partition_states.py cluster/served_topics.py"
+        " cluster/reassigning.py cluster/problems/stalls.py"
     ),
 }
 """Shell patterns, relative to `adapters/`."""

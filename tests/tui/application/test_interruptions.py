@@ -14,8 +14,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.registry import OPERATIONS
-from ktui.tui.exports.new_files import _last_export
+from ktui._adapters.changes.registry import OPERATIONS
+from ktui._tui.exports.new_files import _last_export
 from tests.support.programs.terminal import ROOT, Terminal
 from tests.tui.application.interruptions import EXPORTS, SIGNALS, WAYS, leave, plan_example
 

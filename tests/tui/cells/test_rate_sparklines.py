@@ -4,8 +4,8 @@ from random import Random
 
 import pytest
 
-from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.tui.cells._rate_sparklines import draw, span_s
+from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui._tui.cells.rate_sparklines import draw, span_s
 from tests.adapters.rates.arrivals import arrivals, watch
 from tests.adapters.rates.samples import Cluster, topic
 

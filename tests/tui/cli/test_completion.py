@@ -12,12 +12,12 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.addresses import parse_addresses
-from ktui.tui.cli import _saved_names
-from ktui.tui.cli._saved_names import save_names
-from ktui.tui.profiles.config import config_path, read_config
-from ktui.tui.profiles.connection import profile_connection_config
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.common.addresses import parse_addresses
+from ktui._tui.cli import saved_names
+from ktui._tui.cli.saved_names import save_names
+from ktui._tui.profiles.config import config_path, read_config
+from ktui._tui.profiles.connection import profile_connection_config
 from tests.support.clusters.foreign import Foreign
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import Terminal
@@ -217,11 +217,11 @@ via = "touch {tmp_path}/ran {{host}} {{port}}"
 
 
 def test_only_the_most_recent_clusters_keep_their_names(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_saved_names, "MAX_FILES", 1)
+    monkeypatch.setattr(saved_names, "MAX_FILES", 1)
     targets = [ConnectionConfig(name=name) for name in "ab"]
     for target in targets:
         save_names(target, "topics", ["orders"])
-    assert [_saved_names.saved_names(target, "topics") for target in targets] == [[], ["orders"]]
+    assert [saved_names.saved_names(target, "topics") for target in targets] == [[], ["orders"]]
 
 
 ODD_NAMES = {

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import json
 
-from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.masking import MaskRule, Masks
-from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.record import TimestampType
-from ktui.tui.exports.record_json import record_document, record_line
+from ktui._adapters.common.decoded_text import RecordPart
+from ktui._adapters.common.masking import MaskRule, Masks
+from ktui._adapters.records.decoding.decoder import Decoder
+from ktui._adapters.records.record import TimestampType
+from ktui._tui.exports.record_json import record_document, record_line
 from tests.support.records import record
 
 

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.restarts.model import MissingEvidence, ReasonKind, UnsafeReason
-from ktui.tui.text.stop_reasons import describe_stop_reason
+from ktui._adapters.restarts.model import MissingEvidence, ReasonKind, UnsafeReason
+from ktui._tui.text.stop_reasons import describe_stop_reason
 
 ONE = (("orders", (3,)),)
 FOUR = (("orders", (0, 1, 2, 3)),)

@@ -5,8 +5,8 @@ import sys
 
 import pytest
 
-from ktui.tui.tty import _installation
-from ktui.tui.tty.unexpected_errors import log_unexpected_error
+from ktui._tui.tty import installation
+from ktui._tui.tty.unexpected_errors import log_unexpected_error
 from tests.support.programs.terminal import ROOT, Terminal
 
 
@@ -48,9 +48,9 @@ def test_error_message_advises_a_restart_if_ktui_was_upgraded_while_running(
 ):
     module = tmp_path / "module.py"
     module.touch()
-    monkeypatch.setattr(_installation, "_PATH", str(module))
-    monkeypatch.setattr(_installation, "_IDENTITY_AT_START", _installation._identity())
+    monkeypatch.setattr(installation, "_PATH", str(module))
+    monkeypatch.setattr(installation, "_IDENTITY_AT_START", installation._identity())
     if is_upgraded:
         os.utime(module, (1, 1))
-    message = log_unexpected_error(ModuleNotFoundError("ktui.tui.views.tail"), "a screen")
-    assert (message == _installation.REPLACED_MESSAGE) is is_upgraded
+    message = log_unexpected_error(ModuleNotFoundError("ktui._tui.views.tail"), "a screen")
+    assert (message == installation.REPLACED_MESSAGE) is is_upgraded

@@ -6,10 +6,10 @@ import asyncio
 from collections.abc import Callable, Collection
 from types import SimpleNamespace
 
-from ktui.adapters.cluster.model import ClusterSnapshot, Quorum
-from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.restarts.judge import assess_stop
-from ktui.adapters.restarts.model import StopAssessment
+from ktui._adapters.cluster.model import ClusterSnapshot, Quorum
+from ktui._adapters.common.errors import NoResponseError
+from ktui._adapters.restarts.judge import assess_stop
+from ktui._adapters.restarts.model import StopAssessment
 
 
 class Brokers:

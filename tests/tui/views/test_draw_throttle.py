@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from types import SimpleNamespace
 
-from ktui.tui.views.draw_throttle import MAX_DRAW_INTERVAL_S, DrawThrottle
+from ktui._tui.views.draw_throttle import MAX_DRAW_INTERVAL_S, DrawThrottle
 from tests.tui.scripted_feed import Clocks
 
 

@@ -5,7 +5,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from ktui.widgets.charts.chart_axes import (
+from ktui._widgets.charts.chart_axes import (
     _value_axis_labels,
     short_number,
     time_range_labels,

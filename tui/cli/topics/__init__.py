@@ -1,5 +1,5 @@
 """The `ktui topic` commands.
 
-`commands.py` declares them. `reading.py`, `_describing.py`, `producers.py` and `changing.py` implement them, and
+`commands.py` declares them. `reading.py`, `describing.py`, `producers.py` and `changing.py` implement them, and
 `text.py` and `json.py` format the output.
 """

@@ -6,33 +6,32 @@ from collections.abc import Iterator, Sequence
 from itertools import zip_longest
 from typing import Final, NamedTuple
 
-from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.formats import counted
-from ktui.adapters.common.masking import Masks
-from ktui.adapters.dead_letters.differences import differing_parts
-from ktui.adapters.dead_letters.letter import (
+from ktui._adapters.common.decoded_text import RecordPart
+from ktui._adapters.common.errors import AdapterError
+from ktui._adapters.common.formats import counted
+from ktui._adapters.common.masking import Masks
+from ktui._adapters.dead_letters.differences import differing_parts
+from ktui._adapters.dead_letters.letter import (
     DeadLetter,
     LetterId,
     application_headers,
     parse_dead_letter,
     valid_timestamp,
 )
-from ktui.adapters.dead_letters.originals import OriginalFetcher
-from ktui.adapters.dead_letters.topic_log import TopicAccess, TopicLog
-from ktui.adapters.records._visitors import is_withheld
-from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.json_text import indent_json, is_json
-from ktui.adapters.records.record import Headers, Record
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
-from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import TimeFormatter
-from ktui.tui.views.dead_letters.rows import format_origin
-from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.tail.json_colours import highlight_json, unescape_unicode
-from ktui.widgets.text.cells import Line, TextRun, Tone
-from ktui.widgets.text.fitting import cut, cut_line, fit_line, wrap_line
+from ktui._adapters.dead_letters.originals import OriginalFetcher
+from ktui._adapters.dead_letters.topic_log import TopicAccess, TopicLog
+from ktui._adapters.records.decoding.decoder import Decoder
+from ktui._adapters.records.decoding.json_text import indent_json, is_json
+from ktui._adapters.records.record import Headers, Record
+from ktui._adapters.records.visitors import is_withheld
+from ktui._frozen import frozen
+from ktui._tui.text.sanitise import safe
+from ktui._tui.text.times import TimeFormatter
+from ktui._tui.views.dead_letters.rows import format_origin
+from ktui._tui.views.detailed_table import heading
+from ktui._tui.views.tail.json_colours import highlight_json, unescape_unicode
+from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui._widgets.text.fitting import cut, cut_line, fit_line, wrap_line
 
 _MAX_TEXT_LENGTH: Final = 4_000
 """The maximum length of a displayed key, value or message."""
@@ -67,7 +66,6 @@ async def read_pair(brokers: TopicAccess, topic: str, letter_id: LetterId) -> De
         return DeadLetterPair(letter, f"the original record could not be read ({error})")
 
 
-@method_aliases(of="decode")
 @frozen
 class DeadLetterDecoder:
     """A decoder for the keys and values of dead letters.

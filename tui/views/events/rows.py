@@ -10,24 +10,23 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Final
 
-from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.formats import counted
-from ktui.adapters.common.steps import Steps
-from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
-from ktui.adapters.timeline.kinds import UNCLEAN
-from ktui.adapters.timeline.milestones import with_milestones
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
-from ktui.tui._subject import NO_SUBJECT
-from ktui.tui.cells._names import topic_names
-from ktui.tui.cells.values import time_cell
-from ktui.tui.console._saved.history import TimelineWithHistory
-from ktui.tui.lists._matching import EffectMatcher
-from ktui.tui.lists._query import Query
-from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.text.events import (
+from ktui._adapters.cluster.topics import TopicMap
+from ktui._adapters.common.formats import counted
+from ktui._adapters.common.steps import Steps
+from ktui._adapters.live.state_publisher import ClusterState
+from ktui._adapters.timeline.entries import TimelineEntry
+from ktui._adapters.timeline.event_group import EventGroup, TimelineSnapshot
+from ktui._adapters.timeline.kinds import UNCLEAN
+from ktui._adapters.timeline.milestones import with_milestones
+from ktui._frozen import frozen
+from ktui._tui.cells.names import topic_names
+from ktui._tui.cells.values import time_cell
+from ktui._tui.console.saved.history import TimelineWithHistory
+from ktui._tui.lists.matching import EffectMatcher
+from ktui._tui.lists.name_filter import NameFilter
+from ktui._tui.lists.query import Query
+from ktui._tui.subject import NO_SUBJECT
+from ktui._tui.text.events import (
     OBSERVED,
     describe_consequences,
     describe_entry,
@@ -37,12 +36,12 @@ from ktui.tui.text.events import (
     event_group_tone,
     short_outcome,
 )
-from ktui.tui.text.formats import number
-from ktui.tui.text.times import TimeFormatter
-from ktui.tui.views.events import _subjects
-from ktui.widgets.tables._names import NamedRows, NameParts
-from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui._tui.text.formats import number
+from ktui._tui.text.times import TimeFormatter
+from ktui._tui.views.events import subjects
+from ktui._widgets.tables.names import NamedRows, NameParts
+from ktui._widgets.tables.rows import Row
+from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("time", "TIME", 13),
@@ -90,7 +89,6 @@ class FilteredEventGroups:
         return story.size if indexes is None else len(indexes)
 
 
-@method_aliases(at="event_at")
 class EventRows(NamedRows):
     """The row model of the event table: groups newest first, with each expanded group's events below it."""
 
@@ -212,7 +210,6 @@ def split_event_text(entry: TimelineEntry) -> tuple[str, str]:
     return first, rest
 
 
-@method_aliases(choose="select")
 class EventGroupFilter:
     """A filter that selects event groups by text and broker, and caches the results for unchanged groups."""
 
@@ -270,7 +267,7 @@ class EventGroupFilter:
         when = f" {self._times.clock(group.started_at)}" if self._times and is_time else ""
         text = f"{event_group_title(group)} {describe_consequences(group)}{when}"
         return (
-            yield from self._matcher.first_effect(_subjects.group_subject(group).searched_by(text))
+            yield from self._matcher.first_effect(subjects.group_subject(group).searched_by(text))
         ) is not None
 
     def _matching_entries(self, group: EventGroup) -> Steps[Sequence[int] | None]:
@@ -279,7 +276,7 @@ class EventGroupFilter:
         Returns None, meaning all events, if none passes, because the filter then matched the group itself.
         """
         found: list[int] = []
-        for effect, positions in _subjects.event_subjects(group):
+        for effect, positions in subjects.event_subjects(group):
             passing = self._matcher.passing(NO_SUBJECT, effect)
             if passing is not None and passing.object is not None and passing.object != effect.object:
                 found += (each for each in positions if group.entry(each).partition in passing.object.indexes)

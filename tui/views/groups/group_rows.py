@@ -6,24 +6,14 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Seq
 from functools import cached_property
 from typing import Final
 
-from ktui.adapters.acls.model import quote_if_padded
-from ktui.adapters.common.formats import and_more, counted
-from ktui.adapters.groups._consumed import as_consumed, other_partitions
-from ktui.adapters.groups._topology import Topology
-from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, LagStatus, Member
-from ktui.tui.cells._group_attention import console_state_cell
-from ktui.tui.cells._names import names_or_count
-from ktui.tui.cells._offline_lag import (
-    NONE_OFFLINE,
-    OFFLINE_CELL,
-    OFFLINE_SYMBOL,
-    Offline,
-    end_and_lag,
-    offline_count_cell,
-    total_lag_cell,
-)
-from ktui.tui.cells.group_cells import group_state, group_type_label
-from ktui.tui.cells.lag_cells import (
+from ktui._adapters.acls.model import quote_if_padded
+from ktui._adapters.common.formats import and_more, counted
+from ktui._adapters.groups.consumed import as_consumed, other_partitions
+from ktui._adapters.groups.model import GroupDetail, GroupListing, GroupPartition, LagStatus, Member
+from ktui._adapters.groups.topology import Topology
+from ktui._tui.cells.group_attention import console_state_cell
+from ktui._tui.cells.group_cells import group_state, group_type_label
+from ktui._tui.cells.lag_cells import (
     NO_MEMBERS,
     NONE,
     catch_up_cell,
@@ -33,14 +23,24 @@ from ktui.tui.cells.lag_cells import (
     time_lag_cell,
     trend_cell,
 )
-from ktui.tui.cells.values import text_cell
-from ktui.tui.text._subscriptions import subscription_terms
-from ktui.tui.text.formats import UNKNOWN, number
-from ktui.tui.text.sanitise import safe
-from ktui.tui.views.groups.notes import RetentionLookup, offset_warnings
-from ktui.widgets.tables._names import NamedRows, NameParts
-from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui._tui.cells.names import names_or_count
+from ktui._tui.cells.offline_lag import (
+    NONE_OFFLINE,
+    OFFLINE_CELL,
+    OFFLINE_SYMBOL,
+    Offline,
+    end_and_lag,
+    offline_count_cell,
+    total_lag_cell,
+)
+from ktui._tui.cells.values import text_cell
+from ktui._tui.text.formats import UNKNOWN, number
+from ktui._tui.text.sanitise import safe
+from ktui._tui.text.subscriptions import subscription_terms
+from ktui._tui.views.groups.notes import RetentionLookup, offset_warnings
+from ktui._widgets.tables.names import NamedRows, NameParts
+from ktui._widgets.tables.rows import Row
+from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 PARTITION_COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 20, grow=True, min_width=12, holds_names=True),

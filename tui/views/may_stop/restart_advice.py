@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
 
-from ktui.adapters.common.formats import counted
-from ktui.adapters.problems.model import Problem, ProblemKind, Severity
-from ktui.adapters.restarts.rolling_restart import NodeRestart, RestartAdvice, RestartStage, RollingRestart
-from ktui.tui.problems.descriptions import problem_title
-from ktui.tui.text.formats import age, ids, number
-from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.may_stop.details import bullet_lines
-from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui._adapters.common.formats import counted
+from ktui._adapters.problems.model import Problem, ProblemKind, Severity
+from ktui._adapters.restarts.rolling_restart import NodeRestart, RestartAdvice, RestartStage, RollingRestart
+from ktui._tui.problems.descriptions import problem_title
+from ktui._tui.text.formats import age, ids, number
+from ktui._tui.views.detailed_table import heading
+from ktui._tui.views.may_stop.details import bullet_lines
+from ktui._widgets.text.cells import Line, TextRun, Tone
 
 
 def rolling_restart_lines(

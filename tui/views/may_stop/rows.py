@@ -6,17 +6,17 @@ from collections.abc import Collection, Hashable
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.restarts.model import MissingEvidence, NodeRole, ReasonKind, StopAnswer, StopVerdict
-from ktui.adapters.restarts.rolling_restart import NodeRestart, RestartAdvice, RestartStage, RollingRestart
-from ktui.adapters.restarts.survey import merge_partitions
-from ktui.tui.text._stop_warnings import outage_label
-from ktui.tui.text.formats import age, number
-from ktui.tui.text.labels import CONTROLLER_SYMBOL
-from ktui.tui.text.sanitise import safe
-from ktui.tui.text.stop_reasons import describe_stop_reason, format_affected_partitions
-from ktui.tui.views.may_stop.poller import StopPollResult
-from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
+from ktui._adapters.restarts.model import MissingEvidence, NodeRole, ReasonKind, StopAnswer, StopVerdict
+from ktui._adapters.restarts.rolling_restart import NodeRestart, RestartAdvice, RestartStage, RollingRestart
+from ktui._adapters.restarts.survey import merge_partitions
+from ktui._tui.text.formats import age, number
+from ktui._tui.text.labels import CONTROLLER_SYMBOL
+from ktui._tui.text.sanitise import safe
+from ktui._tui.text.stop_reasons import describe_stop_reason, format_affected_partitions
+from ktui._tui.text.stop_warnings import outage_label
+from ktui._tui.views.may_stop.poller import StopPollResult
+from ktui._widgets.tables.rows import Row
+from ktui._widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("node", "NODE", 7),

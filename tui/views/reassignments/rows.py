@@ -6,16 +6,15 @@ from collections import deque
 from collections.abc import Collection, Hashable, Sequence
 from typing import Final
 
-from ktui.adapters.changes.reassignments.progress import ReassignmentProgress
-from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
-from ktui.adapters.common.formats import counted, format_throughput
-from ktui.aliases import method_aliases
-from ktui.tui.cells.values import size_cell
-from ktui.tui.text._reassignment_progress import progress_text
-from ktui.tui.text.formats import UNKNOWN, age, ids, rate
-from ktui.tui.text.sanitise import safe
-from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui._adapters.changes.reassignments.progress import ReassignmentProgress
+from ktui._adapters.changes.reassignments.throttle import ThrottleStatus
+from ktui._adapters.common.formats import counted, format_throughput
+from ktui._tui.cells.values import size_cell
+from ktui._tui.text.formats import UNKNOWN, age, ids, rate
+from ktui._tui.text.reassignment_progress import progress_text
+from ktui._tui.text.sanitise import safe
+from ktui._widgets.tables.rows import Row
+from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=14, holds_names=True),
@@ -33,7 +32,6 @@ RATE_WINDOW_S: Final = 30.0
 MovedPartition = tuple[str, int]
 
 
-@method_aliases(of="rate_for", take="update")
 class CopyRateTracker:
     """A tracker of each reassignment's copy rate in bytes per second, averaged over `RATE_WINDOW_S`."""
 

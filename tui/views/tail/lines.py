@@ -8,36 +8,43 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui.adapters.common.formats import counted, plural
-from ktui.adapters.records._account import START_GAPS, GapKind
-from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.decoding.plain import decode_prefix, decode_text
-from ktui.adapters.records.filters._wider import suggest_wider
-from ktui.adapters.records.filters.hints import syntax_hint
-from ktui.adapters.records.matching._example_key import EXAMPLE
-from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_snapshot import RecordWindow, TailCounts, TailSnapshot, TailState
-from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Offset, Since, Start, StartOffsets
-from ktui.aliases import method_aliases
-from ktui.tui.lists.search_messages import describe_search_progress
-from ktui.tui.text.formats import UNKNOWN, number, rate
-from ktui.tui.text.labels import ABSENT, EMPTY
-from ktui.tui.text.sanitise import safe
-from ktui.tui.text.times import TimeFormatter
-from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.tail._binary_keys import LEADING_ZEROS, SharedKeyParts
-from ktui.tui.views.tail.formats import console_hint
-from ktui.tui.views.tail.json_columns import (
+from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui._adapters.common.formats import counted, plural
+from ktui._adapters.records.account import START_GAPS, GapKind
+from ktui._adapters.records.decoding.decoder import Decoder
+from ktui._adapters.records.decoding.plain import decode_prefix, decode_text
+from ktui._adapters.records.filters.hints import syntax_hint
+from ktui._adapters.records.filters.wider import suggest_wider
+from ktui._adapters.records.matching.example_key import EXAMPLE
+from ktui._adapters.records.record import Record
+from ktui._adapters.records.tail_snapshot import RecordWindow, TailCounts, TailSnapshot, TailState
+from ktui._adapters.records.tail_start import (
+    Earliest,
+    LastRecords,
+    Latest,
+    Offset,
+    Since,
+    Start,
+    StartOffsets,
+)
+from ktui._tui.lists.search_messages import describe_search_progress
+from ktui._tui.text.formats import UNKNOWN, number, rate
+from ktui._tui.text.labels import ABSENT, EMPTY
+from ktui._tui.text.sanitise import safe
+from ktui._tui.text.times import TimeFormatter
+from ktui._tui.views.help_page import HelpPage
+from ktui._tui.views.tail.binary_keys import LEADING_ZEROS, SharedKeyParts
+from ktui._tui.views.tail.formats import console_hint
+from ktui._tui.views.tail.json_columns import (
     MAX_PARSED_BYTES,
     JsonColumns,
     choose_columns,
     format_json_value,
     parse_json_object,
 )
-from ktui.widgets.lines.segments import StatusSegment
-from ktui.widgets.text.cells import Line, TextRun, Tone
-from ktui.widgets.text.fitting import fit, text_width
+from ktui._widgets.lines.segments import StatusSegment
+from ktui._widgets.text.cells import Line, TextRun, Tone
+from ktui._widgets.text.fitting import fit, text_width
 
 TOO_LARGE: Final = "The value is too large to copy. Open the record and press ctrl+e to export it."
 TIME_WIDTH: Final = 12
@@ -79,13 +86,6 @@ ABOUT: Final = HelpPage(
 )
 
 
-@method_aliases(
-    fields_of="json_fields",
-    key_of="decode_key",
-    most_key="max_key_width",
-    suits="is_valid_for",
-    time_of="format_time",
-)
 @dataclass
 class TailLineFormatter:
     """A formatter that turns records into the aligned lines of the record list.
@@ -278,7 +278,6 @@ def one_line(text: str, most: int) -> str:
     return safe(_LINE_BREAKS.sub(" ", text[: 2 * most]).strip())[: 2 * most]
 
 
-@method_aliases(then="with_window")
 @dataclass
 class RecordLines:
     """The line source of the record list, which formats a window of records on demand and caches the lines."""

@@ -10,11 +10,11 @@ from functools import lru_cache
 from operator import itemgetter
 from typing import Final
 
-from ktui.adapters.client.protocol.primitive_types import uvarint
-from ktui.adapters.client.requests.metadata.layout import MetadataLayout, PartitionsShape
-from ktui.adapters.cluster.events import HealthHint
-from ktui.adapters.cluster.partitions import NOT_LOADED, Column, pack_table
-from ktui.adapters.cluster.replica_sets import (
+from ktui._adapters.client.protocol.primitive_types import uvarint
+from ktui._adapters.client.requests.metadata.layout import MetadataLayout, PartitionsShape
+from ktui._adapters.cluster.events import HealthHint
+from ktui._adapters.cluster.partitions import NOT_LOADED, Column, pack_table
+from ktui._adapters.cluster.replica_sets import (
     EMPTY_REPLICA_SET,
     NO_PREFERRED_LEADER,
     intern_replica_column,
@@ -23,7 +23,6 @@ from ktui.adapters.cluster.replica_sets import (
     preferred_leader_column,
     preferred_leader_id,
 )
-from ktui.aliases import method_aliases
 
 WIDTH: Final = 4
 MAX_INDEX: Final = 1_000_000
@@ -45,7 +44,6 @@ _INT32: Final = struct.Struct(">i")
 _UNKNOWN: Final = {Column.LEADER: NOT_LOADED, Column.LEADER_EPOCH: NOT_LOADED, Column.VERSION: -1}
 
 
-@method_aliases(are_whole="are_valid")
 class ReplicaArrayCache(dict[bytes, bytes]):
     """A cache from a partition's raw replica arrays to its replica set numbers and expected leader, as native int32.
 

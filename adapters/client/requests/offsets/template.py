@@ -9,10 +9,9 @@ from __future__ import annotations
 import struct
 from collections.abc import Sequence
 
-from ktui.adapters.client.requests.offsets.table import DecodedOffsets, EndOffsets, OffsetRows, decode
-from ktui.adapters.client.requests.offsets.wire import offsets_format
-from ktui.adapters.common.steps import Steps, StepTimer
-from ktui.aliases import method_aliases
+from ktui._adapters.client.requests.offsets.table import DecodedOffsets, EndOffsets, OffsetRows, decode
+from ktui._adapters.client.requests.offsets.wire import offsets_format
+from ktui._adapters.common.steps import Steps, StepTimer
 
 _THROTTLE_BYTES = 4
 _OFFSET_BYTES = 8
@@ -20,7 +19,6 @@ _BEFORE_OFFSET = 14
 """The size of the index, error code and timestamp that precede an entry's offset."""
 
 
-@method_aliases(learn="from_response")
 class ResponseTemplate:
     """The byte pattern of a ListOffsets response, used to extract only the offsets from responses that match it."""
 

@@ -9,8 +9,8 @@ from zlib import crc32
 
 import pytest
 
-from ktui.adapters.changes.dead_letters.targets import TargetTopic
-from ktui.adapters.records.record import Record, TimestampType
+from ktui._adapters.changes.dead_letters.targets import TargetTopic
+from ktui._adapters.records.record import Record, TimestampType
 from tests.adapters.changes.dead_letters.java_partitioner import java
 from tests.adapters.changes.fake_admin import FakeAdmin
 

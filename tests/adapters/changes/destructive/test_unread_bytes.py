@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.backups import _unread_bytes
-from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.plan import OutcomeState
-from ktui.adapters.changes.topic_spec import DeleteTopic
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui._adapters.backups import unread_bytes
+from ktui._adapters.changes.guard import GuardName
+from ktui._adapters.changes.plan import OutcomeState
+from ktui._adapters.changes.topic_spec import DeleteTopic
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.client.connections.link import VersionRange
+from ktui._adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.destructive import faults, scenario
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch
 from tests.support.clusters.segment_cluster import SegmentCluster
@@ -73,7 +73,7 @@ def test_only_unread_bytes_keep_a_topic_with_holes(case: str, tmp_path, monkeypa
     if case == "compatible":
         cluster.overhead = 100
     else:
-        monkeypatch.setattr(_unread_bytes, "infer_release", lambda _: "4.4")
+        monkeypatch.setattr(unread_bytes, "infer_release", lambda _: "4.4")
     if is_damaged := case.endswith("damaged"):
         faults.flip_bit(batch=0, byte=9, topic="audit")(cluster)
     if case == "written":
@@ -94,7 +94,7 @@ def test_only_unread_bytes_keep_a_topic_with_holes(case: str, tmp_path, monkeypa
 def test_empty_end_of_a_compacted_log_needs_a_matching_size(case: str, tmp_path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(scenario, "WiredCluster", SizedCluster)
-    monkeypatch.setattr(_unread_bytes, "infer_release", lambda _: "4.4")
+    monkeypatch.setattr(unread_bytes, "infer_release", lambda _: "4.4")
     run = scenario.Scenario({})
     cluster, (log,) = run.cluster, run.cluster.topics["audit"]
     cluster.versions[ApiKey.DESCRIBE_LOG_DIRS] = VersionRange(1, 4)

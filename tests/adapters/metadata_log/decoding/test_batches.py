@@ -9,13 +9,8 @@ import cramjam
 import pytest
 from crc32c import crc32c
 
-from ktui.adapters.metadata_log.decoding.batches import (
-    CorruptLogBatchError,
-    batch_size,
-    iter_log_batches,
-    read_batch_at,
-)
-from ktui.adapters.recordings.metadata_tape import iter_batches
+from ktui._adapters.metadata_log.decoding.batches import CorruptLogBatchError
+from ktui._compat.wrappers.metadata_batches import batch_size, iter_batches, iter_log_batches, read_batch_at
 from tests.adapters.metadata_log.reference_log import (
     Record,
     batch_bytes,

@@ -7,10 +7,17 @@ from dataclasses import fields, replace
 from pathlib import Path
 from typing import Any
 
-from ktui.adapters.cluster.events import ControllerChanged, SourceName, Stamp
-from ktui.adapters.cluster.model import Controller
-from ktui.adapters.connectors.model import FAILED, RUNNING, SINK, Connector, ConnectorsSnapshot, ConnectorTask
-from ktui.adapters.groups.model import (
+from ktui._adapters.cluster.events import ControllerChanged, SourceName, Stamp
+from ktui._adapters.cluster.model import Controller
+from ktui._adapters.connectors.model import (
+    FAILED,
+    RUNNING,
+    SINK,
+    Connector,
+    ConnectorsSnapshot,
+    ConnectorTask,
+)
+from ktui._adapters.groups.model import (
     GroupDescription,
     GroupDetail,
     GroupListing,
@@ -21,10 +28,10 @@ from ktui.adapters.groups.model import (
     Member,
     Stall,
 )
-from ktui.adapters.groups.snapshot import GroupsSnapshot
-from ktui.adapters.live.problem_detector import ProblemDetector
-from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.recordings.documents import SourceHealth
+from ktui._adapters.groups.snapshot import GroupsSnapshot
+from ktui._adapters.live.problem_detector import ProblemDetector
+from ktui._adapters.live.state_publisher import ClusterState
+from ktui._adapters.recordings.documents import SourceHealth
 from tests.adapters.recordings.studio import Studio
 
 

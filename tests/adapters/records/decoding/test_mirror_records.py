@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.records.decoding._mirror_records import (
+from ktui._adapters.records.decoding.mirror_records import (
     Checkpoint,
     Heartbeat,
     OffsetSync,

@@ -4,8 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.records.reading.newest import MAX_PREVIEW_PARTITIONS, PREVIEW_RECORDS, fetch_recent_records
+from ktui._adapters.common.errors import NoResponseError
+from ktui._adapters.records.reading.newest import (
+    MAX_PREVIEW_PARTITIONS,
+    PREVIEW_RECORDS,
+    fetch_recent_records,
+)
 from tests.support.clusters.log_cluster import LogCluster
 
 

@@ -6,17 +6,17 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui.adapters.compat.readers import completion_message
-from ktui.adapters.records.reading.context import TailContext
-from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
-from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.positioning import assign_start_offsets
-from ktui.adapters.records.reading.record_buffer import RecordBuffer
-from ktui.adapters.records.reading.start import create_topic_lookup
-from ktui.adapters.records.tail_snapshot import StopReason
-from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import LastRecords, Since
+from ktui._adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui._adapters.records.reading.context import TailContext
+from ktui._adapters.records.reading.count_back import adjust_starts_for_gaps
+from ktui._adapters.records.reading.partition_cursor import PartitionCursor
+from ktui._adapters.records.reading.positioning import assign_start_offsets
+from ktui._adapters.records.reading.record_buffer import RecordBuffer
+from ktui._adapters.records.reading.start import create_topic_lookup
+from ktui._adapters.records.tail_snapshot import StopReason
+from ktui._adapters.records.tail_spec import TailSpec
+from ktui._adapters.records.tail_start import LastRecords, Since
+from ktui._compat.wrappers.readers import completion_message
 from tests.support.clusters.log_cluster import LogCluster
 
 

@@ -5,17 +5,17 @@ from __future__ import annotations
 import struct
 from contextlib import asynccontextmanager
 
-from ktui.adapters.client.connections.blocking._policy import (
+from ktui._adapters.client.connections.blocking.policy import (
     Purpose,
     Role,
     sending_as,
 )
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
-from ktui.adapters.live.broker_lookup import create_broker_lookup
-from ktui.adapters.zookeeper.connection import _srvr, attempts
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.client.connections.lane import Lane
+from ktui._adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui._adapters.live.broker_lookup import create_broker_lookup
+from ktui._adapters.zookeeper.connection import attempts, srvr
 from tests.adapters.client.connections.blocking.zookeeper_brokers import text
 from tests.support.patience import PROCESS_PATIENCE_S
 
@@ -77,8 +77,8 @@ def inject(fault, lab, monkeypatch):
 
     match fault:
         case "refused":
-            monkeypatch.setattr(_srvr, "dial", refused)
-            monkeypatch.setattr(_srvr, "check_port", refused)
+            monkeypatch.setattr(srvr, "dial", refused)
+            monkeypatch.setattr(srvr, "check_port", refused)
         case "sasl":
             monkeypatch.setattr(lab.zookeeper, "requires_sasl", True)
         case "tls":
@@ -93,8 +93,8 @@ def inject(fault, lab, monkeypatch):
                 lab.zookeeper, "_srvr", lambda: b"This instance is not currently serving requests"
             )
         case "firewall":
-            monkeypatch.setattr(_srvr, "dial", dropped)
-            monkeypatch.setattr(_srvr, "check_port", dropped)
+            monkeypatch.setattr(srvr, "dial", dropped)
+            monkeypatch.setattr(srvr, "check_port", dropped)
         case "other cluster":
             lab.zookeeper.tree.put("/cluster/id", {"version": "1", "id": "other"})
         case "hidden znode":

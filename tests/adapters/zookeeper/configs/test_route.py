@@ -8,20 +8,20 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.client.connections.blocking._persistence import has_persistent_state
-from ktui.adapters.client.connections.blocking._policy import (
+from ktui._adapters.client.client import KafkaClient
+from ktui._adapters.client.connections.blocking.persistence import has_persistent_state
+from ktui._adapters.client.connections.blocking.policy import (
     Purpose,
     Reach,
     Role,
     sending_as,
 )
-from ktui.adapters.tunnels.tunnel import Tunnel
-from ktui.adapters.zookeeper._configs import access, reader, route
-from ktui.adapters.zookeeper._configs.stored import StoredDocument
-from ktui.adapters.zookeeper.connection import _srvr
-from ktui.adapters.zookeeper.source import ZooKeeperSource
-from ktui.tui.cli.cluster._doctor_ensemble import discovered_ensemble_lines
+from ktui._adapters.tunnels.tunnel import Tunnel
+from ktui._adapters.zookeeper.configs import access, reader, route
+from ktui._adapters.zookeeper.configs.stored import StoredDocument
+from ktui._adapters.zookeeper.connection import srvr as srvr_module
+from ktui._adapters.zookeeper.source import ZooKeeperSource
+from ktui._tui.cli.cluster.doctor_ensemble import discovered_ensemble_lines
 from tests.adapters.client.connections.blocking.guard_helpers import CLUSTER_ID
 from tests.adapters.zookeeper.configs.lab import (
     FROM_BROKER,
@@ -147,7 +147,7 @@ async def test_sasl_is_tried_once_in_ten_minutes_on_all_routes(lab, status, monk
 @pytest.mark.real_time
 async def test_given_ensemble_that_requires_sasl_is_not_retried_as_an_outage(lab, monkeypatch):
     inject("sasl", lab, monkeypatch)
-    monkeypatch.setattr("ktui.adapters.zookeeper.source.RETRY_INTERVAL_S", 0)
+    monkeypatch.setattr("ktui._adapters.zookeeper.source.RETRY_INTERVAL_S", 0)
     source = ZooKeeperSource(lab.zookeeper.ensemble)
     running = asyncio.create_task(source.run(lambda events: None))
     async with asyncio.timeout(PROCESS_PATIENCE_S):
@@ -221,7 +221,7 @@ async def test_healthy_tls_ensemble_gets_one_port_check_per_run(lab, status, mon
     inject("tls only", lab, monkeypatch)
     lab.configs["zookeeper.connect"] += f",localhost:{lab.zookeeper.ensemble.addresses[0].port}"
     monkeypatch.setattr(lab.zookeeper, "_srvr", srvr := Mock(return_value=b""))
-    monkeypatch.setattr(_srvr, "check_port", check_port := Mock(wraps=_srvr.check_port))
+    monkeypatch.setattr(srvr_module, "check_port", check_port := Mock(wraps=srvr_module.check_port))
     for runs in (1, 2):
         async with lab.process(Role.STATUS) as lookup:
             assert [await min_isr(lookup) for _ in range(3)] == [FROM_BROKER] * 3
@@ -243,7 +243,7 @@ async def test_running_process_checks_a_tls_ensemble_before_each_read(lab, statu
 
 async def lose_ensemble(lab, lookup, monkeypatch):
     """End the session of a running process, and make the lab's own server refuse connections."""
-    dial, old_port = _srvr.dial, lab.zookeeper.ensemble.addresses[0].port
+    dial, old_port = srvr_module.dial, lab.zookeeper.ensemble.addresses[0].port
 
     def refuse_old_port(sockaddr, *args, **options):
         if sockaddr[1] == old_port:
@@ -251,7 +251,7 @@ async def lose_ensemble(lab, lookup, monkeypatch):
         return dial(sockaddr, *args, **options)
 
     assert await min_isr(lookup) == FROM_ZNODES
-    monkeypatch.setattr(_srvr, "dial", refuse_old_port)
+    monkeypatch.setattr(srvr_module, "dial", refuse_old_port)
     discovered = lookup.pool._config_reader().discovered
     await discovered.discard(discovered._session)
     assert await min_isr(lookup) == WITHHELD

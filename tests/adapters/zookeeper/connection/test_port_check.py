@@ -8,14 +8,14 @@ from contextlib import suppress
 
 import pytest
 
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.tunnels.command import CommandTunnel
-from ktui.adapters.zookeeper._configs.discovery import probe_tls_ports
-from ktui.adapters.zookeeper._configs.route import Cause
-from ktui.adapters.zookeeper.connection import _port_check
-from ktui.adapters.zookeeper.connection._port_check import check_port
-from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
-from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
+from ktui._adapters.common.addresses import Address
+from ktui._adapters.tunnels.command import CommandTunnel
+from ktui._adapters.zookeeper.configs.discovery import probe_tls_ports
+from ktui._adapters.zookeeper.configs.route import Cause
+from ktui._adapters.zookeeper.connection import port_check
+from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
+from ktui._adapters.zookeeper.connection.port_check import check_port
+from ktui._adapters.zookeeper.connection.zk_config import ZkConfig
 from tests.support.network.non_kafka_servers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
 
@@ -53,7 +53,7 @@ def test_closed_port_refuses_the_check():
     ],
 )
 async def test_relay_shows_whether_a_tls_server_is_running(script, wait_s, expected, monkeypatch):
-    monkeypatch.setattr(_port_check, "_RELAY_WAIT_S", wait_s)
+    monkeypatch.setattr(port_check, "_RELAY_WAIT_S", wait_s)
     config = ZkConfig(via=CommandTunnel(f"sh -c '{script}' {{host}} {{port}}"))
     ensemble = parse_ensemble(closed_port(), "zookeeper.connect")
     assert (await probe_tls_ports(ensemble, config, PROCESS_PATIENCE_S, was_reached=True)).cause is expected
@@ -61,7 +61,7 @@ async def test_relay_shows_whether_a_tls_server_is_running(script, wait_s, expec
 
 @pytest.mark.real_time
 async def test_wait_for_a_relay_is_not_mistaken_for_a_firewall(monkeypatch):
-    monkeypatch.setattr(_port_check, "_RELAY_WAIT_S", 0.7)
+    monkeypatch.setattr(port_check, "_RELAY_WAIT_S", 0.7)
     tunnel, (near, far) = CommandTunnel("relay {host} {port}"), socket.socketpair()
     monkeypatch.setattr(tunnel, "_open", lambda *_: near)
     ensemble = parse_ensemble(closed_port(), "zookeeper.connect")

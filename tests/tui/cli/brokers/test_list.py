@@ -8,10 +8,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.tui.cli.brokers._listing import describe_brokers, list_brokers
-from ktui.tui.cli.cluster.status import _run_status
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._tui.cli.brokers.listing import describe_brokers, list_brokers
+from ktui._tui.cli.cluster.status import _run_status
 from tests.support.clusters import foreign
 
 

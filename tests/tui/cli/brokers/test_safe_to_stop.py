@@ -11,15 +11,15 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import (
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.cluster.model import (
     HIDDEN_TOPICS,
     NO_TOPICS_RETURNED,
     BrokerState,
     ClusterSnapshot,
     ReadFailure,
 )
-from ktui.adapters.common.errors import (
+from ktui._adapters.common.errors import (
     AdapterError,
     AuthenticationError,
     AuthorizationError,
@@ -28,8 +28,8 @@ from ktui.adapters.common.errors import (
     ConnectStep,
     NoResponseError,
 )
-from ktui.adapters.restarts import stop_check
-from ktui.tui.cli.brokers import safe_to_stop as command
+from ktui._adapters.restarts import stop_check
+from ktui._tui.cli.brokers import safe_to_stop as command
 from tests.adapters.client.requests.metadata.responses import P, T
 from tests.adapters.restarts.fake_brokers import FakeBrokers
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, topic

@@ -8,15 +8,15 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
-from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.groups.model import GroupDetail, GroupListing
-from ktui.tui.cli.groups import _opening, listing
-from ktui.tui.cli.groups import reading as group_reading
-from ktui.tui.cli.groups.listing import list_groups
-from ktui.tui.cli.groups.reading import describe_groups
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.cluster.model import ClusterSnapshot, ReadFailure
+from ktui._adapters.cluster.topics import TopicSettings
+from ktui._adapters.common.errors import NoResponseError
+from ktui._adapters.groups.model import GroupDetail, GroupListing
+from ktui._tui.cli.groups import listing, opening
+from ktui._tui.cli.groups import reading as group_reading
+from ktui._tui.cli.groups.listing import list_groups
+from ktui._tui.cli.groups.reading import describe_groups
 from tests.tui.builders import NOW
 from tests.tui.group_builders import ARCHIVER, BILLING, LOST, detail, listed, part, view
 
@@ -63,10 +63,10 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> None:
     async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[Cluster]:
         yield Cluster()
 
-    monkeypatch.setattr(_opening, "open_cluster", open_cluster)
+    monkeypatch.setattr(opening, "open_cluster", open_cluster)
     monkeypatch.setattr(group_reading, "GroupReader", Reader)
     monkeypatch.setattr(listing, "GroupLister", Reader)
-    monkeypatch.setattr("ktui.adapters.groups.oneshot.GroupReader", Reader)
+    monkeypatch.setattr("ktui._adapters.groups.oneshot.GroupReader", Reader)
 
 
 def document(capsys: pytest.CaptureFixture[str]) -> Any:

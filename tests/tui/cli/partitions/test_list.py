@@ -13,13 +13,13 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui.adapters.client.connections.blocking._policy import Role
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster._partition_states import State
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.tui.cli.partitions import _listing, commands
-from ktui.tui.cli.partitions._listing import PartitionFilter, list_partitions
+from ktui._adapters.client.connections.blocking.policy import Role
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui._adapters.cluster.partition_states import State
+from ktui._adapters.cluster.topics import Topic, TopicMap
+from ktui._tui.cli.partitions import commands, listing
+from ktui._tui.cli.partitions.listing import PartitionFilter, list_partitions
 from tests.tui.cli.topics.topic_stage import FULL, SNAPSHOT, rows
 
 CLUSTER = replace(
@@ -37,7 +37,7 @@ def serve(monkeypatch: pytest.MonkeyPatch) -> Serve:
     async def open_cluster(*_: object, **__: object) -> AsyncIterator[Mock]:
         yield Mock(snapshot=read)
 
-    monkeypatch.setattr(_listing, "open_cluster", open_cluster)
+    monkeypatch.setattr(listing, "open_cluster", open_cluster)
     return lambda snapshot: setattr(read, "return_value", snapshot)
 
 
@@ -98,7 +98,7 @@ async def test_streamed_table_equals_the_short_one(
 ) -> None:
     await list_partitions(TARGET, PartitionFilter())
     short = capsys.readouterr().out
-    monkeypatch.setattr(_listing, "MAX_FITTED_ROWS", 1)
+    monkeypatch.setattr(listing, "MAX_FITTED_ROWS", 1)
     await list_partitions(TARGET, PartitionFilter())
     assert capsys.readouterr().out == short
 
@@ -107,7 +107,7 @@ async def test_streamed_table_equals_the_short_one(
 async def test_memory_does_not_grow_with_the_output(
     output: dict[str, bool], serve: Serve, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(_listing, "MAX_FITTED_ROWS", 10)
+    monkeypatch.setattr(listing, "MAX_FITTED_ROWS", 10)
     table, peaks = rows(*[FULL] * 100), []
     for count in (10, 10, 60):  # The first run imports modules.
         serve(replace(CLUSTER, topics=TopicMap.of(Topic(f"t{n}", None, False, table) for n in range(count))))

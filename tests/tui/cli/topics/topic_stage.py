@@ -11,18 +11,18 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui.adapters._topic_users import quick
-from ktui.adapters._topic_users.model import TopicUsers
-from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui.adapters.changes.waiting import WaitPolicy
-from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode, ReadFailure
-from ktui.adapters.cluster.partitions import Partition, build_table
-from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
-from ktui.tui.cli.changes import run_change
-from ktui.tui.cli.topics import _describing
-from ktui.tui.cli.topics import changing as topic_changing
-from ktui.tui.cli.topics import reading as topic_reading
+from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui._adapters.changes.waiting import WaitPolicy
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode, ReadFailure
+from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.topics import Topic, TopicMap, TopicSettings
+from ktui._adapters.topic_users import quick
+from ktui._adapters.topic_users.model import TopicUsers
+from ktui._tui.cli.changes import run_change
+from ktui._tui.cli.topics import changing as topic_changing
+from ktui._tui.cli.topics import describing
+from ktui._tui.cli.topics import reading as topic_reading
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 ID = bytes(range(16))
@@ -91,7 +91,7 @@ def stage(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Stage:
             ChangeExecutor(made.admin, target, paths=paths, patience=patience, snapshot=lambda: SNAPSHOT)
         )
 
-    for module in (run_change, topic_changing, topic_reading, _describing):
+    for module in (run_change, topic_changing, topic_reading, describing):
         monkeypatch.setattr(module, "open_cluster", open_cluster)
     monkeypatch.setattr(quick, "find_topic_users", AsyncMock(return_value=made.users))
     return made

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, DiskSizes
-from ktui.adapters.cluster.partitions import build_table, partitions
-from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui._adapters.cluster.model import BrokerState, ClusterSnapshot, DiskSizes
+from ktui._adapters.cluster.partitions import build_table, partitions
+from ktui._adapters.cluster.topics import Topic, TopicMap
 from tests.tui.builders import NOW, broker, kraft, partition, sizes, topic
 
 TOPICS = {

@@ -1,0 +1,35 @@
+"""Saves the offsets that groups committed during a backup, because deleting the topic destroys them."""
+
+from __future__ import annotations
+
+import asyncio
+
+from msgspec import structs
+
+from ktui._adapters.backups.active_groups import ACTIVE_GROUPS, active_group_notes
+from ktui._adapters.backups.backup import BackupResult
+from ktui._adapters.backups.file_format import Trailer
+from ktui._adapters.backups.group_offsets import TopicGroups
+
+
+async def save_final_offsets(result: BackupResult, groups: TopicGroups) -> Trailer:
+    """Write the groups' current offsets to a finished backup, and return its trailer. Raises OSError.
+
+    This is safe only if no records were written since the backup began. Otherwise a group could skip some.
+    """
+    earlier = result.header.groups
+    # A consumer that assigns its own partitions commits without being a member.
+    moved = {name for name, offsets in groups.offsets.items() if offsets != earlier.get(name)}
+    notes = [note for note in result.trailer.notes if groups.errors or not note.startswith(ACTIVE_GROUPS)]
+    notes += active_group_notes(moved.union(groups.active))
+    if groups.errors:
+        notes.append(
+            f"Some groups keep their offsets from the start of the backup, because their final offsets could not "
+            f"be read ({groups.errors[0].rstrip('.')})."
+        )
+    final = dict(sorted((earlier | groups.offsets).items())) if moved else None
+    trailer = structs.replace(result.trailer, notes=list(dict.fromkeys(notes)), final_groups=final)
+    if trailer != result.trailer:
+        assert result._file_end is not None
+        await asyncio.to_thread(result._file_end.rewrite, result.path, trailer)
+    return trailer

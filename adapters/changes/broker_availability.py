@@ -1,0 +1,55 @@
+"""Finds the brokers that cannot take a new replica as usual, because they are cordoned or fenced."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from functools import partial
+from typing import Final
+
+from ktui._adapters.changes.concurrent_reads import best_effort_each
+from ktui._adapters.changes.operation import PlanContext
+from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort, optional_reads_timeout
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.client.requests.describe_cluster import describe_cluster
+from ktui._adapters.client.requests.log_dirs import describe_log_dirs
+from ktui._adapters.cluster.cordons import is_cordoned
+from ktui._adapters.cluster.model import Mode
+
+_CORDON_TIMEOUT_S: Final = 2.0
+"""One stalled broker must not hold up a plan for all of `--timeout`. The controller enforces cordons anyway."""
+
+
+async def read_cordoned(context: PlanContext, sufficient: Collection[int]) -> set[int]:
+    """Return the active brokers that report being cordoned. This requires Describe on Cluster.
+
+    If the `sufficient` brokers are all open, no other is queried, so that a large cluster stays cheap.
+    """
+    if context.identity.mode is not Mode.KRAFT:
+        return set()
+    brokers = context.identity.brokers
+    states = await _read_cordons(context, [one for one in brokers if one in sufficient])
+    if any(state is not False for state in states.values()):
+        states |= await _read_cordons(context, [one for one in brokers if one not in sufficient])
+    return {broker for broker, state in states.items() if state}
+
+
+async def _read_cordons(context: PlanContext, brokers: Sequence[int]) -> dict[int, bool | None]:
+    """Return whether each broker is cordoned, or None for one that did not say."""
+    describe = partial(describe_log_dirs, partitions={})
+    request = partial(context.admin.client.on_broker, ApiKey.DESCRIBE_LOG_DIRS, send=describe)
+    with optional_reads_timeout(_CORDON_TIMEOUT_S):
+        responses = await best_effort_each(request, brokers, within_s=_CORDON_TIMEOUT_S)
+    return {
+        broker: None if response is UNKNOWN else is_cordoned(response.directories)
+        for broker, response in zip(brokers, responses, strict=True)
+    }
+
+
+async def read_fenced(context: PlanContext) -> set[int] | None:
+    """Return the inactive brokers on which the controller still places replicas, or None if they are unknown."""
+    if context.identity.mode is Mode.ZOOKEEPER:
+        return set()
+    cluster = await best_effort(context.admin.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe_cluster))
+    if cluster is UNKNOWN or not cluster.tells_fenced:
+        return None
+    return {broker.id for broker in cluster.brokers} - context.identity.brokers.keys()

@@ -1,0 +1,181 @@
+"""Checks what a config change does to the writes and leader elections of partitions that lack a replica.
+
+Whenever the controller writes `min.insync.replicas`, it erases the eligible leader replicas (ELR) and last known
+leaders of the topic, or of all topics (`ConfigurationControlManager.createClearElrRecordsAsNeeded`). With ELR, an
+offline partition has an empty ISR, so nothing then records which replica has its data.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from functools import partial
+from typing import Final
+
+from ktui._adapters.changes.admin import AdminClient
+from ktui._adapters.changes.guard import GuardName, GuardRefusal
+from ktui._adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
+from ktui._adapters.changes.preconditions import Findings
+from ktui._adapters.changes.reassignments.batched.verdicts import name_partitions
+from ktui._adapters.changes.topics.configs import ConfigOwner
+from ktui._adapters.client.connections.codec import ApiKey, supports
+from ktui._adapters.client.requests.config_values import ConfigResourceType, ConfigSource
+from ktui._adapters.client.requests.topic_partitions import ElrPartition, describe_partitions_by_topic
+from ktui._adapters.client.types import TopicPartition
+from ktui._adapters.cluster.model import MIN_ISR
+from ktui._adapters.cluster.partitions import Partition
+from ktui._adapters.common.errors import AdapterError, NotSupportedError
+from ktui._adapters.common.formats import name_brokers
+from ktui._adapters.common.suggestions import STATUS
+from ktui._adapters.parsing.fields import Field
+
+IGNORE_ELR: Final = Field(
+    "ignores_elr",
+    "Ignore ELR",
+    f"Change {MIN_ISR} even if an offline partition then needs an unclean leader election.",
+    option="--ignore-elr",
+    is_flag=True,
+    is_for_shell=True,
+)
+_ERASES: Final = f"Writing {MIN_ISR} erases the eligible leader replicas (ELR)"
+_UNCHECKED: Final = (
+    f"{_ERASES} on Kafka 4, and they could not be read. A partition that is offline now would stay offline."
+)
+_Candidates = Mapping[TopicPartition, ElrPartition]
+
+
+async def check_min_isr_write(admin: AdminClient, owner: ConfigOwner, *, is_overridden: bool) -> Findings:
+    """Return the warnings about erased eligibility, and a refusal if an offline partition depends on it."""
+    try:
+        degraded = await _read_degraded(admin, owner)
+    except AdapterError as error:
+        if is_overridden or not await _may_have_elr(admin):
+            return (_UNCHECKED,), ()
+        return (), (_refusal(owner, f"{_UNCHECKED} Reading the metadata failed ({error}). Try again."),)
+    candidates = await best_effort(_read_candidates(admin, degraded))
+    if candidates is UNKNOWN:
+        warnings: tuple[str, ...] = (_UNCHECKED,)
+        stranded = [key for key, row in degraded.items() if row.leader < 0 and not row.isr]
+    else:
+        warnings = tuple(_lost_eligibility(candidates))
+        stranded = [key for key, row in candidates.items() if row.leader < 0]
+    if not stranded:
+        return warnings, ()
+    harm = (
+        f"{_ERASES}, so {name_partitions(stranded)} would stay offline after all brokers return, until an "
+        "unclean leader election."
+    )
+    if is_overridden:
+        return (harm, *warnings), ()
+    return warnings, (_refusal(owner, f"{harm} {_way_back(candidates)}"),)
+
+
+def _refusal(owner: ConfigOwner, reason: str) -> GuardRefusal:
+    override = f"To accept the risk, run the change as a command with {IGNORE_ELR.option}."
+    return GuardRefusal(GuardName.CLEAN_ELECTION, f"{owner.subject_text} not changed. {reason} {override}")
+
+
+async def _may_have_elr(admin: AdminClient) -> bool:
+    """Return True unless a broker lacks the request that reports the ELR."""
+    check = partial(supports, api=ApiKey.DESCRIBE_TOPIC_PARTITIONS)
+    return await best_effort(admin.client.on_any_broker(ApiKey.API_VERSIONS, check)) is not False
+
+
+async def unclean_election_warnings(admin: AdminClient, owner: ConfigOwner) -> tuple[str, ...]:
+    """Name the offline partitions on which the controller acts as soon as unclean elections are enabled."""
+    degraded = await best_effort(_read_degraded(admin, owner))
+    if degraded is UNKNOWN:
+        return (
+            "It is unknown whether a partition is offline. If so, Kafka may elect a stale replica at once.",
+        )
+    if not (offline := [key for key, row in degraded.items() if row.leader < 0]):
+        return ()
+    return (
+        f"Offline now: {name_partitions(offline)}. Kafka may elect a stale replica at once, or the first one that "
+        f"returns. Start the brokers that `{STATUS}` names instead, if they can come back.",
+    )
+
+
+async def rejected_write_warnings(admin: AdminClient, owner: ConfigOwner, min_isr: int) -> tuple[str, ...]:
+    """Name the partitions whose ISR is already too small for the new min ISR of a topic or the cluster."""
+    short = await best_effort(_find_under_min_isr(admin, owner, min_isr))
+    if short is UNKNOWN:
+        return (f"It is unknown whether the current ISRs are large enough for {MIN_ISR}={min_isr}.",)
+    if not short:
+        return ()
+    return (
+        f"With {MIN_ISR}={min_isr}, {name_partitions(short)} will reject acks=all writes immediately, because too "
+        "few replicas are in sync now. Restore the ISR first.",
+    )
+
+
+async def _find_under_min_isr(admin: AdminClient, owner: ConfigOwner, min_isr: int) -> list[TopicPartition]:
+    degraded = await _read_degraded(admin, owner)
+    short = [key for key, row in degraded.items() if row.leader >= 0 and len(row.isr) < min_isr]
+    if not short or owner.kind is ConfigResourceType.TOPIC:
+        return short
+    configs = await admin.client.configs_of_topics(sorted({topic for topic, _ in short}), [MIN_ISR])
+    overriding = {
+        topic
+        for topic, values in configs.items()
+        if isinstance(values, Mapping) and MIN_ISR in values and values[MIN_ISR].source is ConfigSource.TOPIC
+    }
+    return [key for key in short if key[0] not in overriding]
+
+
+async def _read_degraded(admin: AdminClient, owner: ConfigOwner) -> dict[TopicPartition, Partition]:
+    """Return the partitions without a leader or a full ISR, of one topic or else of the whole cluster."""
+    is_topic = owner.kind is ConfigResourceType.TOPIC
+    names = [owner.name] if is_topic else await admin.client._topic_names(only_degraded=True)
+    return {
+        (name, row.index): row
+        for name, topic in (await admin.describe_topics(names)).items()
+        for row in topic.partitions
+        if row.leader < 0 or len(row.isr) < len(row.replicas)
+    }
+
+
+async def _read_candidates(admin: AdminClient, degraded: Mapping[TopicPartition, Partition]) -> _Candidates:
+    """Return the partitions of the degraded topics that have an ELR or a last known leader."""
+    if not degraded:
+        return {}
+    describe = partial(describe_partitions_by_topic, names=sorted({topic for topic, _ in degraded}))
+    try:
+        topics = await admin.client.on_any_broker(ApiKey.DESCRIBE_TOPIC_PARTITIONS, describe)
+    except NotSupportedError:  # A release without this request has no ELR either.
+        return {}
+    return {
+        (name, row.index): row
+        for name, rows in topics.items()
+        for row in rows
+        if row.eligible or row.last_known
+    }
+
+
+def _lost_eligibility(candidates: _Candidates) -> Iterator[str]:
+    """Name the eligible replicas of the partitions that still have a leader."""
+    by_broker: dict[int, list[TopicPartition]] = {}
+    for key, row in candidates.items():
+        for broker in (row.eligible or ()) if row.leader >= 0 else ():
+            by_broker.setdefault(broker, []).append(key)
+    if by_broker:
+        replicas = (
+            f"{name_partitions(keys)} on broker {broker}" for broker, keys in sorted(by_broker.items())
+        )
+        yield (
+            f"{_ERASES}: {'; '.join(replicas)}. They cannot replace a failed leader until they are back in sync. "
+            "Restore the ISR first if you can."
+        )
+        yield (
+            "Kafka 4.4.0 has a bug: if such a topic is deleted later, a broker that lost its eligibility cannot "
+            "register after a crash."
+        )
+
+
+def _way_back(candidates: _Candidates | Unknown) -> str:
+    """Say which brokers to start so that the offline partitions get a leader."""
+    if candidates is UNKNOWN:
+        return f"First start the brokers that `{STATUS}` names."
+    offline = [row for row in candidates.values() if row.leader < 0]
+    # A broker leaves the ELR if it crashed, which shows only when it returns. The last leader is the fallback.
+    needed = sorted({broker for row in offline for broker in row.eligible or row.last_known})
+    return f"First start {name_brokers(needed)}, and Kafka will elect a leader by itself."

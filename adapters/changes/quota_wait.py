@@ -1,0 +1,98 @@
+"""Waits for the controller mutation quota and resends what Kafka has throttled, which it has not applied."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from math import ceil
+from typing import Final
+
+from ktui._adapters.changes.plan import ChangeProgress, ChangeStage
+from ktui._adapters.client.connections.muting import LONGEST_MUTED_WAIT_S
+from ktui._adapters.client.protocol.error_codes import ErrorCode
+from ktui._adapters.client.requests.change_result import ChangeResult
+from ktui._adapters.common.errors import AdapterError, ConnectionLostError, NoResponseError, ProtocolError
+from ktui._adapters.common.request_errors import MutedError
+
+DEFAULT_LIMIT_S: Final = 60.0
+_SHORTEST_WAIT_S: Final = 1.0
+_NO_LONGER_THROTTLED: Final = "The wait for the quota is over."
+
+
+class QuotaWait:
+    """The sender of one change's requests that count toward the quota. Each request is for one topic."""
+
+    def __init__(
+        self,
+        limit_s: float = 0.0,
+        recheck: Callable[[str], Awaitable[None]] | None = None,
+        report: Callable[[ChangeProgress], None] = lambda progress: None,
+    ) -> None:
+        """`limit_s` is how long each topic may wait. `recheck` raises AdapterError if it must no longer be sent."""
+        self._limit_s, self._recheck, self._report = limit_s, recheck, report
+        self.last_checks: dict[str, Callable[[], Awaitable[object]]] = {}
+        """By topic, the check that an operation made just before sending, which a wait outdates too."""
+        self._turn = asyncio.Lock()
+        self._cancelled = asyncio.Event()
+        self._has_waited = self._has_sent = self._is_stalled = False
+
+    async def send(self, topic: str, request: Callable[[], Awaitable[ChangeResult]]) -> ChangeResult:
+        """Return the request's result, which is still throttled if the wait was too long or was cancelled."""
+        # One at a time, so that no request waits unchecked on a connection that another one has muted.
+        async with self._turn:
+            if not self._is_stalled or self._has_waited:
+                return await self._send_in_turn(topic, request)
+        return await request()  # Otherwise, the timeouts of all topics would add up.
+
+    async def _send_in_turn(self, topic: str, request: Callable[[], Awaitable[ChangeResult]]) -> ChangeResult:
+        now = asyncio.get_running_loop().time
+        deadline = now() + self._limit_s
+        while True:
+            if self._has_waited and not self._cancelled.is_set():
+                await self._check_again(topic)
+            if self._cancelled.is_set():
+                return ChangeResult(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
+            if self._has_waited:
+                self._report(ChangeProgress(ChangeStage.SENT, _NO_LONGER_THROTTLED))
+            result = await self._attempt(request)
+            wait_s = max(result.throttled_s, _SHORTEST_WAIT_S)
+            if result.code != ErrorCode.THROTTLING_QUOTA_EXCEEDED or now() + wait_s > deadline:
+                return result
+            await self._wait(topic, wait_s)
+
+    async def _check_again(self, topic: str) -> None:
+        try:
+            if self._recheck is not None:
+                await self._recheck(topic)
+            if check := self.last_checks.get(topic):
+                await check()
+        except (ConnectionLostError, ProtocolError) as error:
+            # The caller would take these errors for a lost response to the change, which was never applied.
+            raise NoResponseError(f"the checks after the wait for the quota failed: {error}") from error
+
+    async def _attempt(self, request: Callable[[], Awaitable[ChangeResult]]) -> ChangeResult:
+        token = LONGEST_MUTED_WAIT_S.set(_SHORTEST_WAIT_S)
+        try:
+            result = await request()
+        except MutedError as error:
+            return ChangeResult(error.code, throttled_s=error.left_s)
+        except AdapterError:
+            self._has_sent = self._is_stalled = True
+            raise
+        finally:
+            LONGEST_MUTED_WAIT_S.reset(token)
+        self._has_sent |= result.code != ErrorCode.THROTTLING_QUOTA_EXCEEDED
+        self._is_stalled |= result.code == ErrorCode.REQUEST_TIMED_OUT
+        return result
+
+    async def _wait(self, topic: str, wait_s: float) -> None:
+        loop, self._has_waited = asyncio.get_running_loop(), True
+        text = f"Your controller mutation quota is exceeded. Waiting {ceil(wait_s)}s to resend the request for {topic}."
+        # An interruption reports the stage, and CHECKING means that nothing was changed.
+        stage = ChangeStage.SENT if self._has_sent else ChangeStage.CHECKING
+        self._report(
+            ChangeProgress(stage, text, _cancel_wait=lambda: loop.call_soon_threadsafe(self._cancelled.set))
+        )
+        with suppress(TimeoutError):
+            await asyncio.wait_for(self._cancelled.wait(), wait_s)

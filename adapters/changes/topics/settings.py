@@ -1,0 +1,14 @@
+"""Reads the effective configs that a plan depends on, whether the topic sets or inherits them."""
+
+from __future__ import annotations
+
+from ktui._adapters.changes.admin import AdminClient
+from ktui._adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui._adapters.client.requests.topic_settings import settings_from_configs
+from ktui._adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
+
+
+async def read_settings(admin: AdminClient, topic: str) -> TopicSettings:
+    """Return a topic's effective settings, which are unknown if they cannot be read."""
+    configs = await best_effort(admin.client.topic_configs(topic))
+    return UNKNOWN_SETTINGS if configs is UNKNOWN else settings_from_configs(configs.values())

@@ -1,0 +1,156 @@
+"""Decides who may send a blocking request.
+
+The slots limit one user, but a broker pays for all of them. What a whole team runs at once, consoles and `status`,
+therefore sends nothing unless a rule here allows it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from enum import Enum, auto
+from typing import Final
+
+from ktui._adapters.client.connections.blocking.persistence import has_persistent_state
+from ktui._adapters.common.errors import FailureKind, RequestWithheldError
+from ktui._adapters.common.suggestions import suggest
+
+OVERRIDE: Final = "--configs-from-brokers"
+OUTAGE_WAIT_HOURS: Final = 12
+"""A route that has failed for this long is taken to be closed, because no outage is left alone for so long."""
+
+
+def how_to_end_wait() -> str:
+    """Return the advice for a route that seems down."""
+    command = suggest("config", "get", "--topic", "TOPIC")
+    return (
+        f"Unless ZooKeeper hangs, ktui stops assuming an outage after {OUTAGE_WAIT_HOURS} hours. "
+        f"If ZooKeeper is up, run this once for any topic: {command}"
+    )
+
+
+class Role(Enum):
+    """The kind of process, which tells how many of them run at once."""
+
+    CONSOLE = auto()
+    STATUS = auto()
+    """`status` and `events`, which poll unattended."""
+    WATCH = auto()
+    COMMAND = auto()
+
+
+class Reach(Enum):
+    """What ktui's own connections say about ZooKeeper."""
+
+    READABLE = auto()
+    DOWN = auto()
+    """`-z` fails, a session was lost, or a server reports that it has no quorum."""
+    DOUBTFUL = auto()
+    """Discovery has not run yet, or failed as it would in an outage. In Docker, that is normal."""
+    OUT_OF_REACH = auto()
+    """ktui has no access, so an outage would go unnoticed."""
+
+
+class Purpose(Enum):
+    """The reason for a request."""
+
+    AUTOMATIC = auto()
+    """A timer or a cursor move."""
+    REFRESHED = auto()
+    """The user has pressed `r`, as people do repeatedly during an outage."""
+    REQUESTED = auto()
+    """The user has opened something that only a broker can supply."""
+    ESSENTIAL = auto()
+    """A change or backup, which acts on the broker's own response."""
+
+
+PURPOSE: Final = ContextVar("purpose", default=Purpose.AUTOMATIC)
+
+
+@contextmanager
+def sending_as(purpose: Purpose) -> Iterator[None]:
+    """Give a purpose to the requests of the block, and of the tasks that it starts."""
+    token = PURPOSE.set(purpose)
+    try:
+        yield
+    finally:
+        PURPOSE.reset(token)
+
+
+class DeniedByPolicyError(RequestWithheldError):
+    """Raised instead of sending a blocking request that this process may not send now."""
+
+    kind = FailureKind.WITHHELD
+    is_retriable = False
+
+
+class BlockingPolicy:
+    """The rules for one process and cluster. Sibling pools share an instance."""
+
+    def __init__(self) -> None:
+        self.role = Role.COMMAND
+        self.is_overridden = False
+        self.reach: Callable[[], Reach] = lambda: Reach.DOUBTFUL
+        self.has_no_quorum: Callable[[], bool] = lambda: False
+        """Whether a discovered ensemble reports that it has no quorum."""
+        self.has_stopped: Callable[[], bool] = lambda: False
+        """Whether a discovered ensemble is gone, and dropped packets do not explain it."""
+        self.pass_allowed_in: tuple[Reach, ...] = ()
+        """The situations in which a console's current pass over the topic configs may use a broker."""
+
+    @property
+    def is_exempt(self) -> bool:
+        """Whether the current task's requests go to a broker even if ZooKeeper is readable or seems down."""
+        return self.is_overridden or PURPOSE.get() is Purpose.ESSENTIAL
+
+    @property
+    def is_restricted(self) -> bool:
+        """Whether the current task's requests depend on `reach`."""
+        return not (self.is_exempt or self.role is Role.COMMAND)
+
+    def allows(self) -> bool:
+        """Return whether the current task may send a blocking request."""
+        if not self.is_restricted:
+            return self.is_overridden or not self.has_no_quorum()
+        reach = self.reach()
+        if self.role is Role.WATCH:
+            return reach is not Reach.READABLE and not self.has_stopped()
+        if self.role is Role.STATUS:
+            # A new container does not know of the threads that its predecessors have left blocked.
+            return reach is Reach.OUT_OF_REACH and has_persistent_state()
+        if PURPOSE.get() is Purpose.REFRESHED and reach is Reach.READABLE:
+            return True
+        is_requested = PURPOSE.get() is Purpose.REQUESTED and reach in (Reach.READABLE, Reach.OUT_OF_REACH)
+        return is_requested or reach in self.pass_allowed_in
+
+    def denial(self, api: str) -> DeniedByPolicyError:
+        """Return the error that says why a request was not sent, and how to send it."""
+        return DeniedByPolicyError(f"{api} not sent: {self.explain()}")
+
+    def explain(self) -> str:
+        reach = self.reach()
+        if self.role is not Role.CONSOLE or self.is_exempt:
+            if self.has_no_quorum():
+                return (
+                    "ZooKeeper has no quorum, and the request would block a broker thread. "
+                    f"To send it anyway, use {OVERRIDE}"
+                )
+            if reach is Reach.DOUBTFUL:
+                return (
+                    f"ZooKeeper seems down, and the request would block a broker thread. {how_to_end_wait()}"
+                )
+            if reach is Reach.OUT_OF_REACH:
+                return (
+                    "without access to ZooKeeper, ktui asks a broker only if its state directory is at least ten "
+                    "minutes old. Keep that directory between runs"
+                )
+            return (
+                "ktui cannot read ZooKeeper, and during an outage the request blocks a broker thread. "
+                f"If ZooKeeper is up, use {OVERRIDE}"
+            )
+        if reach is Reach.READABLE:
+            return "press r to refresh"
+        if reach is Reach.DOWN:
+            return "ZooKeeper is down or unreachable"
+        return "if ZooKeeper is up, press ctrl+g to ask a broker"

@@ -1,0 +1,77 @@
+"""The interface through which topic configs are read without blocking a ZooKeeper-mode broker."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from contextvars import ContextVar
+from typing import Final, Protocol, TypeAlias, TypeVar, cast
+
+from ktui._adapters.client.connections.blocking.classify import is_zookeeper_broker
+from ktui._adapters.client.connections.link import Link
+from ktui._adapters.client.connections.pool import AnyLink, NodeLink
+from ktui._adapters.client.requests.config_values import ConfigValue
+from ktui._adapters.common.errors import RequestError
+
+T = TypeVar("T")
+Configs: TypeAlias = Mapping[str, ConfigValue]
+ConfigsByTopic: TypeAlias = Mapping[str, Configs | RequestError]
+
+_IS_BYPASSED: Final = ContextVar("bypasses the config reader", default=False)
+
+
+class ConfigReader(Protocol):
+    """The reader of one cluster's topic configs, which `adapters/zookeeper/configs/` implements."""
+
+    async def read(self, link: Link, names: Sequence[str], keys: Sequence[str] | None) -> ConfigsByTopic:
+        """Return each topic's configs or error, from the safest source. Equal topics share one mapping."""
+
+    async def describe(
+        self, link: Link, names: Sequence[str], keys: Sequence[str] | None, *, with_documentation: bool
+    ) -> ConfigsByTopic:
+        """Return a broker's own response."""
+
+    async def blocking_link(self, link: Link) -> Link:
+        """Return the link to use instead of `link` for a blocking read."""
+
+    async def outage_reason(self, link: Link) -> str | None:
+        """Return the evidence that a discovered ensemble is gone, or None if there is none or the user insists."""
+
+    async def registered_brokers(self, link: Link) -> frozenset[int] | None:
+        """Return the brokers that ZooKeeper lists now, or None if it is not readable."""
+
+
+async def config_reader_for(link: Link) -> ConfigReader | None:
+    """Return the reader if the link leads to a ZooKeeper-mode broker, and its pool has one."""
+    if (
+        _IS_BYPASSED.get()
+        or not isinstance(link, NodeLink | AnyLink)
+        or (get := link._pool._config_reader) is None
+    ):
+        return None
+    return cast(ConfigReader, get()) if is_zookeeper_broker(await link.versions()) else None
+
+
+async def blocking_link(link: Link) -> Link:
+    """Return the link for a read that a ZooKeeper-mode broker serves from ZooKeeper."""
+    reader = await config_reader_for(link)
+    return link if reader is None else await reader.blocking_link(link)
+
+
+@contextmanager
+def from_broker() -> Iterator[None]:
+    """Bypass the reader during the block, for a request whose point is that this broker reads from ZooKeeper."""
+    token = _IS_BYPASSED.set(True)
+    try:
+        yield
+    finally:
+        _IS_BYPASSED.reset(token)
+
+
+def convert_configs(results: ConfigsByTopic, convert: Callable[[Configs], T]) -> dict[str, T | RequestError]:
+    """Convert each topic's configs, and keep the errors. A mapping that topics share is converted once."""
+    distinct = {id(result): result for result in results.values()}
+    converted = {
+        key: each if isinstance(each, RequestError) else convert(each) for key, each in distinct.items()
+    }
+    return {name: converted[id(result)] for name, result in results.items()}

@@ -1,0 +1,32 @@
+"""Finds the non-preferred leaders, and counts the partitions that an election would move to each broker."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+
+from ktui._adapters.cluster.health import select_partitions_to_classify
+from ktui._adapters.cluster.partitions import NO_LEADER, Partition, can_elect_preferred
+from ktui._adapters.cluster.replica_sets import lookup_replicas
+from ktui._adapters.cluster.topics import TopicMap
+
+
+def has_displaced_leader(partition: Partition) -> bool:
+    """Return whether a partition has a leader other than its preferred replica."""
+    is_known = partition.is_loaded and bool(partition.replicas)
+    return is_known and partition.leader not in (NO_LEADER, partition.replicas[0])
+
+
+def count_displaced_leaders(topics: TopicMap) -> Mapping[int, int]:
+    """Count, by broker, the partitions for which it is the in-sync preferred replica but not the leader."""
+    counts: Counter[int] = Counter()
+    for chunk in topics.chunks:
+        if not chunk.health.not_preferred_leader:
+            continue
+        tables = [topic.table for topic in chunk.topics if topic.health.not_preferred_leader]
+        _, kinds = select_partitions_to_classify(tables, is_strict=False)
+        for (leader, replicas, isr), count in Counter(kinds).items():
+            assigned = lookup_replicas(replicas)
+            if can_elect_preferred(leader, assigned, lookup_replicas(isr)):
+                counts[assigned[0]] += count
+    return counts

@@ -1,0 +1,27 @@
+"""Marks the problems that rest on a min ISR that a console read a while ago, and cannot refresh."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from math import inf
+
+from ktui._adapters.cluster.model import ClusterSnapshot
+from ktui._adapters.problems.model import Problem
+
+
+def with_config_age(
+    problems: list[Problem], snapshot: ClusterSnapshot, now: float
+) -> tuple[list[Problem], float]:
+    """Return the problems with the age of their configs in whole minutes or hours, and when that age next changes."""
+    read_at = snapshot._configs_read_at
+    if read_at is None or not any(problem.effect.refuse_writes for problem in problems):
+        return problems, inf
+    step_s = 60 if now - read_at < 3600 else 3600
+    age_s = max(0.0, now - read_at) // step_s * step_s
+    dated = [
+        replace(problem, effect=replace(problem.effect, config_age_s=age_s))
+        if age_s and problem.effect.refuse_writes
+        else problem
+        for problem in problems
+    ]
+    return dated, read_at + age_s + step_s

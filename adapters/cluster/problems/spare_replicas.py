@@ -1,0 +1,30 @@
+"""Finds the topics that stop accepting `acks=all` writes when one broker stops."""
+
+from __future__ import annotations
+
+from typing import Final
+from weakref import WeakKeyDictionary
+
+from ktui._adapters.cluster.partitions import Column, column, joined_columns
+from ktui._adapters.cluster.replica_sets import smallest_set_size
+from ktui._adapters.cluster.topics import Topic, TopicChunk
+
+_by_chunk: Final[WeakKeyDictionary[TopicChunk, tuple[str, ...]]] = WeakKeyDictionary()
+
+
+def fewest_replicas(topic: Topic) -> float:
+    """Return the replica count of the topic's smallest partition, or infinity if none is known."""
+    return smallest_set_size(column(topic.table, Column.REPLICAS))
+
+
+def has_no_spare_replica(topic: Topic) -> bool:
+    return not topic.is_deleting and fewest_replicas(topic) <= (topic.settings.min_isr or 1)
+
+
+def topics_without_spare_replica(chunk: TopicChunk) -> tuple[str, ...]:
+    """Return the names of such topics in a chunk. The result is cached."""
+    if chunk not in _by_chunk:
+        fewest = smallest_set_size(joined_columns([topic.table for topic in chunk.topics], Column.REPLICAS))
+        candidates = (topic for topic in chunk.topics if fewest <= (topic.settings.min_isr or 1))
+        _by_chunk[chunk] = tuple(topic.name for topic in candidates if has_no_spare_replica(topic))
+    return _by_chunk[chunk]

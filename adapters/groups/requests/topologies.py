@@ -1,0 +1,19 @@
+"""StreamsGroupDescribe (89) for the topics of a Kafka Streams application. An empty group keeps its topology."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ktui._adapters.client.connections.link import Link
+from ktui._adapters.common.errors import RequestError
+from ktui._adapters.groups.model import GroupType
+from ktui._adapters.groups.requests.describe_groups import describe_groups
+from ktui._adapters.groups.topology import Topology
+
+
+async def describe_topologies(link: Link, names: Sequence[str]) -> dict[str, Topology | RequestError]:
+    """Return the topology or an error for each streams group of one coordinator."""
+    return {
+        name: found if isinstance(found, RequestError) else found.topology or Topology()
+        for name, found in (await describe_groups(link, GroupType.STREAMS, names)).items()
+    }

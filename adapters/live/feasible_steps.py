@@ -1,0 +1,53 @@
+"""Replaces a suggested change that its own plan would refuse in the cluster's current state.
+
+The conditions are the functions that the plans call. Only what a snapshot shows is checked, not permissions or guards.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Final
+
+from ktui._adapters.cluster.displaced_leaders import count_displaced_leaders
+from ktui._adapters.cluster.model import ClusterSnapshot
+from ktui._adapters.cluster.problems.quorum_lag import is_caught_up
+from ktui._adapters.cluster.problems.quorum_replicas import replicas_of
+from ktui._adapters.problems.model import Problem, SuggestedAction
+
+_NEED_CONTROLLER: Final = frozenset(
+    {
+        SuggestedAction.ADD_VOTER,
+        SuggestedAction.CLEAR_THROTTLE,
+        SuggestedAction.ELECT,
+        SuggestedAction.FREE_SPACE,
+        SuggestedAction.REASSIGN,
+        SuggestedAction.UNREGISTER,
+    }
+)
+
+
+def with_feasible_step(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
+    """Return the problem, with a step that changes nothing and the reason if its own step cannot work now."""
+    if problem.next not in _NEED_CONTROLLER or (obstacle := _obstacle(snapshot, problem)) is None:
+        return problem
+    step, reason = obstacle
+    return replace(problem, next=step, reason="; ".join(filter(None, (problem.reason, reason))))
+
+
+def _obstacle(snapshot: ClusterSnapshot, problem: Problem) -> tuple[SuggestedAction, str] | None:
+    if snapshot.has_no_controller or snapshot.is_unanswered:
+        return SuggestedAction.LOOK, "no change is possible until the brokers and a controller respond"
+    about = problem.about
+    match problem.next:
+        case SuggestedAction.ELECT if not count_displaced_leaders(snapshot.topics):
+            return SuggestedAction.WAIT, "the preferred leaders are not in sync yet"
+        case SuggestedAction.REASSIGN | SuggestedAction.FREE_SPACE:
+            # Most clusters have no such problem, and the planner is slow to import.
+            from ktui._adapters.live.feasible_placements import placement_obstacle
+
+            if reason := placement_obstacle(snapshot, problem):
+                return SuggestedAction.LOOK, reason
+        case SuggestedAction.ADD_VOTER if snapshot.quorum is not None and about.controller is not None:
+            if not is_caught_up(replicas_of(snapshot.quorum, about.controller)[0]):
+                return SuggestedAction.WAIT, "it must first catch up with the metadata log"
+    return None

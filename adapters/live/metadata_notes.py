@@ -1,0 +1,51 @@
+"""Collects the doubts about the metadata behind a command's report, so that no report can omit them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from ktui._adapters.client.confirmation.model import Confirmation
+    from ktui._adapters.client.connections.config import ConnectionConfig
+
+
+class MetadataNotes:
+    """The notes about the last read of each cluster."""
+
+    def __init__(self) -> None:
+        self._by_cluster: dict[str, list[str]] = {}
+
+    def take(
+        self,
+        target: ConnectionConfig,
+        confirmation: Confirmation,
+        topics: Iterable[str],
+        *,
+        names_stale: bool,
+    ) -> None:
+        """Note why the brokers or these topics are not confirmed and, with `names_stale`, who was ignored."""
+        doubts = filter(None, map(confirmation.doubt, (None, *topics)))
+        notes = (confirmation.stale_note if names_stale else None, *(doubt.sentence for doubt in doubts))
+        self._by_cluster[target.name or str(target.bootstrap_servers[0])] = [
+            *filter(None, dict.fromkeys(notes))
+        ]
+
+    def __iter__(self) -> Iterator[str]:
+        for cluster, notes in self._by_cluster.items():
+            yield from (f"{cluster}: {note}" if len(self._by_cluster) > 1 else note for note in notes)
+
+
+METADATA_NOTES: ContextVar[MetadataNotes | None] = ContextVar("metadata_notes", default=None)
+
+
+@contextmanager
+def collecting(notes: MetadataNotes) -> Iterator[None]:
+    """Collect the notes of the clusters that the block opens."""
+    token = METADATA_NOTES.set(notes)
+    try:
+        yield
+    finally:
+        METADATA_NOTES.reset(token)

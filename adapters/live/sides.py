@@ -1,0 +1,19 @@
+"""Opens clusters for a comparison, which reads two of them at once."""
+
+from __future__ import annotations
+
+from contextlib import AsyncExitStack
+
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.live.oneshot import open_cluster, require_topics
+from ktui._adapters.polling.scope import WHOLE_CLUSTER
+from ktui._adapters.topic_diff.side import Side
+
+
+async def open_side(stack: AsyncExitStack, name: str, target: ConnectionConfig) -> Side:
+    """Connect to a cluster and load its topics. It stays open as long as the stack. Raises AdapterError."""
+    cluster = await stack.enter_async_context(open_cluster(target, with_timeline=False, scope=WHOLE_CLUSTER))
+    side = Side(name, cluster.pool, require_topics(await cluster.snapshot()), target.timeout_s)
+    if cluster.zookeeper is not None:
+        await side.client.metadata()  # ZooKeeper lists the topics even if every broker is down.
+    return side

@@ -1,0 +1,112 @@
+"""Compares a JSON value with a filter's literal, which is interpreted by the type of that value.
+
+The rules are the table in `docs/guide/find-a-record.md`.
+"""
+
+from __future__ import annotations
+
+import operator
+import re
+from collections.abc import Callable
+from datetime import UTC, tzinfo
+from decimal import Decimal
+from typing import Any, Final
+
+from ktui._adapters.parsing.instants import epoch_instant, names_zone, parse_instant
+
+_NUMBER: Final = re.compile(
+    r"\s*(?:[-+]?(?:\d+(?:\.\d+)?|\.\d+)(?:[eE][-+]?\d{1,4})?|-?Infinity)\s*", re.ASCII
+)
+_IDENTIFIER: Final = re.compile(r"\+|0\d")
+"""The start of digits that name something, such as a phone number or a postal code."""
+_MONTH: Final = re.compile(r"\d{4}-\d\d")
+_DATE: Final = re.compile(r"\d{4}-\d\d(?:-\d\d)?")
+_DATED_NAME: Final = re.compile(r"\d{4}-\d\d-\d\d[-_/.#]")
+"""The start of a name such as `2026-03-01_batch7`, which sorts among dates as text."""
+_TIME_PREFIX: Final = re.compile(r"(?:\d{4}-(?:[-\d]*[-T])?)?")
+"""Empty text, or the start of a time up to a separator, which sorts among times as text."""
+
+
+class Comparator:
+    """An operator and a literal, with each reading of the literal worked out once."""
+
+    def __init__(
+        self, compare: Callable[[Any, Any], bool], literal: object, text: str, zone: tzinfo | None
+    ) -> None:
+        """Prepare a comparison with `literal`, which was typed as `text`. `zone` applies if a time names none."""
+        self._compare, self._literal, self._text = compare, literal, text
+        self._is_equality = compare is operator.eq
+        self._is_text = isinstance(literal, str)
+        self._decimal = self._read_number(text)
+        self._number: float | None = None
+        if self._decimal is not None:
+            self._number = int(self._decimal) if text.lstrip("+-").isdecimal() else float(text)
+        # Two times without a zone are read on the same clock.
+        self._zone = UTC if names_zone(text) or self._decimal is not None else zone
+        self._instant = self._read_time(text)
+        self._epoch = None if self._decimal is None else epoch_instant(self._decimal)
+
+    def test(self, value: object) -> bool | None:
+        """Return the result for one value, or None if the literal has no reading of the value's type."""
+        if isinstance(value, str):
+            return self._test_string(value)
+        if value is None or self._literal is None:
+            return self._is_equality and value is self._literal
+        if isinstance(value, bool):
+            return value is self._literal if self._is_equality and isinstance(self._literal, bool) else None
+        if not isinstance(value, (int, float)) or value != value:  # An object, or NaN.
+            return None
+        return self._test_epoch(value) if self._number is None else self._compare(value, self._number)
+
+    def _test_string(self, value: str) -> bool | None:
+        if self._instant is not None:
+            if (instant := self._read_time(value)) is not None:
+                return self._compare(instant, self._instant)
+            if _DATED_NAME.match(value) and _DATE.fullmatch(self._text):
+                return self._compare(value, self._text)
+            number = self._read_number(value)
+            return None if number is None else self._test_epoch(number)
+        if self._is_equality and (self._is_text or self._decimal is None):
+            return value == self._text
+        if self._decimal is not None:
+            return self._test_string_with_number(value)
+        # Alphabetical order would put every time before "yesterday".
+        if not self._is_text or (
+            parse_instant(value, UTC) is not None and not _TIME_PREFIX.fullmatch(self._text)
+        ):
+            return None
+        return self._compare(value, self._text)
+
+    def _test_string_with_number(self, value: str) -> bool | None:
+        """Compare as numbers where possible, because decimals and Protobuf's 64-bit integers are strings."""
+        if (number := self._read_number(value)) is not None:
+            result = self._compare(number, self._decimal)
+            # The amount 9.5 is "9.50", but the version 1.10 is not "1.1".
+            is_ambiguous = (
+                result and self._is_equality and 0 < _count_decimals(value) < _count_decimals(self._text)
+            )
+            return None if is_ambiguous and number != number.to_integral_value() else result
+        if self._epoch is not None and (instant := self._read_time(value)) is not None:
+            return self._compare(instant, self._epoch)
+        if self._is_equality or (self._is_text and value[:1].isdigit()):
+            return self._compare(value, self._text)
+        return None
+
+    def _test_epoch(self, number: float | Decimal) -> bool | None:
+        instant = None if self._instant is None else epoch_instant(number)
+        return None if instant is None else self._compare(instant, self._instant)
+
+    def _read_number(self, text: str) -> Decimal | None:
+        if _NUMBER.fullmatch(text) is None or (self._is_equality and _IDENTIFIER.match(text)):
+            return None
+        return Decimal(text)
+
+    def _read_time(self, text: str) -> int | None:
+        instant = parse_instant(text, self._zone)
+        if instant is None and not self._is_equality and _MONTH.fullmatch(text):
+            return parse_instant(f"{text}-01", self._zone)
+        return instant
+
+
+def _count_decimals(number: str) -> int:
+    return 0 if "e" in number.lower() else len(number.partition(".")[2])

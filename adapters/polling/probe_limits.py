@@ -1,0 +1,51 @@
+"""Limits the liveness probes that failed connections cause."""
+
+from __future__ import annotations
+
+from dataclasses import field
+from math import inf
+from typing import Final
+
+from ktui._frozen import mutable
+
+MIN_INTERVAL_S: Final = 1.0
+_MAX_BACKOFF_S: Final = 120.0
+"""This exceeds the pool's idle timeout, so that the end of one probe's connection cannot keep causing the next."""
+_MIN_IDLE_TIMEOUT_S: Final = 9.0
+"""Few proxies close an idle connection sooner."""
+
+
+@mutable
+class _ClosureBackoff:
+    """The growing pause between the probes that closed connections cause. Some proxies close them all the time."""
+
+    _closed_at: float = -inf
+    _backoff_s: float = 0.0
+
+    def admit(self, now: float) -> bool:
+        elapsed_s = now - self._closed_at
+        if elapsed_s < self._backoff_s:
+            return False
+        doubled_s = 2 * self._backoff_s if elapsed_s < 2 * _MAX_BACKOFF_S else 0.0
+        self._closed_at, self._backoff_s = now, min(max(MIN_INTERVAL_S, doubled_s), _MAX_BACKOFF_S)
+        return True
+
+
+@mutable
+class ProbeLimit:
+    """The recent probes of one broker. Times are monotonic."""
+
+    running: int = 0
+    sent_at: float = -inf
+    triggered_at: float = -inf
+    """The time of the last probe that did not wait for a poll."""
+    _idle: _ClosureBackoff = field(default_factory=_ClosureBackoff)
+    _active: _ClosureBackoff = field(default_factory=_ClosureBackoff)
+    """Kept apart, so that a proxy's idle timeout does not hide the closures of a crash."""
+
+    def admit_failure(self, now: float, idle_s: float | None) -> bool:
+        """Return whether a failed connection deserves a probe. `idle_s` is None if it never opened."""
+        return idle_s is None or (self._idle if idle_s >= _MIN_IDLE_TIMEOUT_S else self._active).admit(now)
+
+    def reset_backoff(self) -> None:
+        self._idle, self._active = _ClosureBackoff(), _ClosureBackoff()

@@ -1,0 +1,60 @@
+"""The backfill of a cluster that is too large to read whole: a few topics at a time, the visible ones first."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from typing import Final
+
+from ktui._adapters.client.types import TopicPartition
+from ktui._adapters.cluster.topics import Topic
+from ktui._adapters.rates.keys import RateKey
+from ktui._adapters.rates.past.history import TrafficQuery
+from ktui._adapters.rates.past.leader_search import COARSE_LOOKUPS, LARGE_BATCHES_FROM_PER_S
+from ktui._adapters.rates.past.model import BACKFILL_MS, step_boundaries
+
+LiveRate = Callable[[str], float | None]
+_STEP_MS: Final = 15_000
+_PARTITIONS_PER_QUERY: Final = 60
+"""If a broker's time runs out during a query, all its topics are too coarse to draw, so queries are small."""
+_MARGIN: Final = 1.05
+"""A search keeps some of its lookups for checking timestamps."""
+
+
+def backfill_boundaries(now_ms: int) -> tuple[int, ...]:
+    return step_boundaries(now_ms - now_ms % 60_000 - BACKFILL_MS, now_ms, _STEP_MS)
+
+
+def next_topics(wanted: Iterable[Topic], per_s: LiveRate, lookups: int) -> list[Topic]:
+    """Return the topics for one query: the first of `wanted` that the lookups are enough for.
+
+    Topics that may have large batches come last and alone, because one of them can use up a broker's time.
+    """
+
+    def is_costly(topic: Topic) -> bool:
+        return (per_s(topic.name) or 0.0) > LARGE_BATCHES_FROM_PER_S * topic.partition_count
+
+    chosen: list[Topic] = []
+    partitions = 0
+    for topic in sorted(wanted, key=is_costly):
+        if chosen and (is_costly(topic) or partitions + topic.partition_count > _PARTITIONS_PER_QUERY):
+            break
+        is_drawable = not (topic.settings.is_compacted or topic.settings.is_tiered)
+        if is_drawable and _MARGIN * COARSE_LOOKUPS * (partitions + topic.partition_count) <= lookups:
+            chosen.append(topic)
+            partitions += topic.partition_count
+    return chosen
+
+
+def topics_query(topics: Sequence[Topic], now_ms: int) -> TrafficQuery:
+    """Return the automatic query for some topics. It has no totals, because those need all topics."""
+    series: dict[RateKey, list[TopicPartition]] = {
+        topic.name: [(topic.name, index) for index in range(topic.partition_count)] for topic in topics
+    }
+    return TrafficQuery(
+        topics,
+        series,
+        backfill_boundaries(now_ms),
+        is_automatic=True,
+        is_for_sparklines=True,
+        stops_when_drawable=True,
+    )

@@ -1,0 +1,64 @@
+"""Derives the input of a lag diagnosis from a recorded group, so that the demo can run the real rules."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from math import inf
+
+from ktui._adapters.client.types import TopicPartition
+from ktui._adapters.cluster.model import ClusterSnapshot
+from ktui._adapters.groups.causes.facts import (
+    MIN_COMMITS,
+    GroupFacts,
+    OffsetMove,
+    PartitionFacts,
+    UnreadRecord,
+)
+from ktui._adapters.groups.causes.inspection import leaderless_issues
+from ktui._adapters.groups.model import GroupDetail, GroupPartition
+
+KeyAt = Callable[[TopicPartition, float], bytes | None]
+"""A function that returns the key of a partition's first record at or after a time."""
+
+
+def recorded_facts(group: GroupDetail, snapshot: ClusterSnapshot, now: float, key_at: KeyAt) -> GroupFacts:
+    """Return what the recording shows about a group. It has no commit log, so only a stall has a history."""
+    parts = tuple(_partition_facts(part, now, key_at) for part in group.parts or ())
+    return GroupFacts(
+        group.name,
+        now,
+        watched_s=inf,
+        state=None if group.seen is None else group.seen.state,
+        members=() if group.seen is None else group.seen.members,
+        parts=parts,
+        troubles=tuple(leaderless_issues(snapshot, [part.key for part in parts])),
+    )
+
+
+def _commits(part: GroupPartition, moved_at: float) -> tuple[OffsetMove, ...]:
+    """Return the last commit, and before a stall the commits that the recorded pause and produce rate imply."""
+    if part.committed is None:
+        return ()
+    if part.standing is None or part.standing.paused_s is None or part.pace is None:
+        return (OffsetMove(moved_at, part.committed),)
+    pause_s = part.standing.paused_s
+    step = max(1, round(part.pace.written * pause_s))
+    earlier = reversed(range(MIN_COMMITS))
+    return tuple(OffsetMove(moved_at - back * pause_s, part.committed - back * step) for back in earlier)
+
+
+def _partition_facts(part: GroupPartition, now: float, key_at: KeyAt) -> PartitionFacts:
+    moved_at = now if part.standing is None else now - part.standing.for_s
+    unread = None
+    if part.committed is not None and part.lag:
+        unread = UnreadRecord(part.committed, moved_at, key_at((part.topic, part.index), moved_at))
+    return PartitionFacts(
+        part.topic,
+        part.index,
+        committed=part.committed,
+        start=part.start,
+        end=part.end,
+        owner=part.member,
+        moves=_commits(part, moved_at),
+        unread=unread,
+    )

@@ -1,0 +1,103 @@
+"""Compares typed hexadecimal digits with the bytes of keys, whichever of the three notations displays them."""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+from ktui._adapters.common.data_formats import DataFormat
+from ktui._adapters.common.decoded_text import DecodedText, TextForm
+from ktui._adapters.records.decoding.formats import is_text
+from ktui._adapters.records.decoding.windows import split_window
+from ktui._adapters.records.filters import conditions as c
+from ktui._adapters.records.filters.notation import is_hash
+from ktui._adapters.records.keys import KeyFormat
+
+MIN_RARE_DIGITS: Final = 6
+"""Fewer digits than this occur in a topic's binary keys by chance."""
+_PREFIX: Final = re.compile(rb"\b0x")
+_ELLIPSIS: Final = "…"
+"""The console's table shows this for the start, the middle or the end of a key, and the user may copy the rest."""
+_TERM: Final = re.compile(rb"[-: ]*[0-9a-f][-:0-9a-f ]*")
+
+
+class HexDigits:
+    """The digits of a search, without `0x`, separators or capitals.
+
+    They select a key only if hexadecimal `is_asked` for. Otherwise, a key that displays them puts a miss in doubt.
+    """
+
+    def __init__(self, condition: c.Condition, term: str, form: DataFormat, *, has_prefix: bool) -> None:
+        self._parts = [part for part in term.split(_ELLIPSIS) if part]
+        self.digits = "".join(self._parts)
+        digits, lacks_start = self.digits.encode(), term.startswith(_ELLIPSIS)
+        self.is_prefix = isinstance(condition, c.KeyStarts) and not lacks_start
+        # The table cuts a key between any two digits.
+        is_aligned = len(digits) % 2 == 0 and len(self._parts) == 1 and term.count(_ELLIPSIS) < 2
+        self._bytes = bytes.fromhex(self.digits) if is_aligned and len(digits) < MIN_RARE_DIGITS else None
+        self._is_hex_format = form is DataFormat.HEX
+        is_bare = isinstance(condition, c.AnyContains)
+        self._is_explicit = has_prefix and not is_bare
+        # A bare word such as 0x1f is more likely meant for a value.
+        is_meant = has_prefix and (not is_bare or lacks_start or len(digits) >= MIN_RARE_DIGITS)
+        self.is_asked = not isinstance(condition, c.KeyIs) and (
+            self._is_hex_format or is_meant or is_hash(digits)
+        )
+
+    @staticmethod
+    def of(condition: c.Condition, form: DataFormat) -> HexDigits | None:
+        """Return the digits of a condition, or None if it has other characters, or too few digits to matter."""
+        match condition:
+            case c.AnyMatches():
+                return None
+            case c.KeyStarts(text) | c.KeyContains(text) | c.AnyContains(text):
+                pass
+            case c.KeyIs(bytes() as text, KeyFormat.TEXT):
+                pass
+            case c.KeyMatches(pattern):
+                text = pattern.pattern.encode("utf-8", "surrogateescape")
+            case _:
+                return None
+        term, prefixes = _PREFIX.subn(b"", text.lower())
+        if not _TERM.fullmatch(term.replace(_ELLIPSIS.encode(), b"")):
+            return None
+        found = HexDigits(condition, term.translate(None, b"-: ").decode(), form, has_prefix=prefixes > 0)
+        return found if found.is_asked or len(found.digits) >= MIN_RARE_DIGITS else None
+
+    @property
+    def search(self) -> str:
+        """Return the filter that asks for these digits."""
+        return f"key{'^' if self.is_prefix else '*'}=0x{_ELLIPSIS.join(self._parts)}"
+
+    @property
+    def needles(self) -> list[bytes]:
+        """Return byte strings of which a key with these digits contains one. The first digit can be half a byte."""
+        part = max(self._parts, key=len)
+        wholes = (part,) if self.is_prefix and part == self._parts[0] else (part, part[1:])
+        return [bytes.fromhex(each[: len(each) // 2 * 2]) for each in wholes]
+
+    def occur_in(self, key: bytes) -> bool:
+        if self._bytes is not None and not self.is_prefix:
+            # A byte or two mean just that. Half of each of two neighbors would match in most keys.
+            return self._bytes in key
+        rest = key.hex()
+        if self.is_prefix and not rest.startswith(self._parts[0]):
+            return False
+        for part in self._parts:
+            _, found, rest = rest.partition(part)
+            if not found:
+                return False
+        return True
+
+    def apply_to(self, key: bytes, reading: DecodedText | None) -> bool:
+        """Return whether the digits, which occur in the key, are among those that the user can have seen or meant."""
+        if reading is not None and reading.is_masked:
+            return False
+        if self._is_hex_format:
+            return True
+        if reading is not None and reading._inner and (window := split_window(key, is_stated=True)):
+            return self.occur_in(window.key) and self.apply_to(window.key, reading._inner)
+        if self._is_explicit:
+            return not is_text(key)
+        is_bytes = reading is not None and reading.form in (TextForm.HEX, TextForm.UUID) and not is_text(key)
+        return is_bytes and (self.is_asked or not (reading and reading._is_escaped))

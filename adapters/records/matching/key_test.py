@@ -1,0 +1,309 @@
+"""Tests one condition against decoded keys, and finds out whether any stored key could have matched."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Sequence
+from itertools import repeat
+from typing import Final
+
+from ktui._adapters.common.data_formats import DataFormat
+from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui._adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
+from ktui._adapters.records.decoding.connect_types import LOGICAL_NAME
+from ktui._adapters.records.decoding.formats import is_text
+from ktui._adapters.records.decoding.stray_bytes import is_binary_key
+from ktui._adapters.records.filters import conditions as c
+from ktui._adapters.records.filters.needles import find_last
+from ktui._adapters.records.filters.notation import uses_byte_notation, whole_number_pattern
+from ktui._adapters.records.filters.typed_key import Closeness
+from ktui._adapters.records.key_values import as_number, text_needle
+from ktui._adapters.records.keys import KeyFormat
+from ktui._adapters.records.matching.hex_digits import MIN_RARE_DIGITS, HexDigits
+from ktui._adapters.records.matching.key_field import KeyFieldTest
+from ktui._adapters.records.matching.key_shortcuts import KeyShortcuts
+from ktui._adapters.records.matching.key_spellings import SEARCHABLE_FORMS, TypedKey
+from ktui._adapters.records.matching.matched_keys import MatchedKeys
+from ktui._adapters.records.matching.part_reader import PartReader
+from ktui._adapters.records.matching.wrapped_keys import WrappedKey, may_be_wrapper
+
+_TEXT_FORMS: Final = frozenset((TextForm.TEXT, TextForm.JSON))
+_INTEGER_FORMS: Final = frozenset((TextForm.INT32, TextForm.INT64))
+_DISPLAYED_INTEGER: Final = re.compile(rb"[-+.0-9e]*")
+"""Part of an integer, or of a double among integers."""
+_DISPLAYED_BINARY: Final = re.compile(rb"(?:.*@)?[-+.:/0-9a-finxTZ]*")
+"""Part of a number, a UUID, hexadecimal bytes or a window."""
+_STRUCTURED_STARTS: Final = (b'{"', b"Struct{")
+_MAX_SCHEMAS: Final = 1_000
+_ID_HEADER: Final = ID_HEADERS[RecordPart.KEY]
+
+
+class KeyTest:
+    """A condition on keys, and what it has learned about the stored ones."""
+
+    def __init__(self, condition: c.Condition, keys: PartReader) -> None:
+        self.condition, self._keys = condition, keys
+        self.typed: TypedKey | None = None
+        self._size: int | None = None
+        """The size of a key that was typed in a numeric format, and is compared as bytes."""
+        match condition:
+            case c.KeyIs(bytes() as key, KeyFormat.TEXT | KeyFormat.UUID):
+                self.typed = TypedKey(key)
+            case c.KeyIs(bytes() as key):
+                self._size = len(key)
+        self._field = KeyFieldTest(condition.expression) if isinstance(condition, c.KeyField) else None
+        self.example: c.PartialRecord | None = None
+        self.matched = MatchedKeys()
+        self.suspect: c.PartialRecord | None = None
+        """The first key that has the typed one inside a wrapper that ktui does not understand."""
+        self._wrapped = WrappedKey(self.typed) if self.typed else None
+        self._uses_notation = self.typed is None and uses_byte_notation(condition)
+        self.hex = HexDigits.of(condition, keys.form)
+        self.with_digits: c.PartialRecord | None = None
+        """The first key that displays the typed digits, although hexadecimal was not asked for."""
+        # A hash of 16 bytes is displayed like a UUID.
+        self._skips_hashes = (
+            type(condition) in (c.AnyContains, c.KeyContains)
+            and len(b"".join(condition.needles)) < MIN_RARE_DIGITS
+        )
+        self.has_matched = self.is_negated = False
+        self._fits = not isinstance(condition, c.KeyIs | c.KeyField)
+        is_stored_text = keys._is_default and not keys._has_file
+        self._shortcuts = KeyShortcuts()
+        self._learns = is_stored_text and not (self._uses_notation or keys._is_internal)
+        self._values = self.typed._scalars if self.typed else []
+        """Values that every matching key has."""
+        if self._field is not None and self._field.required_value is not None:
+            self._values = [self._field.required_value]
+        self._words = list(map(_word_pattern, self._values)) if is_stored_text else []
+        if is_stored_text and self._fits:
+            word = text_needle(b"".join(condition.needles).decode("utf-8", "replace"))
+            self._words = [re.compile(re.escape(word) + rb"|\\")]  # An escape can stand for any character.
+        self._needles: dict[bytes, list[set[bytes]]] = {}
+        """For each schema ID prefix, sets of byte strings. A matching key contains one of each set."""
+
+    @property
+    def is_impossible(self) -> bool:
+        """Return whether keys were tested, and none had the type that the condition needs."""
+        return self.example is not None and not (self._fits or self.has_matched)
+
+    @property
+    def decodes(self) -> bool:
+        return self._size is None
+
+    def holds(self, record: c.RecordContents) -> bool:
+        """Return whether the record's key satisfies the condition. Raises `EvaluationPendingError`."""
+        if not (key := record.key):
+            return self.condition.holds(record)
+        is_match = self._test(record, key)
+        self.has_matched |= is_match
+        if self.example is None:
+            self.example = c.PartialRecord(key, headers=tuple(record.headers))
+        return is_match
+
+    def _test(self, record: c.RecordContents, key: bytes) -> bool:
+        typed = self.typed
+        if self._size is not None:
+            self._fits |= len(key) == self._size
+            return self.condition.holds(record)
+        if typed is not None and (
+            key == typed._printed_bytes or (key == typed.typed and not self._is_avro_by_file(record))
+        ):
+            return self.matched.accept(record, Closeness.SAME_BYTES)
+        if typed is None and self._field is None:
+            return self.holds_when_decoded(record) or (
+                self.condition.holds(record) and not self._is_avro_by_file(record)
+            )
+        if self.hex is not None:
+            self._has_digits(self.hex, record, key)
+        if self._fits and self._cannot_match(key) and not _has_id_header(record):
+            return False
+        if self._shortcuts.is_undecoded(key) and not (
+            _has_id_header(record) or (typed and (typed._has_escapes or key in typed.encodings.values()))
+        ):
+            self._look_inside(record, key, None)
+            return False
+        if (reading := self._keys.read(record)) is not None:
+            self._learn_shortcut(record, key, reading)
+            if has_schema_prefix(key) and not _has_id_header(record):
+                self._learn_needles(key[:PREFIX], reading._inner or reading)
+        if self._field is not None:
+            is_match = self._field.holds_for_key(key, reading)
+            self._fits = self._field.fits
+            return is_match
+        assert typed is not None
+        self._fits = self._fits or typed._could_match(key, reading) or self._is_hash(key, reading)
+        if reading is not None and typed.matches(key, reading):
+            return self.matched.accept(record, typed._closeness(reading))
+        if not self.has_matched and (reading is not None or may_be_wrapper(key)):
+            self._look_inside(record, key, reading)
+        return False
+
+    def _has_digits(self, typed: HexDigits, record: c.RecordContents, key: bytes) -> bool:
+        """Return whether the typed digits select the key. If they are only displayed in it, remember the key."""
+        if not (typed.is_asked or self._seeks_digits) or not typed.occur_in(key):
+            return False
+        if not typed.apply_to(key, self._keys.read(record)):
+            return False
+        if not typed.is_asked:
+            self.with_digits = c.PartialRecord(key, headers=tuple(record.headers))
+        return typed.is_asked
+
+    @property
+    def _seeks_digits(self) -> bool:
+        return not (self.has_matched or self.is_negated) and self.with_digits is None
+
+    @property
+    def has_missed_digits(self) -> bool:
+        """Return whether nothing has matched, although a key displays the typed digits."""
+        return self.with_digits is not None and not self.has_matched
+
+    def _learn_shortcut(self, record: c.RecordContents, key: bytes, reading: DecodedText) -> None:
+        if key[0] < 0x20 and self._learns and not _has_id_header(record):
+            self._shortcuts.learn(key, reading)
+
+    def _look_inside(self, record: c.RecordContents, key: bytes, reading: DecodedText | None) -> None:
+        if (wrapped := self._sought_inside) is not None and wrapped.is_in(key, reading):
+            self.suspect = c.PartialRecord(key, headers=tuple(record.headers))
+        elif wrapped is not None and reading is not None and wrapped.has_same_number(reading):
+            self.example = c.PartialRecord(key, headers=tuple(record.headers))
+
+    def may_be_wrapped_in(self, records: Sequence[c.RecordContents]) -> bool:
+        """Return whether any of these keys, which pass for text, could have the typed key in a wrapper."""
+        if (wrapped := self._sought_inside) is None:
+            return False
+        return any(may_be_wrapper(key) and wrapped.is_in(key, None) for each in records if (key := each.key))
+
+    def is_sought_in(self, content: bytes, start: int, end: int) -> bool:
+        """Return whether nothing has matched yet, and the typed text occurs anywhere in this byte range."""
+        wrapped = self._sought_inside
+        return wrapped is not None and find_last(content, wrapped.text, start, end) >= 0
+
+    @property
+    def _sought_inside(self) -> WrappedKey | None:
+        """Return the test for unknown wrappers, as long as its result matters."""
+        is_settled = self.has_matched or self.is_negated or self.suspect is not None
+        return None if is_settled or not self._keys.is_interpreting else self._wrapped
+
+    def wrapper_needles(self, first_key: bytes | None) -> list[bytes]:
+        """Return byte strings of which a batch contains one if it has the typed key in a wrapper like its first."""
+        if (
+            not first_key
+            or (wrapped := self._sought_inside) is None
+            or first_key.startswith(_STRUCTURED_STARTS)
+        ):
+            return []  # `needles` covers structured keys.
+        return wrapped.needles_for(first_key)
+
+    def _is_hash(self, key: bytes, reading: DecodedText | None) -> bool:
+        is_detected = self._keys.form is DataFormat.AUTO and reading is not None and not reading._is_escaped
+        return is_detected and not (reading and reading.is_json) and self._keys._sample.is_hash(key)
+
+    def _is_avro_by_file(self, record: c.RecordContents) -> bool:
+        """Return whether a schema file decodes the key. Its bytes are then text only by chance: 24 is stored as "0"."""
+        reading = self._keys.read(record) if self._keys._has_file else None
+        return reading is not None and reading.form is TextForm.AVRO and not reading.note
+
+    def holds_when_decoded(self, record: c.RecordContents) -> bool:
+        """Return whether a search for text matches the decoded key. Raises `EvaluationPendingError`."""
+        key = record.key or b""
+        if self.hex is not None and self._has_digits(self.hex, record, key):
+            return True
+        if self._words and self._keys.forms and not _has_id_header(record):
+            if self._keys._is_another_integer(key):
+                return self.condition.holds(c.PartialRecord(b"%d" % int.from_bytes(key)))
+            if self._cannot_match(key) or self._shortcuts.is_undecoded(key):
+                return False
+            if (text := self._shortcuts.avro_text(key)) is not None and not self._words[0].search(text):
+                return False
+        if (reading := self._keys.read(record)) is None:
+            return False
+        self._learn_shortcut(record, key, reading)
+        if self._skips_hashes and reading.form is TextForm.UUID and self._is_hash(key, reading):
+            return False
+        return c.holds_for_key(self.condition, key, reading)
+
+    def _learn_needles(self, prefix: bytes, reading: DecodedText) -> None:
+        typed = self.typed
+        if prefix in self._needles or len(self._needles) >= _MAX_SCHEMAS or (typed and typed._has_escapes):
+            return
+        if reading._reader is not None:
+            others = set(
+                filter(None, (typed.encodings.get(TextForm.INT64), typed._printed_bytes) if typed else ())
+            )
+            self._needles[prefix] = [reading._reader._needles(value) | others for value in self._values]
+
+    def _cannot_match(self, key: bytes) -> bool:
+        """Return True if the key's bytes lack one of the typed values, which is much faster than decoding them."""
+        if not key.startswith(_STRUCTURED_STARTS):
+            return bool(self._needles) and self._lacks_needles(key[:PREFIX], key)
+        return (
+            not all(word.search(key) for word in self._words)
+            and is_text(key)
+            and not LOGICAL_NAME.search(key)
+        )
+
+    def _lacks_needles(self, prefix: bytes, data: bytes) -> bool:
+        return any(not any(map(data.__contains__, choices)) for choices in self._needles.get(prefix, ()))
+
+    def rules_out(self, keys: Sequence[bytes]) -> bool:
+        """Return whether the bytes of schema-encoded keys prove that none of them matches."""
+        joined = b"".join(keys)
+        return all(self._lacks_needles(prefix, joined) for prefix in {key[:PREFIX] for key in keys})
+
+    def rules_out_decoded(self, keys: Sequence[bytes]) -> bool:
+        """Return whether one search of all these keys, which have no schema, proves that decoding adds no match."""
+        if not (self._words and self._fits and keys):
+            return False
+        if self.hex is not None and self.hex.is_asked and any(map(self.hex.occur_in, keys)):
+            return False
+        if all(map(bytes.startswith, keys, repeat(_STRUCTURED_STARTS))):
+            joined = b"\n".join(keys)
+            is_stored_text = b"\0" not in joined and not LOGICAL_NAME.search(joined)
+            return is_stored_text and not all(word.search(joined) for word in self._words)
+        if self.typed is None and self._keys._are_more_integers(keys):
+            return not self._words[0].search(b"%d " * len(keys) % tuple(map(int.from_bytes, keys)))
+        return False
+
+    def needles(self, forms: Collection[TextForm]) -> list[bytes]:
+        """Return byte strings of which keys in these forms contain one if they match only once they are decoded."""
+        needles = self._decoded_needles(forms)
+        if self.hex is None or _TEXT_FORMS.issuperset(forms) or not (self.hex.is_asked or self._seeks_digits):
+            return needles
+        return [*needles, *self.hex.needles]
+
+    def _decoded_needles(self, forms: Collection[TextForm]) -> list[bytes]:
+        opaque = set(forms) - SEARCHABLE_FORMS
+        # Connect's logical types hide numbers and times, but no words.
+        if opaque - {TextForm.CONNECT} or (opaque and self.typed):
+            return [b""]
+        if (typed := self.typed) is not None:
+            needles = typed.needles(has_json=not _TEXT_FORMS.isdisjoint(forms))
+            if TextForm.HEX in forms and TextForm.HEX in typed.encodings:
+                needles.append(typed.encodings[TextForm.HEX])
+            return [*needles, typed.typed.upper()] if TextForm.UUID in typed.encodings else needles
+        if self._uses_notation and TextForm.HEX in forms:
+            return [b""]
+        text = b"".join(self.condition.needles)
+        word = text_needle(text.decode("utf-8", "replace"))
+        is_textual = bool(forms) and _TEXT_FORMS.issuperset(set(forms) - {TextForm.HEX})
+        displayed = _DISPLAYED_INTEGER if forms and _INTEGER_FORMS.issuperset(forms) else _DISPLAYED_BINARY
+        if not is_textual and (displayed.fullmatch(text) or displayed.fullmatch(word)):
+            return [b""]
+        return [] if word and word == text else [word]  # The scan searches for the text itself.
+
+
+def _word_pattern(value: str) -> re.Pattern[bytes]:
+    word = text_needle(value)
+    return re.compile(re.escape(word)) if as_number(value) is None else whole_number_pattern(word)
+
+
+def key_shape(key: bytes) -> object:
+    """Return a value that differs between most keys of different types."""
+    if key.startswith(b"{"):
+        return key.partition(b":")[0][:32], min(key.count(b":"), 8)
+    return min(len(key), 32), is_binary_key(key)
+
+
+def _has_id_header(record: c.RecordContents) -> bool:
+    return bool(record.headers) and any(name == _ID_HEADER for name, _ in record.headers)

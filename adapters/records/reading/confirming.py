@@ -1,0 +1,78 @@
+"""Confirms a tail's metadata without delaying its start, and records the doubts that remain."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+
+from ktui._adapters.client.confirmation.model import Confirmation, name_senders
+from ktui._adapters.client.doubt import Doubt, Verdict
+from ktui._adapters.client.types import TopicDescription
+from ktui._adapters.cluster.partitions import NO_LEADER
+from ktui._adapters.common.concurrency import _in_background
+from ktui._adapters.records.reading.context import TailContext
+from ktui._adapters.records.reading.lookup import TopicLookup
+
+
+async def find_while_preparing(
+    context: TailContext, lookup: TopicLookup, prepare: Callable[[TopicDescription], Awaitable[None]]
+) -> TopicDescription | None:
+    """Look up the topic, and let `prepare` position its partitions while other brokers confirm the first response.
+
+    Nothing is delivered meanwhile, so the positions can be discarded if that response turns out to be stale.
+    """
+    first: asyncio.Queue[TopicDescription] = asyncio.Queue()
+    has_started = False
+
+    async def prepare_first() -> None:
+        nonlocal has_started
+        topic = await first.get()
+        # A requested partition may be missing only from a stale response.
+        if all(index < len(topic.partitions) for index in context.filter.partitions or ()):
+            has_started = True
+            await prepare(topic)
+
+    lookup._on_unconfirmed, is_valid = first.put_nowait, False
+    try:
+        with _in_background(prepare_first()) as preparing:
+            topic = await lookup.find()
+            is_valid = lookup._confirmation is not None and not lookup._confirmation.is_corrected
+            if is_valid and has_started:
+                await preparing
+            return topic
+    finally:
+        lookup._on_unconfirmed = None
+        await asyncio.wait([preparing])
+        if has_started and not is_valid:
+            context.clear_topic_state()
+
+
+def record_confirmation(context: TailContext, confirmation: Confirmation, *, is_first: bool) -> None:
+    """Update the tail's doubt about its metadata, and name any stale broker in a note."""
+    before, doubt = context._doubt, confirmation.doubt(context.spec.topic)
+    if is_first:
+        context._doubt = doubt
+    elif context.spec.follows:
+        # A refresh has only one witness, whose silence is not worth a note.
+        context._doubt = doubt if doubt is None or doubt.is_dispute else before
+    elif before is not None and confirmation.stale:
+        # A bounded tail keeps the end offsets that it listed at its start.
+        context._doubt = Doubt(
+            Verdict.DISPUTED, f"{name_senders(confirmation.stale)} fell behind the other brokers"
+        )
+    if before is not None and context._doubt != before:
+        context._withdraw_note(before.sentence)
+    if confirmation.stale_note is not None:
+        context.note_once(confirmation.stale_note)
+    if context._doubt is not None and context._doubt != before:
+        context.note_once(context._doubt.sentence)
+    if confirmation.view.lacks(context.spec.topic):
+        _leave_stale_leaders(context, confirmation)
+
+
+def _leave_stale_leaders(context: TailContext, confirmation: Confirmation) -> None:
+    """Stop fetching from brokers that have not learned of the topic's deletion, and would serve it forever."""
+    stale = {view.broker for view in confirmation.stale}
+    for cursor in context.cursors.values():
+        if cursor.leader in stale:
+            cursor.leader, cursor.preferred, cursor.trouble = NO_LEADER, None, "its leader has stale metadata"

@@ -1,0 +1,52 @@
+"""Explains a leader that keeps denying that it leads, if its address leads to another broker."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Collection
+from math import inf
+from typing import Final
+
+from ktui._adapters.client.connections.pool import BrokerPool
+from ktui._adapters.common.errors import AdapterError
+from ktui._adapters.polling.wrong_addresses import (
+    RECHECK_S,
+    WRONG_ADDRESS_ADVICE,
+    describe_wrong_address,
+    find_reached_broker,
+)
+from ktui._adapters.records.reading.partition_cursor import PartitionCursor
+
+_MIN_DENIALS: Final = 4
+"""An election causes fewer, because the tail looks up the leader after each."""
+
+
+class DenyingLeaders:
+    """The tests of the leaders' addresses during one tail."""
+
+    def __init__(self) -> None:
+        self._tested_at: dict[int, float] = {}
+        self._reasons: dict[int, str | None] = {}
+
+    async def explain(self, pool: BrokerPool, cursors: Collection[PartitionCursor]) -> None:
+        """Name the wrong address as the trouble of each partition that it affects."""
+        for cursor in cursors:
+            if cursor._denials < _MIN_DENIALS or cursor.leader < 0:
+                continue
+            if time.monotonic() - self._tested_at.get(cursor.leader, -inf) >= RECHECK_S:
+                self._tested_at[cursor.leader] = time.monotonic()
+                self._reasons[cursor.leader] = await _test(pool, cursor.leader)
+            cursor._denial_reason = self._reasons.get(cursor.leader)
+            if cursor._denials and cursor._denial_reason is not None:
+                cursor.trouble = cursor._denial_reason
+
+
+async def _test(pool: BrokerPool, leader: int) -> str | None:
+    """Return what is wrong with a leader's address, or None if it is right or the test is inconclusive."""
+    if (address := pool.address_of(leader)) is None:
+        return None
+    try:
+        reached = await find_reached_broker(pool, leader, address, pool.known())
+    except AdapterError:
+        return None
+    return None if reached == leader else f"{describe_wrong_address(leader, reached)}; {WRONG_ADDRESS_ADVICE}"

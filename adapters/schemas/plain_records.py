@@ -1,0 +1,68 @@
+"""Detects a record that is about to be written as plain text, although its topic has a schema."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable
+from contextlib import suppress
+from functools import partial
+from typing import Final, NamedTuple
+
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.common.decoded_text import RecordPart
+from ktui._adapters.common.errors import AdapterError
+from ktui._adapters.common.schema_file import find_schema_file
+from ktui._adapters.common.schema_ids import ID_HEADERS, has_schema_prefix
+from ktui._adapters.records.decoding.registry_client import RegistryClient
+from ktui._adapters.records.writing.new_records import NewRecord
+from ktui._adapters.schemas.subjects import NotInRegistryError, call_registry
+
+_LOOKUP_TIMEOUT_S: Final = 3.0
+
+
+class TopicSchemas(NamedTuple):
+    """The parts of a topic's records that have a subject in the registry."""
+
+    parts: tuple[RecordPart, ...] = ()
+    url: str = ""
+    """The registry's URL without credentials."""
+    failure: str = ""
+    """Why a subject could not be looked up, or an empty string."""
+
+    def unencoded(self, record: NewRecord) -> list[RecordPart]:
+        """Return the parts that have a subject, but no schema ID in this record."""
+        data = {RecordPart.KEY: record.key, RecordPart.VALUE: record.value}
+        names = {name for name, _ in record.headers}
+        return [
+            part
+            for part in self.parts
+            if (given := data[part]) is not None
+            and not has_schema_prefix(given)
+            and ID_HEADERS[part] not in names
+        ]
+
+
+async def look_up_schemas(target: ConnectionConfig, topic: str) -> TopicSchemas:
+    """Look up the topic's subjects in the target's registry, if it has one. A schema file takes a subject's place."""
+    if not (url := target.schema_registry):
+        return TopicSchemas()
+    found, shown_url, failure = [], "", ""
+    try:
+        registry = RegistryClient(url, _LOOKUP_TIMEOUT_S, target.via, target.trust(url))
+        shown_url = registry.url
+        async with asyncio.timeout(_LOOKUP_TIMEOUT_S):
+            for part in (RecordPart.VALUE, RecordPart.KEY):
+                if find_schema_file(target.schema_files, topic, part) is None:
+                    with suppress(NotInRegistryError):
+                        await call_registry(partial(registry.newest, f"{topic}-{part}"))
+                        found.append(part)
+    except (AdapterError, TimeoutError) as error:
+        reason = str(error).rstrip(".") or "the registry did not respond"
+        failure = f"Could not check whether {topic} has a schema: {reason}."
+    return TopicSchemas(tuple(found), shown_url, failure)
+
+
+def describe_unencoded(topic: str, parts: Iterable[RecordPart]) -> str:
+    """Return the warning for a record that lacks the schema of these parts."""
+    subjects = " and ".join(f"{topic}-{part}" for part in parts)
+    return f"The registry has a schema for {subjects}, so consumers may fail on plain text."

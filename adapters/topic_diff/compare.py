@@ -1,0 +1,150 @@
+"""Finds the differences between pairs of topics. What cannot be read is unknown, and never a difference."""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterator, Mapping, Sequence
+from enum import StrEnum
+from typing import Final, NamedTuple
+
+from ktui._adapters.client.requests.config_values import ConfigSource
+from ktui._adapters.cluster.mirror_topics import internal_topics
+from ktui._adapters.cluster.topics import Topic
+from ktui._adapters.common.concurrency import gather_pair
+from ktui._adapters.common.errors import AdapterError
+from ktui._adapters.common.topic_patterns import matches
+from ktui._adapters.topic_diff.side import Configs, Side
+from ktui._adapters.topic_diff.unchecked import Unchecked
+
+_THROTTLE_SUFFIX: Final = ".replication.throttled.replicas"
+
+
+class DifferenceKind(StrEnum):
+    """The ways in which two topics differ. Scripts rely on the values."""
+
+    MISSING = "missing"
+    """Only the source has the topic."""
+    EXTRA = "extra"
+    PARTITIONS = "partitions"
+    REPLICATION_FACTOR = "replication-factor"
+    CONFIG = "config"
+
+
+class Difference(NamedTuple):
+    """One difference, with the value on each cluster. `topic` is the source's name."""
+
+    topic: str
+    kind: DifferenceKind
+    config: str | None = None
+    source: int | str | None = None
+    target: int | str | None = None
+
+
+class Comparison(NamedTuple):
+    """The differences in order of topic, and the source's configs of the topics that both clusters have."""
+
+    differences: tuple[Difference, ...]
+    source_configs: Mapping[str, Configs]
+    absent_on_source: Container[str] = ()
+    """The topics that the source confirms it does not have, whether or not the target has them."""
+    target_configs: Mapping[str, Configs] = {}
+
+
+def select_topics(source: Side, target: Side, patterns: Sequence[str]) -> list[str]:
+    """Return the topics of either cluster that match any pattern, or all topics, without Kafka's own.
+
+    MirrorMaker's internal topics are named after the other cluster and always differ, so only a pattern selects them.
+    """
+    names = {topic.name for side in (source, target) for topic in side.topics if not topic.belongs_to_kafka}
+    if patterns:
+        return sorted(name for name in names if any(matches(one, name) for one in patterns))
+    return sorted(names.difference(internal_topics(source.topics), internal_topics(target.topics)))
+
+
+async def compare_topics(
+    source: Side, target: Side, pairs: Mapping[str, str], unchecked: Unchecked
+) -> Comparison:
+    """Compare each source topic in `pairs` with the target topic that it maps to."""
+    found = {name: (source.topics.get(name), target.topics.get(other)) for name, other in pairs.items()}
+    shared = {name: (left, right) for name, (left, right) in found.items() if left and right}
+    (left_configs, right_configs), (absent, missing) = await gather_pair(
+        gather_pair(
+            _known_configs(source, list(shared), unchecked),
+            _known_configs(target, [pairs[name] for name in shared], unchecked),
+        ),
+        gather_pair(
+            _absent(source, [name for name, (left, _) in found.items() if not left], unchecked),
+            _absent(
+                target,
+                [pairs[name] for name, (left, right) in found.items() if left and not right],
+                unchecked,
+            ),
+        ),
+    )
+    differences: list[Difference] = []
+    for name, other in sorted(pairs.items()):
+        if name in absent and found[name][1]:
+            differences.append(Difference(name, DifferenceKind.EXTRA))
+        elif other in missing:
+            differences.append(Difference(name, DifferenceKind.MISSING))
+        elif name in shared:
+            differences += _compare_layouts(*shared[name], (source.name, target.name), unchecked)
+            if name in left_configs and other in right_configs:
+                configs = left_configs[name], right_configs[other]
+                differences += _compare_configs(name, *configs, (source.name, target.name), unchecked)
+    return Comparison(tuple(differences), left_configs, absent, right_configs)
+
+
+async def _known_configs(side: Side, names: Sequence[str], unchecked: Unchecked) -> dict[str, Configs]:
+    known: dict[str, Configs] = {}
+    for name, configs in (await side.configs(names)).items():
+        if isinstance(configs, AdapterError):
+            unchecked.add("configs", side.name, configs, name)
+        else:
+            known[name] = configs
+    return known
+
+
+async def _absent(side: Side, unlisted: Sequence[str], unchecked: Unchecked) -> set[str]:
+    """Return those of the unlisted topics that the cluster confirms it does not have."""
+    doubts = await side.doubts_about_absence(unlisted)
+    for name, reason in doubts.items():
+        unchecked.add("existence", side.name, reason, name)
+    return set(unlisted).difference(doubts)
+
+
+def _compare_layouts(
+    left: Topic, right: Topic, clusters: tuple[str, str], unchecked: Unchecked
+) -> Iterator[Difference]:
+    factors = left.replication_factor, right.replication_factor
+    if None in factors:
+        unchecked.add("partitions", clusters[factors.index(None)], "the broker listed none", left.name)
+        return
+    if left.partition_count != right.partition_count:
+        counts = left.partition_count, right.partition_count
+        yield Difference(left.name, DifferenceKind.PARTITIONS, None, *counts)
+    if factors[0] != factors[1]:
+        yield Difference(left.name, DifferenceKind.REPLICATION_FACTOR, None, *factors)
+
+
+def _compare_configs(
+    topic: str, left: Configs, right: Configs, clusters: tuple[str, str], unchecked: Unchecked
+) -> Iterator[Difference]:
+    """Yield the configs whose effective values differ.
+
+    Kafka versions know different configs, so one that only a single cluster reports matters only if the topic sets it.
+    """
+    for key in sorted(left.keys() | right.keys()):
+        if key.endswith(_THROTTLE_SUFFIX):
+            continue
+        entries = left.get(key), right.get(key)
+        first, second = values = tuple(None if entry is None else entry.value for entry in entries)
+        if first is None or second is None:
+            if any(entry is not None and entry.source is ConfigSource.TOPIC for entry in entries):
+                unchecked.add(key, clusters[values.index(None)], "the broker reports no value", topic)
+        elif first != second and _items(first) != _items(second):
+            yield Difference(topic, DifferenceKind.CONFIG, key, first, second)
+
+
+def _items(value: str) -> set[str]:
+    """Return the items of a list config, whose order does not matter: `compact,delete` is `delete,compact`."""
+    return {item.strip() for item in value.split(",")}

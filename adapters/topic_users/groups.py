@@ -1,0 +1,194 @@
+"""Finds the groups that consume some topics, and reads the topologies of Kafka Streams groups on the way."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import partial
+from typing import Final, NamedTuple
+
+from ktui._adapters.client.client import KafkaClient
+from ktui._adapters.client.connections.codec import ApiKey
+from ktui._adapters.client.connections.link import Link
+from ktui._adapters.common.concurrency import gather_all
+from ktui._adapters.common.errors import AdapterError, FailureKind, NoResponseError
+from ktui._adapters.common.suggestions import suggest
+from ktui._adapters.groups.coverage import read_coverage
+from ktui._adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupListing, GroupType
+from ktui._adapters.groups.reading import (
+    GROUPS_PER_REQUEST,
+    GroupReport,
+    _find_consumers,
+    batches,
+    read_groups,
+)
+from ktui._adapters.groups.requests.list_groups import list_groups
+from ktui._adapters.groups.requests.topologies import describe_topologies
+from ktui._adapters.groups.topology import Topology
+from ktui._adapters.topic_users.model import Check, Gap
+from ktui._adapters.topic_users.sources import TIMED_OUT
+
+_MAX_DESCRIBED_GROUPS: Final = 50
+"""The maximum number of groups described per coordinator and topic. Groups with members come first."""
+_MAX_GROUPS_READ_WHOLE: Final = 250
+"""The most groups of one coordinator that are read without first finding the consumers among them.
+
+Their requests still fit into the pipeline of one connection.
+"""
+
+
+class GroupUse(NamedTuple):
+    """A group's members and committed offsets on one topic."""
+
+    has_members: bool
+    committed: Mapping[int, int]
+
+
+def topics_of(report: GroupReport) -> dict[str, GroupUse]:
+    """Return the topics on which a group has offsets or members."""
+    committed: dict[str, dict[int, int]] = {}
+    for (topic, index), position in (report.offsets or {}).items():
+        committed.setdefault(topic, {})[index] = position.offset
+    assigned: set[str] = set()
+    if (description := report.seen) is not None:
+        for member in description.members:
+            is_unknown = member.assigned is None or description.state in REBALANCING_STATES
+            assigned.update(member.assigned or (), committed if is_unknown else ())
+    return {
+        topic: GroupUse(topic in assigned, committed.get(topic, {})) for topic in assigned.union(committed)
+    }
+
+
+class GroupScan:
+    """One pass over the groups of all coordinators. Its attributes hold what it has found, even if it is cancelled."""
+
+    def __init__(
+        self, client: KafkaClient, partitions: Mapping[str, Sequence[int]], max_groups: int | None = None
+    ) -> None:
+        """Prepare to find the consumers of these partitions, skipping coordinators with more than `max_groups`."""
+        self._client = client
+        self._partitions = partitions
+        self._max_groups = max_groups
+        self.saves_round_trips = False
+        """Whether to read more groups than necessary where that saves a round trip."""
+        self.listings: dict[str, GroupListing] = {}
+        self.reports: dict[str, GroupReport] = {}
+        """The groups that consume any of the topics."""
+        self.others: dict[str, GroupReport] = {}
+        """The other groups that were read."""
+        self.topologies: dict[str, Topology] = {}
+        self.errors: dict[int, AdapterError] = {}
+        """The coordinators that have failed or have not responded yet."""
+        self.omission: str | None = None
+        """The first reason why a coordinator that responded may have more consumers."""
+        self.uncovered: str | None = None
+        """The reason why some groups may have no coordinator that could list them."""
+        self.is_done = asyncio.Event()
+
+    async def run(self, brokers: Sequence[int]) -> None:
+        """Scan the brokers concurrently. A broker that fails affects only its own groups."""
+        self.errors = {broker: NoResponseError(TIMED_OUT) for broker in brokers}
+        self.uncovered = TIMED_OUT
+        await asyncio.gather(self._check_coverage(brokers), *map(self._try_broker, brokers))
+        self.is_done.set()
+
+    async def describe(self, names: Iterable[str]) -> None:
+        """Read those of the listed groups that may have members and are not known yet. Raises AdapterError."""
+        known = {*self.reports, *self.others, *self.topologies}
+        groups = (self.listings[name] for name in names if name not in known)
+        for reports in await gather_all(
+            self._client.on_broker(
+                ApiKey.DESCRIBE_GROUPS, group.coordinator, partial(read_groups, groups=[group])
+            )
+            for group in groups
+            if group.state not in EMPTY_STATES
+        ):
+            self.others |= reports
+
+    def gaps(self) -> Iterator[Gap]:
+        """Yield the reasons why the topics may have more groups."""
+        for broker, error in sorted(self.errors.items())[:1]:
+            yield Gap(Check.GROUPS, f"broker {broker}: {error}", error.kind is FailureKind.UNSUPPORTED)
+        if self.omission is not None:
+            yield Gap(Check.GROUPS, self.omission)
+        if self.uncovered is not None:
+            yield Gap(Check.GROUPS, self.uncovered)
+
+    async def _check_coverage(self, brokers: Sequence[int]) -> None:
+        if not brokers and self.omission is not None:  # The caller has skipped the scan, and has said why.
+            self.uncovered = None
+            return
+        try:
+            self.uncovered = (await read_coverage(self._client, brokers)).gap
+        except AdapterError as error:
+            self.uncovered = str(error)
+
+    async def _try_broker(self, broker: int) -> None:
+        try:
+            await self._client.on_broker(
+                ApiKey.LIST_GROUPS, broker, partial(self._scan_broker, broker=broker)
+            )
+        except AdapterError as error:
+            self.errors[broker] = error
+        else:
+            del self.errors[broker]
+
+    async def _scan_broker(self, link: Link, broker: int) -> None:
+        groups = await list_groups(link, broker)
+        self.listings |= {group.name: group for group in groups}
+        await gather_all([self._read_topologies(link, groups), self._read_consumers(link, broker, groups)])
+
+    async def _read_topologies(self, link: Link, groups: Sequence[GroupListing]) -> None:
+        """Read the topologies of all streams groups. A changelog has no offsets or assignments to find it by."""
+        for batch in batches(
+            [one.name for one in groups if one.type is GroupType.STREAMS], GROUPS_PER_REQUEST
+        ):
+            for name, topology in (await describe_topologies(link, batch)).items():
+                if isinstance(topology, AdapterError):
+                    self._note(str(topology))
+                else:
+                    self.topologies[name] = topology
+
+    async def _read_consumers(self, link: Link, broker: int, groups: Sequence[GroupListing]) -> None:
+        if self._max_groups is not None and len(groups) > self._max_groups:
+            self._note(
+                f"broker {broker} has too many groups for a quick check; use "
+                + suggest("group", "list", "--lag")
+            )
+            return
+        if self.saves_round_trips and len(groups) <= _MAX_GROUPS_READ_WHOLE:
+            by_type = ([one for one in groups if one.type is kind] for kind in GroupType)
+            await gather_all(
+                self._read_whole(link, batch)
+                for same in by_type
+                for batch in batches(same, GROUPS_PER_REQUEST)
+            )
+            return
+        found: list[GroupListing] = []
+        for batch in batches(groups, GROUPS_PER_REQUEST):
+            names, reason = await _find_consumers(link, batch, self._partitions)
+            self._note(reason)
+            found += [group for group in batch if group.name in names]
+        found.sort(key=lambda group: group.state in EMPTY_STATES)
+        limit = _MAX_DESCRIBED_GROUPS * len(self._partitions)
+        reports = await read_groups(link, found[:limit])
+        self.reports |= reports
+        self._note(
+            next((one.reason for one in reports.values() if one.offsets is None or one.seen is None), None)
+        )
+        if len(found) > limit:
+            self._note(
+                f"broker {broker} coordinates {len(found):,} groups that consume {', '.join(self._partitions)}, "
+                f"and ktui checks only {limit}"
+            )
+
+    async def _read_whole(self, link: Link, groups: Sequence[GroupListing]) -> None:
+        """Read all offsets and members of the groups, and sort out the consumers."""
+        for name, report in (await read_groups(link, groups)).items():
+            is_consumer = not self._partitions.keys().isdisjoint(topics_of(report))
+            (self.reports if is_consumer else self.others)[name] = report
+            if report.offsets is None or (is_consumer and report.seen is None):
+                self._note(report.reason)
+
+    def _note(self, omission: str | None) -> None:
+        self.omission = self.omission or omission

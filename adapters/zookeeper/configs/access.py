@@ -1,0 +1,295 @@
+"""Provides a ZooKeeper session for reading configs, or says what its absence means."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable, Sequence
+from functools import partial
+from math import inf
+from typing import TYPE_CHECKING, Final, Protocol
+
+from ktui._adapters.client.connections.blocking.policy import Reach
+from ktui._adapters.common.concurrency import shielded
+from ktui._adapters.common.errors import AdapterError, ConnectError, ConnectStep
+from ktui._adapters.zookeeper.configs.discovery import CLOSED, find_server, probe_tls_ports
+from ktui._adapters.zookeeper.configs.route import (
+    NO_ACCESS_RETRY_S,
+    Cause,
+    DialFailure,
+    RouteRecord,
+    RouteState,
+)
+from ktui._adapters.zookeeper.connection.ensemble import Ensemble
+from ktui._adapters.zookeeper.connection.protocol import SessionState, ZkSession
+from ktui._adapters.zookeeper.connection.srvr import SrvrQuery
+from ktui._adapters.zookeeper.connection.zk_config import ZkConfig
+
+if TYPE_CHECKING:
+    from ktui._adapters.zookeeper.source import ZooKeeperSource
+
+RESPONSE_TIMEOUT_S: Final = 4.0
+_CONNECT_S: Final = 1.0
+_LOCK_POLL_S: Final = 0.02
+_QUORUM_KNOWN_S: Final = 15.0
+_FRESH_S: Final = 5.0
+"""For this long, a rejection shows that the servers are running. The batches of one read then share a dial."""
+_RETRY_S: Final = {
+    Reach.READABLE: 0.0,
+    Reach.DOWN: 3.0,
+    Reach.DOUBTFUL: 15.0,
+    Reach.OUT_OF_REACH: NO_ACCESS_RETRY_S,
+}
+
+
+class EnsembleAccess(Protocol):
+    """A way to read ZooKeeper."""
+
+    @property
+    def reach(self) -> Reach: ...
+
+    async def session(self) -> ZkSession | None:
+        """Return a connected session of the right cluster, or None."""
+
+    async def discard(self, session: ZkSession) -> None:
+        """Record that a session has failed a read."""
+
+
+class SourceAccess:
+    """The session of the metadata source that `-z` starts."""
+
+    def __init__(self, source: ZooKeeperSource, cluster_id: str | None) -> None:
+        self._source = source
+        self._cluster_id = cluster_id
+        self._has_failed = False
+        self._verified: ZkSession | None = None
+
+    @property
+    def reach(self) -> Reach:
+        return Reach.DOWN if self._has_failed or self._source._is_disconnected else Reach.READABLE
+
+    async def session(self) -> ZkSession | None:
+        source = self._source
+        if source._is_disconnected and source.has_read_members:
+            return None
+        if self._has_failed or self._verified is None or self._verified is not source._session:
+            try:
+                async with asyncio.timeout(2 * RESPONSE_TIMEOUT_S):  # It may have to skip a hung server.
+                    await source._has_started.wait()
+                    found = (await source.registrations()).cluster_id
+                self._has_failed = None not in (found, self._cluster_id) and found != self._cluster_id
+            except (AdapterError, TimeoutError):
+                self._has_failed = True
+            self._verified = None if self._has_failed else source._session
+        return self._verified
+
+    async def discard(self, session: ZkSession) -> None:
+        self._has_failed = True
+
+
+class DiscoveredAccess:
+    """A session of its own, which is opened on demand and retried in the background."""
+
+    def __init__(
+        self,
+        ensemble: Ensemble,
+        config: ZkConfig,
+        cluster_id: str | None,
+        allowance_s: Callable[[], float],
+        *,
+        is_given: bool,
+        requires_tls: bool = False,
+    ) -> None:
+        self.ensemble = ensemble
+        self._config = config
+        self._cluster_id = cluster_id
+        self._allowance_s = allowance_s
+        via = "" if config.via is None else config.via.written
+        self._requires_tls = requires_tls
+        self._route = RouteRecord(
+            cluster_id, str(ensemble), via, is_given=is_given, requires_tls=requires_tls
+        )
+        self._expects_access = is_given or not (self._route.is_saved and self._route.state.lacks_access)
+        """Whether a dial is worth waiting for."""
+        self.failure: DialFailure | None = None
+        """The failure of the last dial."""
+        self._needs_session = False
+        self._has_had_session = False
+        self._is_opening = False
+        self._session: ZkSession | None = None
+        self._attempt: asyncio.Task[None] | None = None
+        self._attempted_at = -inf
+
+    @property
+    def reach(self) -> Reach:
+        if self._session is not None and self._session.state is SessionState.CONNECTED:
+            return Reach.READABLE
+        if self._route.state.lacks_access and not self._expects_access:
+            return Reach.OUT_OF_REACH
+        return Reach.DOWN if self._has_had_session or self.has_no_quorum else Reach.DOUBTFUL
+
+    @property
+    def has_no_quorum_now(self) -> bool:
+        """Whether a recent dial found no quorum. Only a read dials again, so an old result must not refuse a write."""
+        return self.has_no_quorum and time.monotonic() - self._attempted_at < _QUORUM_KNOWN_S
+
+    @property
+    def has_no_quorum(self) -> bool:
+        return self.failure is not None and self.failure.cause is Cause.NO_QUORUM
+
+    @property
+    def has_stopped(self) -> bool:
+        """Whether the ensemble is gone, and does not merely drop packets, as it would behind a new firewall."""
+        return self.is_gone and (self.failure is None or self.failure.cause is not Cause.BLOCKED)
+
+    @property
+    def is_gone(self) -> bool:
+        """Whether the ensemble has no quorum, or was reachable and no longer responds."""
+        return self.reach is Reach.DOWN or (self.failure is not None and self._route.state is RouteState.LOST)
+
+    @property
+    def is_checked(self) -> bool:
+        """Whether a dial has shown the ensemble to be either working or gone."""
+        return self.is_gone or (self._attempted_at > -inf and self.failure is None)
+
+    def covers(self, ensemble: Ensemble, *, requires_tls: bool) -> bool:
+        """Return whether an address adds nothing to this one. Brokers may list the same servers differently."""
+        is_same_kind = (ensemble.chroot, requires_tls) == (self.ensemble.chroot, self._requires_tls)
+        return is_same_kind and set(ensemble.addresses) <= set(self.ensemble.addresses)
+
+    async def supersedes(self, old: DiscoveredAccess) -> bool:
+        """Dial, and return whether the response shows that the outage at the old address is only a move."""
+        await self.check(always_waits=True)
+        if self.failure is None:
+            return True
+        # Servers that hang or have no quorum still accept connections on their TLS port.
+        is_old_running = old.failure is not None and old.failure.cause in (Cause.HUNG, Cause.NO_QUORUM)
+        return self.failure.cause is Cause.AUTHENTICATION and not is_old_running
+
+    async def session(self) -> ZkSession | None:
+        self._needs_session = True
+        await self.check()
+        return self._session
+
+    async def check(self, *, always_waits: bool = False, precedes_read: bool = False) -> None:
+        """Dial if that is due. Wait only on a route that may work, and not again after a failure.
+
+        No session reveals the death of an ensemble that rejects ktui, so that one is dialled before a broker's read.
+        So is one without a quorum, because an outdated result would refuse the read.
+        """
+        if self._session is not None:
+            if self._session.state is SessionState.CONNECTED:
+                return
+            await self.discard(self._session)
+        # A route that this process has used may only be interrupted, whatever the record says.
+        retry_s = min(_RETRY_S[self.reach], _RETRY_S[Reach.DOUBTFUL] if self._has_had_session else inf)
+        if self._route.state is RouteState.REJECTED and (precedes_read or self.failure is None):
+            retry_s, always_waits = _FRESH_S, True
+        is_due = self._expects_access or time.monotonic() - self._attempted_at >= retry_s
+        if self._attempt is None or (self._attempt.done() and is_due and self._session is None):
+            self._attempt = asyncio.create_task(self._dial(), name="discover ZooKeeper")
+        if self._expects_access or always_waits or (precedes_read and self.has_no_quorum):
+            await shielded(self._attempt)
+
+    async def discard(self, session: ZkSession) -> None:
+        if session is self._session:
+            self._session = None
+            await session.close()
+
+    async def on_read_by_broker(self) -> None:
+        """End the wait on a route that seems down, now that a broker has shown that ZooKeeper works."""
+        route = self._route
+        is_presumed = route.state is RouteState.READABLE and not route.is_saved
+        while (route.state.seems_down or is_presumed) and self._session is None:
+            # Only a new dial counts, because the broker may have responded at the end of an outage.
+            if self._attempt is None or self._attempt.done():
+                self._attempt = asyncio.create_task(
+                    self._dial(has_broker_read=True), name="discover ZooKeeper"
+                )
+                return await shielded(self._attempt)
+            await shielded(self._attempt)
+        return None
+
+    async def close_when_idle(self) -> None:
+        """Close without cancelling a dial that other tasks are waiting for."""
+        while self._attempt is not None and not self._attempt.done():
+            await asyncio.wait([self._attempt])
+        await self.close()
+
+    async def close(self) -> None:
+        if self._attempt is not None:
+            # If short commands abandoned their sessions, they would never record a rejection or regained access.
+            if self._expects_access or not (self._is_opening and self._route.state.lacks_access):
+                self._attempt.cancel()
+            await asyncio.wait([self._attempt])
+        if self._session is not None:
+            await self.discard(self._session)
+
+    async def _dial(self, *, has_broker_read: bool = False) -> None:
+        probe = partial(probe_tls_ports, was_reached=self._route.state.was_reached)
+        find = probe if self._requires_tls else find_server
+        found = await find(self.ensemble, self._config, _CONNECT_S + self._allowance_s())
+        is_proven = self._route.state is RouteState.READABLE and self._route.is_saved
+        if isinstance(found, DialFailure):
+            self._record(found, has_broker_read)
+        elif is_proven:
+            is_enough = found[0].is_serving and not self._needs_session
+            self._record(None if is_enough else await self._open(found), has_broker_read, had_session=True)
+        elif self._route.state.lacks_access and not any(query.response for query in found):
+            self._record(CLOSED, has_broker_read)
+        else:
+            await self._open_in_turn(found, has_broker_read)
+
+    async def _open_in_turn(self, servers: Sequence[SrvrQuery], has_broker_read: bool) -> None:
+        """Open a session on a route that may reject it, unless that has just happened to any process."""
+        lock, deadline = self._route.session_lock, time.monotonic() + RESPONSE_TIMEOUT_S
+        while not (is_locked := lock.try_acquire()) and time.monotonic() < deadline:  # noqa: ASYNC110
+            await asyncio.sleep(_LOCK_POLL_S)
+        self._is_opening = True
+        try:
+            recent = self._route.recent_failed_session()
+            self._record(recent or await self._open(servers), has_broker_read, had_session=recent is None)
+        finally:
+            self._is_opening = False
+            if is_locked:
+                lock.release()
+
+    async def _open(self, servers: Sequence[SrvrQuery]) -> DialFailure | None:
+        # Imported late, because a run that reaches no server does not need kazoo.
+        from ktui._adapters.zookeeper.cluster_lookup import read_registrations
+        from ktui._adapters.zookeeper.connection.session import KazooSession
+
+        addresses = tuple(query.address for query in servers)
+        session = KazooSession(Ensemble(addresses, self.ensemble.chroot), self._config)
+        session.start()
+        try:
+            async with asyncio.timeout(RESPONSE_TIMEOUT_S + 2 * self._allowance_s()):
+                found = (await read_registrations(session)).cluster_id
+            if found is None or found != self._cluster_id:
+                reason = f"it belongs to cluster {found}" if found else "its cluster ID is hidden or missing"
+                return DialFailure(Cause.BLOCKED, reason)
+            self._session, self._has_had_session = session, True
+        except (AdapterError, TimeoutError) as error:
+            return _session_failure(error) if any(query.response for query in servers) else CLOSED
+        finally:
+            if session is not self._session:
+                await session.close()
+        return None
+
+    def _record(
+        self, failure: DialFailure | None, has_broker_read: bool, *, had_session: bool = False
+    ) -> None:
+        self._route.update(failure, has_broker_read=has_broker_read)
+        if failure is not None and had_session:
+            self._route.save_failed_session(failure)
+        self.failure, self._expects_access, self._attempted_at = failure, failure is None, time.monotonic()
+
+
+def _session_failure(error: Exception) -> DialFailure:
+    if isinstance(error, ConnectError):
+        return DialFailure(
+            Cause.AUTHENTICATION if error.step is ConnectStep.SASL else Cause.REFUSED, error.reason
+        )
+    return (
+        DialFailure(Cause.HUNG, "the session got no response") if isinstance(error, TimeoutError) else CLOSED
+    )

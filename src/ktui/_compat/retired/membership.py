@@ -1,0 +1,35 @@
+"""Derives a group's membership times from two consecutive polls, for callers that keep no history."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from ktui._adapters.groups.activity.presence import Presence
+from ktui._adapters.groups.model import GroupDetail, GroupListing
+from ktui._adapters.groups.reading import GroupReport
+
+
+class MembershipTimes(NamedTuple):
+    """The times since which a group has been stable and at which it last had members.
+
+    Both are fields of `GroupDetail`, in seconds since the epoch.
+    """
+
+    steady_since: float | None
+    manned_at: float | None
+
+
+def membership_times(
+    told: GroupReport, listed: GroupListing | None, before: GroupDetail | None, now: float
+) -> MembershipTimes:
+    """Return since when the group's membership has been stable, and when it last had members.
+
+    `told` is the coordinator's latest report, and `before` is the result of the previous poll.
+    """
+    presence = Presence.of(before, listed).after(told.seen, listed, now)
+    return MembershipTimes(presence.steady_since, presence.last_member_at)
+
+
+def assigned_topics(told: GroupReport, before: GroupDetail | None) -> tuple[str, ...] | None:
+    """Return the topics of the newest complete assignment, or None if none was seen."""
+    return Presence.of(before).after(told.seen, None, 0.0).topics

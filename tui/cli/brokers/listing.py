@@ -1,0 +1,187 @@
+"""The implementation of `ktui broker list` and `ktui broker describe`, which add disk figures to those of `status`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from ktui._adapters.client.connections.blocking.policy import Role
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage
+from ktui._adapters.cluster.problems.node_states import broker_health
+from ktui._adapters.cluster.stale_sizes import total_replica_bytes
+from ktui._adapters.common.suggestions import suggest
+from ktui._adapters.live.oneshot import open_cluster
+from ktui._adapters.live.problem_detector import ProblemDetector
+from ktui._adapters.polling.scope import WHOLE_CLUSTER
+from ktui._adapters.problems.model import Problem
+from ktui._tui.cli.cluster.status_json import Json, fault_documents, status_document
+from ktui._tui.cli.colour import colourise, supports_colour
+from ktui._tui.cli.csv_output import print_csv
+from ktui._tui.cli.exits import ExitCode, print_error
+from ktui._tui.cli.printing import print_json, print_lines, print_text
+from ktui._tui.cli.text_table import table_lines
+from ktui._tui.cli.topics.snapshot import print_caveats
+from ktui._tui.text.formats import UNKNOWN, number, percent, size, size_with_unit
+from ktui._tui.text.labels import CORDONED_LABEL
+from ktui._tui.text.node_states import broker_label
+from ktui._tui.text.sanitise import safe
+from ktui._tui.views.brokers.rows import broker_address, is_controller, total_disk_space
+from ktui._widgets.text.cells import TextRun, Tone
+
+_CSV_COLUMNS: Final = (
+    "id", "host", "port", "rack", "state", "health", "displayed_state", "controller", "cordoned", "version",
+    "leaders", "replicas", "in_sync", "size_bytes", "disk_total_bytes", "disk_free_bytes",
+)  # fmt: skip
+_FIGURES: Final = ("LEADERS", "IN SYNC", "SIZE", "DISK")
+
+
+async def list_brokers(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> int:
+    """Print every broker that is registered or has replicas, and return the exit code."""
+    snapshot, problems = await _read_brokers(target)
+    document = _list_document(snapshot, problems)
+    if as_json:
+        print_json(document)
+        return ExitCode.DONE
+    if as_csv:
+        print_csv(_CSV_COLUMNS, document["brokers"])
+    else:
+        print_lines(_list_lines(snapshot, problems, document["brokers"]))
+    print_caveats(snapshot, snapshot.faults)
+    return ExitCode.DONE
+
+
+async def describe_brokers(target: ConnectionConfig, ids: Sequence[int], *, as_json: bool) -> int:
+    """Print the details of these brokers, report any that do not exist, and return the exit code."""
+    snapshot, problems = await _read_brokers(target)
+    document = _list_document(snapshot, problems)
+    by_id = {facts["id"]: facts for facts in document["brokers"]}
+    brokers = [broker for each in dict.fromkeys(ids) if (broker := snapshot.broker(each)) is not None]
+    if as_json:
+        described = [by_id[each.id] | {"log_dirs": _directory_documents(snapshot, each)} for each in brokers]
+        print_json(document | {"brokers": described})
+    else:
+        for position, broker in enumerate(brokers):
+            print_text([""] * bool(position) + [*_detail_lines(snapshot, problems, broker, by_id[broker.id])])
+        print_caveats(snapshot, snapshot.faults)
+    missing = [each for each in dict.fromkeys(ids) if each not in by_id]
+    for each in missing:
+        print_error(f"Broker {each} is not registered. Run `{suggest('broker', 'list')}` to see the brokers.")
+    return ExitCode.REFUSED if missing else ExitCode.DONE
+
+
+async def _read_brokers(target: ConnectionConfig) -> tuple[ClusterSnapshot, Sequence[Problem]]:
+    """Read the brokers with the evidence that `ktui status` uses, and the problems that decide their states."""
+    async with open_cluster(
+        target, with_log_dirs=True, counts_hidden=True, scope=WHOLE_CLUSTER, _role=Role.STATUS
+    ) as cluster:
+        snapshot = await cluster.with_reachability(await cluster.snapshot())
+    detector = ProblemDetector()
+    detector.limits = target.limits
+    return snapshot, detector.check(snapshot, now=snapshot.taken_at).problems
+
+
+def _list_document(snapshot: ClusterSnapshot, problems: Sequence[Problem]) -> Json:
+    status = status_document(snapshot, limit=0, problems=problems)
+    brokers = zip(snapshot.brokers, status["brokers"], strict=True)
+    return {
+        **{name: status[name] for name in ("complete", "metadata_frozen", "cluster_id", "controller")},
+        "brokers": [facts | _added_fields(snapshot, broker) for broker, facts in brokers],
+        "faults": fault_documents(snapshot.faults),
+    }
+
+
+def _added_fields(snapshot: ClusterSnapshot, broker: Broker) -> Json:
+    disk = total_disk_space(_directories(snapshot, broker))
+    return {
+        "controller": None if snapshot.controller is None else is_controller(snapshot, broker.id),
+        "size_bytes": total_replica_bytes(snapshot, broker),
+        "disk_total_bytes": None if disk is None else disk.total,
+        "disk_free_bytes": None if disk is None else disk.usable,
+    }
+
+
+def _directories(snapshot: ClusterSnapshot, broker: Broker) -> Sequence[LogDirUsage] | None:
+    return snapshot.sizes.directories.get(broker.id) if broker.state is BrokerState.UP else None
+
+
+def _directory_documents(snapshot: ClusterSnapshot, broker: Broker) -> list[Json] | None:
+    if (directories := _directories(snapshot, broker)) is None:
+        return None
+    return [
+        {
+            "path": each.path,
+            "error": each.error,
+            "cordoned": each.is_cordoned,
+            "total_bytes": each.total_bytes,
+            "free_bytes": each.usable_bytes,
+        }
+        for each in directories
+    ]
+
+
+def _state(snapshot: ClusterSnapshot, problems: Sequence[Problem], broker: Broker, facts: Json) -> TextRun:
+    health = broker_health(snapshot, broker, problems)
+    state = TextRun(CORDONED_LABEL, Tone.WARN) if health.is_up and facts["cordoned"] else None
+    state = state or broker_label(broker, health)
+    return TextRun(f"{state.text}, controller", state.tone) if facts["controller"] else state
+
+
+def _used_percent(total: int | None, free: int | None) -> str:
+    return UNKNOWN if total is None or free is None else percent(total - free, total)
+
+
+def _list_lines(
+    snapshot: ClusterSnapshot, problems: Sequence[Problem], documents: Sequence[Json]
+) -> Iterator[str]:
+    brokers = list(zip(snapshot.brokers, documents, strict=True))
+    states = [_state(snapshot, problems, broker, facts) for broker, facts in brokers]
+    is_coloured = supports_colour()
+    rows = [
+        (
+            str(broker.id),
+            broker_address(broker),
+            colourise(state.text, state.tone, is_coloured=is_coloured),
+            number(facts["leaders"]),
+            f"{number(facts['in_sync'])}/{number(facts['replicas'])}",
+            size(facts["size_bytes"]),
+            _used_percent(facts["disk_total_bytes"], facts["disk_free_bytes"]),
+            safe(broker.rack or "-"),
+        )
+        for (broker, facts), state in zip(brokers, states, strict=True)
+    ]
+    titles = ("ID", "ADDRESS", "STATE", *_FIGURES, "RACK")
+    return table_lines(titles, rows, right=("ID", *_FIGURES), is_coloured=is_coloured, essential=("STATE",))
+
+
+def _detail_lines(
+    snapshot: ClusterSnapshot, problems: Sequence[Problem], broker: Broker, facts: Json
+) -> Iterator[str]:
+    total, free = facts["disk_total_bytes"], facts["disk_free_bytes"]
+    used = f"{_used_percent(total, free)} used, {size_with_unit(free)} free"
+    details = {
+        "Broker": broker.id,
+        "State": _state(snapshot, problems, broker, facts).text,
+        "Address": broker_address(broker),
+        "Rack": safe(broker.rack or "-"),
+        "Version": safe(facts["version"] or UNKNOWN),
+        "Leaders": number(facts["leaders"]),
+        "Replicas": f"{number(facts['replicas'])}, of which {number(facts['in_sync'])} in sync",
+        "Size": size_with_unit(facts["size_bytes"]),
+        "Disk": UNKNOWN if total is None else used,
+    }
+    yield from (f"{label:<12}{value}" for label, value in details.items())
+    if directories := _directories(snapshot, broker):
+        yield ""
+        titles = ("LOG DIRECTORY", "DISK", "FREE", "STATE")
+        yield from table_lines(titles, [*map(_directory_row, directories)], right=titles[1:3])
+    yield ""
+    yield f"For its partitions, run `{suggest('partition', 'list', '--broker', str(broker.id))}`."
+    if broker_health(snapshot, broker, problems).is_up:  # Only the broker itself reports its configs.
+        yield f"For its configs, run `{suggest('config', 'get', '--broker', str(broker.id))}`."
+
+
+def _directory_row(directory: LogDirUsage) -> tuple[str, ...]:
+    state = directory.error or (CORDONED_LABEL if directory.is_cordoned else "ok")
+    used = _used_percent(directory.total_bytes, directory.usable_bytes)
+    return safe(directory.path), used, size(directory.usable_bytes), safe(state)

@@ -1,0 +1,158 @@
+"""The implementation of `ktui partition list`, which unpacks each partition only when it is printed."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from fnmatch import fnmatchcase
+from itertools import chain, islice
+from typing import Final, NamedTuple
+
+from ktui._adapters.client.connections.blocking.policy import Role
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._adapters.cluster.model import ClusterSnapshot
+from ktui._adapters.cluster.partition_states import State, described_partitions, partition_state, states_of
+from ktui._adapters.cluster.partitions import Column, Partition, column
+from ktui._adapters.cluster.problems.stalls import Stalls
+from ktui._adapters.cluster.replica_sets import lookup_replicas
+from ktui._adapters.cluster.topics import Topic
+from ktui._adapters.live.oneshot import open_cluster
+from ktui._adapters.polling.scope import WHOLE_CLUSTER
+from ktui._tui.cli.cluster.partition_table import (
+    NUMBER_TITLES,
+    TITLES,
+    format_broker_ids,
+    partition_cells,
+    partition_table,
+)
+from ktui._tui.cli.cluster.status_json import Json
+from ktui._tui.cli.colour import supports_colour
+from ktui._tui.cli.csv_output import print_csv
+from ktui._tui.cli.exits import ExitCode, print_error
+from ktui._tui.cli.partitions.streaming import print_json_list, streamed_table_lines
+from ktui._tui.cli.printing import print_lines
+from ktui._tui.cli.saved_names import save_topics
+from ktui._tui.cli.topics.json import list_document
+from ktui._tui.cli.topics.snapshot import print_caveats, read_snapshot
+from ktui._tui.text.partition_states import STATE_TEXTS
+from ktui._tui.text.sanitise import safe
+
+MAX_FITTED_ROWS: Final = 2_000
+"""Fitting a table to the terminal needs all of its rows in memory, so a longer one has fixed columns."""
+_CSV_COLUMNS: Final = (
+    "topic", "partition", "leader", "leader_epoch", "replicas", "isr", "offline_replicas", "min_isr", "state",
+)  # fmt: skip
+
+_Row = tuple[Topic, Partition, State]
+
+
+class PartitionFilter(NamedTuple):
+    """The filters of the command. A partition must match one value of each filter that has any."""
+
+    topics: Sequence[str] = ()
+    """Names, or patterns with the wildcards * and ?."""
+    brokers: frozenset[int] = frozenset()
+    leaders: frozenset[int] = frozenset()
+    states: frozenset[str] = frozenset()
+
+
+async def list_partitions(
+    target: ConnectionConfig, wanted: PartitionFilter, *, as_json: bool = False, as_csv: bool = False
+) -> int:
+    """Print the partitions that match, by topic and index, and return the exit code."""
+    async with open_cluster(
+        target, with_settings=True, counts_hidden=True, scope=WHOLE_CLUSTER, _role=Role.STATUS
+    ) as cluster:
+        snapshot = await read_snapshot(cluster)
+    save_topics(target, snapshot)
+    topics = _select_topics(snapshot, wanted.topics)
+    rows = _select_rows(snapshot, topics, wanted)
+    if as_json:
+        head = {name: value for name, value in list_document(snapshot, ()).items() if name != "topics"}
+        print_json_list(head, "partitions", map(_document, rows))
+    else:
+        if as_csv:
+            print_csv(_CSV_COLUMNS, map(_document, rows))
+        else:
+            _print_table(snapshot, topics, rows)
+        print_caveats(snapshot, snapshot.faults)
+    errors = [*_missing_name_errors(snapshot, topics, wanted)]
+    for message in errors:
+        print_error(message)
+    if wanted.states and snapshot.is_partial:  # More partitions may be in these states.
+        return ExitCode.NO_CONNECTION
+    return ExitCode.REFUSED if errors else ExitCode.DONE
+
+
+def _select_topics(snapshot: ClusterSnapshot, patterns: Collection[str]) -> list[Topic]:
+    return [
+        topic
+        for topic in snapshot.topics
+        if not patterns or any(fnmatchcase(topic.name, pattern) for pattern in patterns)
+    ]
+
+
+def _select_rows(
+    snapshot: ClusterSnapshot, topics: Iterable[Topic], wanted: PartitionFilter
+) -> Iterator[_Row]:
+    stalls = Stalls.from_snapshot(snapshot)
+    for topic in topics:
+        for row in described_partitions(topic, snapshot):
+            if wanted.brokers and wanted.brokers.isdisjoint(row.replicas):
+                continue
+            if wanted.leaders and row.leader not in wanted.leaders:
+                continue
+            if not wanted.states or not wanted.states.isdisjoint(states_of(topic, row, stalls)):
+                yield topic, row, partition_state(topic, row, stalls)
+
+
+def _missing_name_errors(
+    snapshot: ClusterSnapshot, topics: Sequence[Topic], wanted: PartitionFilter
+) -> Iterator[str]:
+    """Yield an error for each topic or broker that does not exist, so that a typo does not look like no partitions."""
+    if missing := [each for each in wanted.topics if not any(fnmatchcase(one.name, each) for one in topics)]:
+        from ktui._tui.cli.missing_names import missing_messages
+
+        yield from missing_messages("Topic", missing, [topic.name for topic in snapshot.topics])
+    for broker in sorted(wanted.brokers | wanted.leaders):
+        if snapshot.broker(broker) is None:
+            yield f"Broker {broker} is not registered, and has no replicas."
+
+
+def _document(listed: _Row) -> Json:
+    topic, row, state = listed
+    return {
+        "topic": topic.name,
+        "partition": row.index,
+        "leader": row.leader if row.leader >= 0 else None,
+        "leader_epoch": row.leader_epoch if row.leader_epoch >= 0 else None,
+        "replicas": row.replicas or None,
+        "isr": row.isr if row.replicas and row.is_loaded else None,
+        "offline_replicas": row.offline if row.is_loaded else None,
+        "min_isr": topic.settings.min_isr,
+        "state": str(state),
+    }
+
+
+def _print_table(snapshot: ClusterSnapshot, topics: Sequence[Topic], rows: Iterator[_Row]) -> None:
+    first, is_coloured = list(islice(rows, MAX_FITTED_ROWS + 1)), supports_colour()
+    if not first:
+        print_error("No partitions match." if snapshot.topics else "No topics found.")
+    elif len(first) <= MAX_FITTED_ROWS:
+        classified = [(topic, row, topic.class_of(row)) for topic, row, _ in first]
+        print_lines(partition_table(classified, Stalls.from_snapshot(snapshot), is_coloured=is_coloured))
+    else:
+        cells = (
+            (partition_cells(topic, row, STATE_TEXTS[state].text), STATE_TEXTS[state].tone)
+            for topic, row, state in chain(first, rows)
+        )
+        print_lines(
+            streamed_table_lines(TITLES, cells, _widths(topics), NUMBER_TITLES, is_coloured=is_coloured)
+        )
+
+
+def _widths(topics: Sequence[Topic]) -> list[int]:
+    """Return the widths of the columns without unpacking the partitions. The titles are wider than the numbers."""
+    sets = {each for topic in topics for each in column(topic.table, Column.REPLICAS)}
+    replicas = max(len(format_broker_ids(lookup_replicas(each))) for each in sets)
+    known = {"TOPIC": max(len(safe(topic.name)) for topic in topics), "REPLICAS": replicas, "ISR": replicas}
+    return [max(len(title), known.get(title, 0)) for title in TITLES]

@@ -1,0 +1,63 @@
+"""Keeps the topic and group names that commands and consoles have read, so that completion need not connect."""
+
+from __future__ import annotations
+
+from binascii import crc32
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+from typing import TYPE_CHECKING, Final, Literal
+
+import platformdirs
+
+if TYPE_CHECKING:
+    from ktui._adapters.client.connections.config import ConnectionConfig
+    from ktui._adapters.cluster.model import ClusterSnapshot
+
+Kind = Literal["topics", "groups"]
+MAX_FILES: Final = 200
+
+
+def save_topics(target: ConnectionConfig, snapshot: ClusterSnapshot) -> None:
+    """Save the topic names of a snapshot of the whole cluster, unless they could not be read."""
+    if snapshot.knows_topics:
+        save_names(
+            target, "topics", [topic.name for chunk in snapshot.topics.chunks for topic in chunk.topics]
+        )
+
+
+def save_names(target: ConnectionConfig, kind: Kind, names: Iterable[str]) -> None:
+    """Replace the saved names. Errors are ignored, because the command has another job.
+
+    A name with control characters is left out: a shell would print it raw, or split it into several.
+    """
+    path, data = _path(target, kind), "\n".join(filter(str.isprintable, names)).encode()
+    with suppress(OSError, ImportError):
+        if not path.exists():
+            path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+            for old in sorted(path.parent.iterdir(), key=lambda each: -each.stat().st_mtime)[MAX_FILES - 1 :]:
+                old.unlink()
+        elif path.read_bytes() == data:
+            path.touch()
+            return
+        from ktui._adapters.common.atomic_file import write_atomically  # Most runs have nothing to write.
+
+        write_atomically(path, data, mode=0o600, sync=False)
+
+
+def saved_names(target: ConnectionConfig, kind: Kind) -> list[str]:
+    """Return the names that were saved last for this cluster, if any."""
+    try:
+        lines = _path(target, kind).read_text(encoding="utf-8").split("\n")
+    except (OSError, ValueError):
+        return []
+    return [name for name in lines if name and name.isprintable()]
+
+
+def _path(target: ConnectionConfig, kind: Kind) -> Path:
+    """Return the file for the cluster as the user names it, because its ID is unknown without a connection."""
+    addresses = sorted(map(str, target.bootstrap_servers or target.bootstrap_controllers)) or target.zookeeper
+    key = ascii((target.name, addresses, target.via and target.via._suggested_value))
+    return (
+        platformdirs.user_state_path("ktui", appauthor=False) / "names" / f"{crc32(key.encode()):08x}.{kind}"
+    )

@@ -1,0 +1,33 @@
+"""Reads the snapshot for `ktui topic list` and `ktui topic describe`, and reports what it lacks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from ktui._adapters.cluster.model import VERSIONS, ClusterSnapshot, ReadFailure
+from ktui._adapters.common.suggestions import STATUS
+from ktui._adapters.live.oneshot import OpenCluster, require_topics
+from ktui._tui.cli.exits import print_error
+from ktui._tui.cli.printing import print_read_failures
+
+
+async def read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
+    """Read the topics with the same evidence as `ktui status`. If all brokers respond, no further check is needed."""
+    snapshot = require_topics(await cluster.snapshot())
+    is_suspect = snapshot.is_metadata_frozen or any(fault.what == VERSIONS for fault in snapshot.faults)
+    # An unlisted ISR member may only lack ktui's listener.
+    is_suspect |= snapshot.reported_topics is not None
+    return await cluster.with_reachability(snapshot) if is_suspect else snapshot
+
+
+def print_caveats(snapshot: ClusterSnapshot, faults: Iterable[ReadFailure]) -> None:
+    """Print the read failures to standard error, and say so if Kafka cannot update its leaders and ISRs."""
+    print_read_failures(faults)
+    if snapshot.is_metadata_frozen:
+        cause = (
+            "there is no active controller" if snapshot.has_no_controller else "ZooKeeper is not responding"
+        )
+        print_error(
+            f"the metadata is frozen because {cause}. The states shown also reflect which brokers respond. "
+            f"Run `{STATUS}` for details."
+        )

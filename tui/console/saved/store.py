@@ -1,0 +1,71 @@
+"""The directory that holds the saved runs of one cluster. No failure here may stop the console."""
+
+from __future__ import annotations
+
+import hashlib
+import logging
+import os
+import shutil
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from ktui._adapters.common.atomic_file import write_atomically
+from ktui._tui.console.saved.run_file import Run, decode_run, encode_run
+
+log = logging.getLogger("ktui.tui.console._saved.store")
+
+MAX_BYTES: Final = 4 << 20
+MAX_RUNS: Final = 100
+"""The number of runs that are kept per cluster, which bounds the files that a console reads at startup."""
+MAX_CLUSTERS: Final = 50
+"""The number of clusters that are kept, since every recreated test cluster has a new ID."""
+
+
+class RunStore:
+    """The saved runs of one cluster, and the file of the current run."""
+
+    def __init__(self, root: Path, cluster_id: str) -> None:
+        # The cluster chooses its ID, so the ID cannot be trusted as a file name.
+        self._directory = root / hashlib.sha256(cluster_id.encode(errors="replace")).hexdigest()[:16]
+        self._path = self._directory / f"{os.urandom(8).hex()}.json"
+        self._has_failed = False
+
+    def load(self) -> list[Run]:
+        """Return the runs that are readable and within the limits, and delete those past the limits."""
+        runs, room = [], MAX_BYTES
+        for number, (path, size) in enumerate(_newest_first(self._directory)):
+            try:
+                if number >= MAX_RUNS or size > room:
+                    path.unlink()
+                else:
+                    room -= size
+                    runs += [decode_run(path.read_bytes())] if path.suffix == ".json" else []
+            except (OSError, ValueError) as error:
+                log.warning("ignoring the saved console state in %s: %s", path, error)
+        for directory, _ in _newest_first(self._directory.parent)[MAX_CLUSTERS:]:
+            if directory != self._directory:
+                shutil.rmtree(directory, ignore_errors=True)
+        return runs
+
+    def save(self, run: Run) -> None:
+        """Write the current run's file, or log once why that is impossible."""
+        try:
+            self._directory.parent.mkdir(parents=True, mode=0o700, exist_ok=True)
+            self._directory.mkdir(mode=0o700, exist_ok=True)
+            write_atomically(self._path, encode_run(run), mode=0o600, sync=False)
+        except OSError as error:
+            if not self._has_failed:
+                log.warning("cannot save the console state in %s: %s", self._directory, error)
+            self._has_failed = True
+
+
+def _newest_first(directory: Path) -> list[tuple[Path, int]]:
+    """Return the entries of a directory with their sizes. Another console may be deleting some of them."""
+    found = []
+    with suppress(OSError):
+        for path in directory.iterdir():
+            with suppress(OSError):
+                status = path.stat()
+                found.append((status.st_mtime_ns, path, status.st_size))
+    return [(path, size) for _, path, size in sorted(found, reverse=True)]

@@ -1,0 +1,43 @@
+"""Shortens a problem's title for a column of the console."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Final
+
+from ktui._adapters.common.formats import join_with_conjunction as join_with_conjunction
+from ktui._adapters.problems.model import Problem
+from ktui._tui.problems.descriptions import problem_title
+from ktui._tui.text.names import short_name
+from ktui._tui.text.sanitise import safe
+from ktui._widgets.text.fitting import cut_start, text_width
+
+MIN_NAME_WIDTH: Final = 12
+"""The minimum width of a shortened name."""
+
+
+def fit_problem_title(problem: Problem, width: int, among: tuple[str, ...] = ()) -> str:
+    """Return a problem's title, with its topic, group or connector name shortened to fit `width` where possible.
+
+    The name stays distinct from the names in `among`.
+    """
+    title, about = problem_title(problem), problem.about
+    excess = text_width(title) - width
+    if excess > 0 and about.peers:
+        return f"broker {about.broker} is not replicating"
+    name = about.topic or about.group or about.connector
+    if excess <= 0 or name is None:
+        return title
+    shorter = short_name(name, among, max(MIN_NAME_WIDTH, text_width(safe(name)) - excess), cut_start)
+    changed = replace(
+        about,
+        topic=about.topic and shorter,
+        group=about.group and shorter,
+        connector=about.connector and shorter,
+    )
+    # The label is already safe. In ASCII mode, sanitising it again would escape its ellipsis.
+    title = problem_title(replace(problem, about=changed)).replace(safe(shorter), shorter)
+    if about.connector is None or text_width(title) <= width:
+        return title
+    # The adjacent column says what failed.
+    return f"connector {short_name(name, among, max(MIN_NAME_WIDTH, width - len('connector ')), cut_start)}"

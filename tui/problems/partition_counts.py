@@ -1,0 +1,31 @@
+"""Lists the partition counts of a problem's impact under Kafka's terms."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui._adapters.problems.model import ProblemImpact
+
+PROBABLY_UNDER: Final = "probably under min ISR"
+MAY_REJECT: Final = "may reject writes"
+
+
+def under_min_isr(effect: ProblemImpact) -> str:
+    """Return the state of the partitions that reject writes, which is uncertain if it rests on saved configs."""
+    return "under min ISR" if effect.config_age_s is None else PROBABLY_UNDER
+
+
+def impact_counts(effect: ProblemImpact) -> list[tuple[int, str]]:
+    """Return the counts that are not zero and their states, worst first. Under-replicated is the total."""
+    at_min_isr = effect.one_from_refusing + effect.one_from_offline - effect.may_refuse_writes
+    under_replicated = effect.under_replicated
+    if not under_replicated and effect.lack_a_copy:  # Older recordings have only the counts by worst state.
+        under_replicated = effect.refuse_writes + at_min_isr + effect.lack_a_copy
+    counts = (
+        (effect.offline, "offline"),
+        (effect.refuse_writes, under_min_isr(effect)),
+        (effect.may_refuse_writes, MAY_REJECT),
+        (at_min_isr, "at min ISR"),
+        (under_replicated, "under-replicated"),
+    )
+    return [(count, state) for count, state in counts if count]

@@ -1,0 +1,13 @@
+"""The text that follows a problem's title."""
+
+from __future__ import annotations
+
+from ktui._adapters.problems.model import Problem, ProblemKind
+from ktui._tui.text.sanitise import safe
+
+
+def describe_reason(problem: Problem) -> str:
+    """Return the text that follows a problem's title. A wrong address has its reason as the title."""
+    if problem.kind is ProblemKind.WRONG_ADDRESS:
+        return f"requests for broker {problem.about.broker}'s partitions fail at this address"
+    return safe(problem.reason or "")

@@ -1,0 +1,41 @@
+"""Names the groups that stopped or stalled recently. A watcher that saw it happen may have paged the user for them."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui._adapters.common.formats import and_more
+from ktui._adapters.problems.model import ProblemKind, Severity
+from ktui._adapters.problems.tracker import ProblemsSnapshot
+from ktui._tui.text.formats import age
+from ktui._tui.text.sanitise import safe
+
+_MIN_NAME_WIDTH: Final = 12
+
+
+def stopped_groups_notice(view: ProblemsSnapshot, width: int | None = None) -> str | None:
+    """Return a sentence without a full stop that names the group with the least time lag, or None if there is none.
+
+    The name is shortened so that the sentence fits `width`.
+    """
+    notes = [
+        each
+        for each in view.problems
+        if (each.kind, each.severity) == (ProblemKind.GROUP_BEHIND, Severity.NOTE)
+        and each.effect.behind_s
+        and not each.is_put_off
+    ]
+    if not notes:
+        return None
+    latest = min(notes, key=lambda each: (each.effect.behind_s, each.key))
+    name, time_lag = safe(latest.about.group or ""), age(latest.effect.behind_s or 0.0)
+    # A group with an overdue commit may be running, and working through a backlog one partition at a time.
+    overdue = "has an overdue commit" if len(notes) == 1 else "have overdue commits"
+    state = "may have stopped" if latest.about.place is None else overdue
+    rest = f"(time lag {time_lag}){and_more(len(notes) - 1)} {state}"
+    if width is not None:
+        # It imports Rich, which `status` starts without.
+        from ktui._widgets.text.names_in_text import label_name
+
+        name = label_name(name, max(_MIN_NAME_WIDTH, width - len(f"Group  {rest}")))
+    return f"Group {name} {rest}"

@@ -1,0 +1,44 @@
+"""The word and tone for each state of a partition or topic, on screens and on the command line."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui._adapters.cluster.partition_states import State, TopicSummary, partition_state, summarize_topic
+from ktui._adapters.cluster.partitions import Partition
+from ktui._adapters.cluster.problems.stalls import Stalls
+from ktui._adapters.cluster.topics import Topic
+from ktui._widgets.text.cells import TextRun, Tone
+
+STATE_TEXTS: Final = {
+    State.DELETING: TextRun("being deleted", Tone.WARN),
+    State.OFFLINE: TextRun("offline", Tone.BAD),
+    State.UNDER_MIN_ISR: TextRun("under min ISR", Tone.BAD),
+    State.STALLED: TextRun("writes stalled", Tone.BAD),
+    State.NOT_RESPONDING: TextRun("writes may stall", Tone.WARN),
+    State.AT_MIN_ISR: TextRun("at min ISR", Tone.WARN),
+    State.UNDER_REPLICATED: TextRun("under-replicated", Tone.WARN),
+    State.NOT_LOADED: TextRun("not loaded", Tone.MUTED),
+    State.ISR_UNKNOWN: TextRun("ISR unknown", Tone.MUTED),
+    State.REASSIGNING: TextRun("reassigning", Tone.MUTED),
+    State.OK: TextRun("ok", Tone.MUTED),
+}
+_UNCOUNTED: Final = (State.DELETING, State.ISR_UNKNOWN, State.OK)
+
+
+def partition_state_text(topic: Topic, partition: Partition, stalls: Stalls | None) -> TextRun:
+    """Format a partition's state, such as `at min ISR`."""
+    return STATE_TEXTS[partition_state(topic, partition, stalls)]
+
+
+def topic_state_text(topic: Topic, stalls: Stalls | None) -> TextRun:
+    """Format a topic's worst state with the number of partitions in it, such as `3 at min ISR`."""
+    return summary_text(summarize_topic(topic, stalls))
+
+
+def summary_text(summary: TopicSummary) -> TextRun:
+    """Format a state and its number of partitions."""
+    run = STATE_TEXTS[summary.state]
+    if summary.state in _UNCOUNTED:
+        return run
+    return TextRun(f"{summary.partitions:,} {run.text.removeprefix('writes ')}", run.tone)

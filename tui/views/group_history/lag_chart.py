@@ -1,0 +1,39 @@
+"""Draws a group's lag over time. The Groups screen uses this without the code that reads a group's history."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from ktui._adapters.groups.model import PAST_STEP_S, LagTimeline
+from ktui._tui.text.times import TimeFormatter
+from ktui._widgets.charts.area_chart import AreaData, Points, area_chart
+from ktui._widgets.charts.chart_axes import short_number
+from ktui._widgets.charts.marks import ChartEvent
+from ktui._widgets.charts.sparklines import Glyphs
+from ktui._widgets.text.cells import Line, TextRun, Tone
+
+
+class LagChartSize(NamedTuple):
+    """The size of a lag chart in cells, and the glyph set used to draw it."""
+
+    width: int
+    height: int
+    glyphs: Glyphs = Glyphs.BLOCKS
+
+
+def observed_lag_chart(past: LagTimeline, times: TimeFormatter, size: LagChartSize) -> tuple[Line, ...]:
+    """Draw a group's lag over time from the samples that the console has collected itself."""
+    return draw_lag_chart([(float(step * PAST_STEP_S), lag) for step, lag in past], (), times, size)
+
+
+def draw_lag_chart(
+    points: Points, marks: Sequence[ChartEvent], times: TimeFormatter, size: LagChartSize
+) -> tuple[Line, ...]:
+    """Draw lag samples as a titled area chart, or return no lines if no sample shows any lag."""
+    if not any(lag for _, lag in points):
+        return ()
+    start, end = points[0][0], points[-1][0]
+    data = AreaData(points, end, max(1.0, end - start), short_number, times.shown_zone, tuple(marks))
+    chart = area_chart(data, size.width, size.height, size.glyphs)
+    return ((TextRun("Total lag", Tone.TITLE),), *chart)

@@ -1,0 +1,85 @@
+"""Divides a table row into cells whose look depends only on their own values, so that they can be cached."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+from ktui._widgets.tables.columns import PlacedColumn
+from ktui._widgets.tables.name_layout import READABLE_WIDTH
+from ktui._widgets.tables.names import TableNames
+from ktui._widgets.tables.rows import Row
+from ktui._widgets.text.cells import SELECTED_MARK, Align, Line, TextRun, Tone, as_line
+from ktui._widgets.text.fitting import fit_line, text_width
+
+GUTTER: Final = 3
+"""The width of the gutter: the selection mark, the row's symbol and a space."""
+MARK_SIGN: Final = "*"
+
+SizedCell = tuple[Line, int, Align, int]
+"""A cell's runs with their names shortened, its width, its alignment and the gap after it."""
+
+_SELECTED: Final[SizedCell] = ((TextRun(SELECTED_MARK, Tone.MARK),), 1, Align.LEFT, 0)
+_UNSELECTED: Final[SizedCell] = ((TextRun(" ", Tone.MARK),), 1, Align.LEFT, 0)
+
+
+class NotedCell(tuple[TextRun, ...]):
+    """A cell that has shrunk for a note. If the names can spare the room, they take `note` and the cell is `whole`."""
+
+    whole: Line
+    note: TextRun
+
+    @classmethod
+    def of(cls, runs: Line, whole: Line, note: TextRun) -> NotedCell:
+        cell = cls(runs)
+        cell.whole, cell.note = whole, note
+        return cell
+
+
+def sized_cells(
+    row: Row,
+    columns: Sequence[PlacedColumn],
+    width: int,
+    *,
+    is_selected: bool,
+    names: TableNames,
+    clipped: Mapping[tuple[int, str], str] | None = None,
+) -> Iterator[SizedCell]:
+    """Yield a row's gutter, its cells and the padding that fills `width`."""
+    yield _SELECTED if is_selected else _UNSELECTED
+    yield (_gutter_symbol(row),), GUTTER - 1, Align.LEFT, 0
+    room, noted = width - GUTTER, None
+    if columns and columns[0].spec.holds_names and columns[0].width >= READABLE_WIDTH:
+        noted = next((cell for cell in row.cells if type(cell) is NotedCell), None)
+    for column in columns:
+        spec, size, gap = column.spec, column.width, column.gap
+        if size + gap > room:
+            size, gap = min(size, room), max(0, room - size)
+        runs = as_line(row.cells[column.index]) if column.index < len(row.cells) else ()
+        if noted and column is columns[0]:
+            cells = size - text_width(noted.note.text)
+            runs = (*fit_line(names.shorten(runs, cells, column), cells), noted.note)
+        elif spec.spark_width:
+            runs = noted.whole if noted and row.cells[column.index] is noted else runs
+            runs = runs[:1] if column.width < spec.width else runs
+        elif clipped and runs and (text := clipped.get((column.index, runs[0].text))):
+            runs = (TextRun(text, runs[0].tone), *(runs[1:] if text_width(text) < size else ()))
+        else:
+            runs = names.shorten(runs, size, column)
+        yield runs, size, spec.align, gap
+        room -= size + gap
+    yield (), room, Align.LEFT, 0
+
+
+def fitted_runs(cell: SizedCell) -> Line:
+    """Pad or truncate a cell to its width, and append its gap."""
+    runs, width, align, gap = cell
+    fitted = fit_line(runs[0] if len(runs) == 1 else runs, width, align)
+    return (*fitted, TextRun(" " * gap)) if gap else fitted
+
+
+def _gutter_symbol(row: Row) -> TextRun:
+    """Return the mark for a marked row, or otherwise the row's own symbol."""
+    if row.marked:
+        return TextRun(MARK_SIGN, Tone.MARK)
+    return row.sign if isinstance(row.sign, TextRun) else TextRun(row.sign)
