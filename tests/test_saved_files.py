@@ -35,8 +35,9 @@ from ktui._adapters.records.decoding.protobuf import create_reader
 from ktui._adapters.records.decoding.schema_files import read_schema
 from ktui._adapters.schemas.difference import parse_schema_fields
 from ktui._adapters.schemas.field import SchemaField
-from ktui._adapters.zookeeper.connection.zk_config import ZkConfig, parse_zk_config, read_zk_config
+from ktui._adapters.zookeeper.connection.zk_config import ZkConfig, read_zk_config
 from ktui._adapters.zookeeper.connection.zk_sasl import ZkSasl
+from ktui._compat.retired.zookeeper import parse_zk_config
 from ktui._tui.profiles.config import read_config
 from ktui._tui.profiles.secret_sources import read_secret
 from ktui._tui.profiles.table import ConfigTable

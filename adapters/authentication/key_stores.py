@@ -86,11 +86,6 @@ class LoadedStore:
     """A phrase that says which of several keys was chosen, or an empty string."""
 
 
-def read_pem_store(path: str, what: str, role: StorePurpose, *, given_type: str | None = None) -> str:
-    """Read a store that needs no password as PEM text. Raises ConfigError."""
-    return read_store(path, what, role, StoreOptions(f"ssl.{_store_name(role)}"), given_type).pem.reveal()
-
-
 def read_store(
     path: str, what: str, role: StorePurpose, options: StoreOptions, given_type: str | None = None
 ) -> LoadedStore:
@@ -135,10 +130,6 @@ def _read_ca_directory(directory: Path, what: str, options: StoreOptions) -> Loa
         f"{what}: the directory {directory} has no readable certificates with hashed names. "
         f"Run `openssl rehash {shlex.quote(str(directory))}`, or name a PEM file"
     )
-
-
-def _store_name(role: StorePurpose) -> str:
-    return "truststore" if role is StorePurpose.TRUST else "keystore"
 
 
 def _read_java_store(data: bytes, subject: str, role: StorePurpose, options: StoreOptions) -> LoadedStore:

@@ -2,19 +2,15 @@
 
 from __future__ import annotations
 
-import re
 import shlex
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Final
 
 from ktui._adapters.changes.topic_spec import CreateTopic, format_assignment
 from ktui._adapters.client.connections.cluster_options import cluster_options
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.common.shell_words import Positional
 from ktui._adapters.common.suggestions import SuggestedCommand, unbroken
-
-_RUN_COMMAND: Final = re.compile(r"ktui (partition balance --(?:resume|cancel))")
 
 
 def format_ktui_command(words: Sequence[str], target: ConnectionConfig) -> str:
@@ -53,14 +49,6 @@ def format_rollback_command(file: Path, target: ConnectionConfig, options: tuple
     """
     words = ("partition", "reassign", *options, "--reassignment-json-file", str(file))
     return format_ktui_command(words, target)
-
-
-def with_connection_args(advice: str, target: ConnectionConfig) -> str:
-    """Add the connection options to the resume and cancel commands in a message.
-
-    This is kept for compatibility. ktui's own messages use `SuggestedCommand`.
-    """
-    return _RUN_COMMAND.sub(lambda match: format_ktui_command(match[1].split(), target), advice)
 
 
 def topic_spec_args(change: CreateTopic) -> list[str]:

@@ -12,7 +12,6 @@ from ktui._adapters.client.doubt import Doubt
 from ktui._adapters.client.protocol.error_codes import ErrorCode
 from ktui._adapters.client.types import TopicDescription
 from ktui._adapters.cluster.topic_ids import topic_id_text
-from ktui._adapters.common import formats
 from ktui._adapters.common.errors import AuthorizationError, RequestError
 from ktui._adapters.common.request_errors import kafka_error
 
@@ -96,9 +95,3 @@ def topic_recreated_error(name: str, topic_id: bytes | None, other: TopicDescrip
 def format_topic_id(topic: TopicDescription) -> str:
     """Return the topic's ID as text, or "unknown" if it has none."""
     return topic_id_text(topic.id) or "unknown"
-
-
-def format_count(number: int, noun: str) -> str:
-    """Format a number with a singular or plural noun, such as `1 partition` or `1,200 partitions`."""
-    # Importing `counted` here would hide this function's released name, which has other parameters.
-    return formats.counted(number, noun)

@@ -86,16 +86,6 @@ def pack_table(columns: Sequence[array[int]]) -> bytes:
     return b"".join(column.tobytes() for column in columns)
 
 
-def build_table(partitions: Iterable[Partition]) -> bytes:
-    """Build a partition table from partitions in any order. Gaps in the indexes are marked as not loaded."""
-    rows = {partition.index: partition for partition in partitions}
-    columns = [array("i") for _ in Column]
-    for index in range(max(rows, default=-1) + 1):
-        for column, value in zip(columns, _row_values(rows.get(index)), strict=True):
-            column.append(value)
-    return pack_table(columns)
-
-
 def _row_values(partition: Partition | None) -> tuple[int, ...]:
     """Return the column values for a partition, or those of a not loaded partition for None."""
     if partition is None:

@@ -5,7 +5,6 @@ The group list, the problem list and `ktui status` all use these pure functions.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import Final
 
 from ktui._adapters.groups.consumed import as_consumed
@@ -151,22 +150,6 @@ def is_still_committed(part: GroupPartition) -> bool:
     return standing.is_whole and standing.for_s < max(
         FAR_BEHIND_S, _PAUSE_FACTOR * (standing.paused_s or 0.0)
     )
-
-
-def assigned_partitions(detail: GroupDetail) -> Sequence[GroupPartition]:
-    """Return the partitions that the group's members consume.
-
-    If the assignments are unknown, return all partitions of a group that has members.
-    """
-    parts, description = detail.parts or (), detail.seen
-    if description is None or any(member.assigned is None for member in description.members):
-        return parts if detail.manned_at == detail.read_at else ()
-    return [part for part in parts if part.member is not None]
-
-
-def progressing_partitions(detail: GroupDetail) -> Sequence[GroupPartition]:
-    """Return the group's partitions that are not stalled, regardless of who its members are."""
-    return [part for part in detail.parts or () if part.standing is None]
 
 
 def is_stalled_too_long(part: GroupPartition, detail: GroupDetail, watched_s: float | None = None) -> bool:

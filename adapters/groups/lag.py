@@ -509,18 +509,6 @@ def count_lost_records(samples: Samples) -> int | None:
     return start - committed if is_sure else None
 
 
-def evaluate_samples(
-    samples: Iterable[Sample], *, is_held: bool, behind_s: float | None = None, waits: bool = False
-) -> LagStatus | None:
-    """Return the lag status for a window of samples, oldest first, or None if they cover too little time."""
-    samples = list(samples)
-    return (
-        evaluate_status(Samples.of(samples), is_held=is_held, behind_s=behind_s, waits=waits)
-        if samples
-        else None
-    )
-
-
 def evaluate_status(
     samples: Samples, *, is_held: bool, behind_s: float | None, waits: bool
 ) -> LagStatus | None:

@@ -177,15 +177,6 @@ class MetricsExporter:
             return self.page
 
 
-def build_metrics_page(
-    picture: ClusterState, ranges: LeaderRanges, read_after: float, *, each_partition: bool
-) -> MetricsPage:
-    """Build the broker, topic and group metrics for a cluster state. Groups last read before `read_after` are
-    omitted.
-    """
-    return _build_page(picture, ranges, read_after, set() if each_partition else {"topics", "groups"})
-
-
 def _build_page(
     state: ClusterState, ranges: LeaderRanges, read_after: float, aggregated: set[str]
 ) -> MetricsPage:

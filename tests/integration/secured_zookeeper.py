@@ -22,8 +22,8 @@ from ktui._adapters.sandbox.nodes.readiness import is_zookeeper_ready
 from ktui._adapters.sandbox.properties import properties_text
 from ktui._adapters.sandbox.spec import HOST, SandboxMode
 from ktui._adapters.zookeeper.connection.ensemble import parse_ensemble
-from ktui._adapters.zookeeper.connection.zk_config import parse_zk_config
 from ktui._adapters.zookeeper.source import ZooKeeperSource
+from ktui._compat.retired.zookeeper import parse_zk_config
 from tests.support.clients.raw_zookeeper import RawZooKeeper, state
 from tests.support.observed_source import ObservedSource
 

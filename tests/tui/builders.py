@@ -17,8 +17,9 @@ from ktui._adapters.cluster.model import (
     Quorum,
     QuorumReplica,
 )
-from ktui._adapters.cluster.partitions import NO_LEADER, Partition, build_table
+from ktui._adapters.cluster.partitions import NO_LEADER, Partition
 from ktui._adapters.cluster.topics import Topic, TopicMap, TopicSettings
+from ktui._compat.retired.cluster import build_table
 
 NOW = 1_795_442_400.0
 """2026-11-23 14:00:00 UTC."""

@@ -12,9 +12,9 @@ from ktui._adapters.cluster.topics import Topic, TopicSettings
 from ktui._adapters.groups.log_offsets import LeaderRanges
 from ktui._adapters.live.problem_detector import ProblemDetector
 from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.metrics.exporter import build_metrics_page
 from ktui._adapters.metrics.text import compress_page, response_pieces
 from ktui._adapters.polling.topic_details import TopicDetails
+from ktui._compat.retired.metrics import build_metrics_page
 from ktui._tui.cells.partition_cells import isr_cell
 from ktui._tui.cli.cluster.status_json import status_document, unhealthy_partitions
 from ktui._tui.cli.cluster.status_problems import problem_list_lines

@@ -18,7 +18,6 @@ from ktui._adapters.cluster.topics import Topic
 from ktui._frozen import frozen
 from ktui._tui.text.formats import UNKNOWN, ids
 from ktui._tui.text.node_states import stall_label
-from ktui._tui.text.partition_states import partition_state_text
 from ktui._widgets.text.cells import Cell, TextRun, Tone
 
 GONE = "✕"
@@ -215,11 +214,6 @@ def epoch_cell(partition: Partition) -> TextRun:
 def min_isr_cell(topic: Topic) -> TextRun:
     """Format a topic's min ISR as a cell, with `?` if it is unknown."""
     return TextRun(UNKNOWN if topic.settings.min_isr is None else str(topic.settings.min_isr), Tone.MUTED)
-
-
-def health_cell(topic: Topic, partition: Partition) -> TextRun:
-    """Format a partition's state as a cell, without regard to stalls."""
-    return partition_state_text(topic, partition, None)
 
 
 def describe_cause(partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = "") -> str:

@@ -33,19 +33,6 @@ def record_line(record: Record, decoder: Decoder | None = None) -> str:
     return line.replace("\x7f", "\\u007f") + "\n"
 
 
-def record_document(record: Record, decoder: Decoder | None = None) -> Json:
-    """Convert a record to a JSON object without loss, using `{"base64": …}` for bytes that are not UTF-8.
-
-    Masked parts are text and are listed in `masked`. If a schema applies, `decoded` holds the decoded JSON and
-    type name, or the reason that decoding failed. A missing timestamp is null. A value that the console holds
-    only in part is listed in `truncated`.
-    """
-    document, decoded = _build_document(record, decoder)
-    if decoded:
-        document["decoded"] = {name: parse_json_last_wins(text) for name, text in decoded.items()}
-    return document
-
-
 def _build_document(record: Record, decoder: Decoder | None) -> tuple[Json, dict[str, str]]:
     """Return a record's JSON object without `decoded`, and the fields of `decoded` as serialized JSON.
 

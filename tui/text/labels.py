@@ -47,11 +47,6 @@ BROKER_STATE_SYMBOLS: Final = {
 CONTROLLER_SYMBOL: Final = "◆"
 
 
-def partition_class_text(which: PartitionClass) -> TextRun:
-    """Return the styled label of a partition health class, such as `under-replicated`."""
-    return TextRun(PARTITION_CLASS_LABELS[which], CLASS_TONE[which])
-
-
 def topic_health_text(health: PartitionHealth) -> TextRun:
     """Return a topic's worst partition class and its count as styled text.
 

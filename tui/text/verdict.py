@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import field
 from typing import Final
 
-from ktui._adapters.cluster.model import ClusterSnapshot, is_denied_reason
+from ktui._adapters.cluster.model import ClusterSnapshot
 from ktui._frozen import frozen
 from ktui._widgets.text.cells import TextRun, Tone
 
@@ -39,8 +39,3 @@ CONNECTING: Final = HealthIndicator("connecting…", Tone.MUTED, "○")
 def lacks_permissions(snapshot: ClusterSnapshot) -> bool:
     """Return whether any read is known to have been denied, in which case more data may be hidden."""
     return any(fault.is_denied for fault in (snapshot._controller_failure, *snapshot.faults))
-
-
-def is_permission_failure(reason: str | None) -> bool:
-    """Return whether a failure reason reports a missing permission."""
-    return is_denied_reason(reason)

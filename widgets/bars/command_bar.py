@@ -8,7 +8,6 @@ from typing import ClassVar
 from textual import on
 from textual.binding import Binding, BindingType
 from textual.message import Message
-from textual.suggester import Suggester
 
 from ktui._widgets.bars.prompt_bar import PromptBar
 from ktui._widgets.forms.line_input import LineInput
@@ -20,17 +19,6 @@ MAX_HISTORY_LENGTH = 100
 MAX_LISTED_COMPLETIONS = 8
 
 Suggest = Callable[[str], list[str]]
-
-
-class FirstCompletionSuggester(Suggester):
-    """A suggester that shows the rest of the first matching completion after the cursor."""
-
-    def __init__(self, suggest: Suggest) -> None:
-        super().__init__(use_cache=False, case_sensitive=True)
-        self._suggest = suggest
-
-    async def get_suggestion(self, value: str) -> str | None:
-        return next((text for text in self._suggest(value) if text.startswith(value)), None)
 
 
 class _Completions(Note):

@@ -125,16 +125,6 @@ def _summarize_scan(scan: GroupScan, topic: TopicDescription, ranges: Mapping[in
     return _Search(tuple(readers), scan.uncovered or scan.omission, scan.uncovered is not None)
 
 
-async def consuming_groups_before_deletion(
-    admin: AdminClient, topic: TopicDescription
-) -> tuple[ReadingGroup, ...]:
-    """Return the groups that consume the topic. Raises AdapterError if none is active while some groups are offline."""
-    found = await _search(admin, topic)
-    if found.is_inconclusive:
-        raise AdapterError(str(found.gap))
-    return found.readers
-
-
 async def with_recent_commits(
     admin: AdminClient, topic: str, readers: Sequence[ReadingGroup]
 ) -> tuple[ReadingGroup, ...]:

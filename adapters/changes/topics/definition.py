@@ -11,7 +11,6 @@ from dataclasses import field
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final
-from uuid import UUID
 
 from ktui._adapters.changes.audit import sync_directory
 from ktui._adapters.changes.guard import GuardName
@@ -154,11 +153,6 @@ def _read_json_object(path: Path) -> dict[str, Any]:
     if not isinstance(document, dict):
         raise ConfigError(f"{path} is not a saved topic definition.")
     return document
-
-
-def topic_id_from_uuid(uuid: UUID | None) -> bytes | None:
-    """Return a topic ID as 16 bytes, or None if it is absent or all zeros, which servers send for "no ID"."""
-    return None if uuid is None or uuid.int == 0 else uuid.bytes
 
 
 def _file_name(definition: TopicDefinition, saved_at: datetime) -> str:

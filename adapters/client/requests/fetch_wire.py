@@ -112,13 +112,6 @@ def is_flexible(version: int) -> bool:
     return version >= _FIRST_FLEXIBLE
 
 
-def encode(
-    version: int, topic: str, topic_id: bytes | None, asks: Sequence[PartitionFetch], terms: FetchOptions
-) -> bytes:
-    """Encode the body of a Fetch request for partitions of one topic."""
-    return encode_topics(version, [TopicFetch(topic, topic_id, asks)], terms)
-
-
 def encode_topics(version: int, topics: Sequence[TopicFetch], terms: FetchOptions) -> bytes:
     """Encode the body of a Fetch request for partitions of any number of topics."""
     head = b"" if version >= _FIRST_WITHOUT_REPLICA else struct.pack(">i", _NO_REPLICA)
@@ -163,11 +156,6 @@ def _encode_partition(version: int, fetched: PartitionFetch) -> bytes:
         row += struct.pack(">q", NOTHING)
     row += struct.pack(">i", fetched.max_bytes)
     return row + b"\0" if is_flexible(version) else row
-
-
-def decode(version: int, data: bytes) -> FetchResponse:
-    """Decode the envelope of a Fetch response for one topic. Raises ProtocolError."""
-    return decode_topics(version, data)[0]
 
 
 def decode_topics(version: int, data: bytes) -> tuple[FetchResponse, list[str | bytes]]:

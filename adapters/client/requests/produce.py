@@ -17,10 +17,9 @@ from ktui._adapters.client.protocol.error_codes import (
     ErrorCode,
     describe_error_code,
     error_for_code,
-    is_retriable,
 )
 from ktui._adapters.client.types import TopicPartition
-from ktui._adapters.common.errors import NotSupportedError, RequestError
+from ktui._adapters.common.errors import RequestError
 
 _HIGHEST: Final = 2
 _LOWEST_PRODUCE: Final = 3
@@ -67,25 +66,6 @@ def load_producer_codecs() -> None:
     """Build the codecs that a producer needs for current brokers, which takes tens of milliseconds."""
     get_codec(ApiKey.INIT_PRODUCER_ID, _HIGHEST)
     get_codec(ApiKey.PRODUCE, _HIGHEST_PRODUCE)
-
-
-async def is_authorized_for(link: Link, transactional_id: str) -> bool:
-    """Return whether the principal may use the transactional ID, without changing anything.
-
-    No request reports permissions on transactional IDs. But Kafka checks the permission first and the timeout
-    second, before it touches the ID, so this sends InitProducerId with an invalid timeout. Redpanda accepts that
-    timeout and fences the producer, so use `may_write_to` for an ID that belongs to another application.
-    """
-    request = {"transactional_id": transactional_id, "transaction_timeout": timedelta(0)}
-    try:
-        code = (await exchange(link, ApiKey.INIT_PRODUCER_ID, request, highest=_HIGHEST)).error_code
-    except NotSupportedError:
-        return False
-    if code == ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
-        return False
-    if code and code != ErrorCode.INVALID_TRANSACTION_TIMEOUT and not is_retriable(code):
-        raise error_for_code(code)
-    return True
 
 
 async def may_write_to(link: Link, transactional_id: str) -> bool:

@@ -149,12 +149,6 @@ def encode_request(
     return b"".join(parts)
 
 
-def decode_response(version: int, answer: bytes) -> TopicSettingsResponse:
-    """Decode a DescribeConfigs response into topic settings. Raises ProtocolError if it is malformed."""
-    with decoding("DescribeConfigs"):
-        return TopicSettingsResponse(*_SettingsDecoder(version, answer, _settings).run())
-
-
 def settings_from_configs(configs: Iterable[ConfigValue]) -> TopicSettings:
     """Return the typed view of a topic's described configs."""
     return topic_settings({config.name: config.value for config in configs if config.value is not None})

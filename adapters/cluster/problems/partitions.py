@@ -23,7 +23,7 @@ from ktui._adapters.cluster.problems.replica_deficits import (
 )
 from ktui._adapters.cluster.problems.storage import failed_directories
 from ktui._adapters.cluster.topics import Topic
-from ktui._adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui._adapters.problems.limits import ProblemLimits
 from ktui._adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 
 MAX_LISTED_TOPICS: Final = 50
@@ -31,16 +31,6 @@ MAX_LISTED_TOPICS: Final = 50
 MAX_LISTED_PARTITIONS: Final = 20
 """The maximum number of partitions listed for a topic."""
 _KINDS: Final = (ProblemKind.PARTITIONS_OFFLINE, ProblemKind.UNDER_MIN_ISR, ProblemKind.UNDER_REPLICATED)
-
-
-def check_unhealthy_partitions(
-    snapshot: ClusterSnapshot, limits: ProblemLimits = NO_LIMITS
-) -> Iterator[Problem]:
-    """Yield a problem for each topic with unhealthy partitions that no down broker explains, worst first.
-
-    Topics beyond `MAX_LISTED_TOPICS` share one problem.
-    """
-    return (problem for problem, _ in _problems_with_deficits(snapshot, limits))
 
 
 def _problems_with_deficits(

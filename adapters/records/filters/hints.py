@@ -24,25 +24,6 @@ def syntax_hint(wanted: Filter) -> str | None:
     return next(_condition_hints(wanted.conditions), None)
 
 
-def numeric_key_hint(wanted: Filter, *, samples: int, bits: int | None) -> str | None:
-    """Return a hint about `--key-format` if a number was compared as text with keys that may be binary integers.
-
-    `bits` is the width of the sampled keys, or None if they do not look like integers.
-    """
-    if samples and bits is None:
-        return None
-    advice = (
-        "if producers use LongSerializer or IntegerSerializer, use --key with --key-format int64 or int32"
-        if bits is None
-        else f"the sampled keys look like {bits}-bit integers, so use --key with --key-format int{bits}"
-    )
-    for condition in wanted.conditions:
-        match condition.inner if isinstance(condition, c.DecodedKeyCondition) else condition:
-            case c.KeyIs(bytes() as key) if key.removeprefix(b"-").isdigit():
-                return f"the key {key.decode()} was compared as text; {advice}"
-    return None
-
-
 def _condition_hints(conditions: Iterable[c.Condition]) -> Iterator[str]:
     """Yield a hint for each condition that looks like a syntax mistake, including nested conditions."""
     listed = tuple(map(c.unwrap, conditions))

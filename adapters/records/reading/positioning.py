@@ -64,18 +64,6 @@ class NoTimestampsError(NotSupportedError):
         )
 
 
-async def assign_start_offsets(
-    run: TailContext, lookup: TopicLookup, *, is_last_attempt: bool = False
-) -> None:
-    """Look up and set the start offset of each partition that has a leader but no position.
-
-    Partitions that fail are retried later. `is_last_attempt` means that a bounded tail is about to give up on them.
-    """
-    cursors, lane = begin_positioning(run)
-    if cursors:
-        await position_cursors(run, lookup, cursors, lane, is_last_attempt=is_last_attempt)
-
-
 def begin_positioning(run: TailContext) -> tuple[list[PartitionCursor], Lane]:
     """Record when the tail began, and return the partitions that are due for a lookup and the lane to use."""
     now = asyncio.get_running_loop().time()

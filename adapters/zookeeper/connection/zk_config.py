@@ -24,7 +24,6 @@ from ktui._adapters.common.java_properties import (
     PropertyEntry,
     normalize_key,
     normalize_value,
-    parse_properties,
     read_properties,
 )
 from ktui._adapters.common.secret import Secret
@@ -128,11 +127,6 @@ def load_target_zk_config(target: ConnectionConfig) -> ZkConfig:
 def read_zk_config(path: str | Path) -> ZkConfig:
     """Read ZooKeeper settings from a properties file. Raises ConfigError with the file, the key and the reason."""
     return _build_config(read_properties(path), str(path))
-
-
-def parse_zk_config(text: str, what: str) -> ZkConfig:
-    """Parse ZooKeeper settings from properties text. `what` names the text in error messages."""
-    return _build_config(parse_properties(text, what), what)
 
 
 def _build_config(entries: Mapping[str, PropertyEntry], label: str) -> ZkConfig:

@@ -32,7 +32,7 @@ from ktui._adapters.common.secret import Secret
 from ktui._adapters.common.web_address import parse_web_address
 from ktui._adapters.connectors.worker import ConnectWorker
 from ktui._adapters.schemas.subjects import SubjectRegistry
-from ktui._adapters.zookeeper.connection.zk_config import parse_zk_config
+from ktui._compat.retired.zookeeper import parse_zk_config
 from tests.adapters.client.connections.stub import Stub, running
 from tests.adapters.tunnels.http_stub import serving
 from tests.support.keytool_stores import KEY_PASSWORD, PASSWORD, STORES, VARIANTS

@@ -17,7 +17,7 @@ from ktui._adapters.authentication.client_properties import parse_security
 from ktui._adapters.authentication.tls import create_https_context, create_ssl_context
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.common.errors import ConfigError
-from ktui._adapters.zookeeper.connection.zk_config import parse_zk_config
+from ktui._compat.retired.zookeeper import parse_zk_config
 from ktui._tui.connect.form_values import form_tls_settings, prefilled_fields
 from ktui._tui.connect.pasted import parse_connection_text
 

@@ -48,7 +48,6 @@ from ktui._adapters.records.reading.context import TailContext
 from ktui._adapters.records.reading.count_back import adjust_starts_for_gaps
 from ktui._adapters.records.reading.newest import fetch_recent_records
 from ktui._adapters.records.reading.partition_cursor import PartitionCursor
-from ktui._adapters.records.reading.positioning import assign_start_offsets
 from ktui._adapters.records.reading.record_buffer import RecordQueue
 from ktui._adapters.records.reading.sampling import KeySampler
 from ktui._adapters.records.reading.start import create_topic_lookup, stream_tail
@@ -57,6 +56,7 @@ from ktui._adapters.records.resend.lookups import fetch_full_record
 from ktui._adapters.records.search.start import open_search
 from ktui._adapters.records.tail_spec import TailSpec
 from ktui._adapters.records.tail_start import Earliest, LastRecords
+from ktui._compat.retired.records import assign_start_offsets
 from tests.support.clients.dead_letters import connect_headers
 from tests.support.clusters.log_cluster import BROKERS, NOW_MS, PRODUCER_ID, ZSTD, FakePartition, LogCluster
 from tests.support.clusters.segment_cluster import SegmentCluster

@@ -6,8 +6,9 @@ from collections.abc import Sequence
 
 from ktui._adapters.cluster.events import SourceName, Stamp, TopicState
 from ktui._adapters.cluster.model import Broker, BrokerState
-from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.partitions import Partition
 from ktui._adapters.cluster.topics import Topic, TopicSettings
+from ktui._compat.retired.cluster import build_table
 
 
 def stamp(seen_at: float = 100.0, source: SourceName = SourceName.POLL) -> Stamp:

@@ -20,8 +20,9 @@ from ktui._adapters.cluster.health import (
     unhealthy_partitions,
     update_health,
 )
-from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED, build_table, changed_rows
+from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED, changed_rows
 from ktui._adapters.cluster.replica_sets import lookup_replicas
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.cluster.clusters import partition, table
 
 

@@ -15,9 +15,9 @@ from ktui._adapters.cluster.events import (
 from ktui._adapters.cluster.health import PartitionClass, PartitionHealth
 from ktui._adapters.cluster.min_isr import has_strict_min_isr
 from ktui._adapters.cluster.model import Controller
-from ktui._adapters.cluster.partitions import build_table
 from ktui._adapters.cluster.topics import TopicSettings
 from ktui._adapters.live.reducer import TimelineReducer
+from ktui._compat.retired.cluster import build_table
 from ktui._tui.cli.cluster.status_check import health_exit_code
 from ktui._tui.cli.cluster.status_json import count_unhealthy_partitions, unhealthy_partitions
 from ktui._tui.cli.exits import ExitCode

@@ -8,9 +8,10 @@ from unittest.mock import Mock
 import pytest
 
 from ktui._adapters.cluster.broker_shares import BrokerShare, in_sync_counts
-from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED, build_table, partition_at
+from ktui._adapters.cluster.partitions import NO_LEADER, NOT_LOADED, partition_at
 from ktui._adapters.cluster.served_topics import ServedTopics
 from ktui._adapters.cluster.topics import TopicMap
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.cluster.clusters import partition, topic
 
 

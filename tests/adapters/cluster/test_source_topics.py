@@ -6,9 +6,10 @@ from dataclasses import replace
 import pytest
 
 from ktui._adapters.cluster.events import TopicsReplaced, TopicState
-from ktui._adapters.cluster.partitions import Partition, build_table, partitions, unpack_changed_rows
+from ktui._adapters.cluster.partitions import Partition, partitions, unpack_changed_rows
 from ktui._adapters.cluster.source_topics import SourceTopics
 from ktui._adapters.cluster.topics import CHUNK_SIZE, Topic, TopicMap, TopicSettings
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.cluster.clusters import partition, stamp, state
 
 

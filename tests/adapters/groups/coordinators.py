@@ -12,9 +12,10 @@ from kio.serial import entity_reader
 from ktui._adapters.client.connections.pool import BrokerPool
 from ktui._adapters.client.requests.offsets.wire import EARLIEST
 from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.partitions import Partition
 from ktui._adapters.cluster.topics import Topic, TopicMap
 from ktui._adapters.common.addresses import Address
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import ReceivedRequest, Stub
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch

@@ -15,8 +15,9 @@ from ktui._adapters.client.connections.codec import ApiKey
 from ktui._adapters.client.connections.link import VersionRange
 from ktui._adapters.client.requests.offsets.wire import EARLIEST
 from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.partitions import Partition
 from ktui._adapters.cluster.topics import Topic, TopicMap
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.groups.coordinators import TOPIC

@@ -10,11 +10,12 @@ from ktui._adapters.client.connections.link import VersionRange
 from ktui._adapters.client.protocol.error_codes import ErrorCode
 from ktui._adapters.client.requests.fetch_wire import API_KEY
 from ktui._adapters.client.retries import NO_RETRY
-from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.partitions import Partition
 from ktui._adapters.cluster.topics import Topic, TopicMap
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.groups.model import PartitionOffset
 from ktui._adapters.groups.unread import read_first_records
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.client.connections.scripted_link import Sent, response
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, legacy
 

@@ -17,12 +17,13 @@ from ktui._adapters.cluster.events import (
 )
 from ktui._adapters.cluster.health import PartitionClass
 from ktui._adapters.cluster.model import NO_BROKER, BrokerState, Controller, Migration, Mode
-from ktui._adapters.cluster.partitions import build_table, partition_at
+from ktui._adapters.cluster.partitions import partition_at
 from ktui._adapters.cluster.topics import TopicSettings
 from ktui._adapters.common.errors import FailureKind
 from ktui._adapters.live.problem_detector import ProblemDetector
 from ktui._adapters.live.reducer import TimelineReducer
 from ktui._adapters.problems.model import NO_EFFECT, SuggestedAction
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.cluster.clusters import broker, partition, stamp, state, table
 
 ZK = SourceName.ZOOKEEPER

@@ -26,11 +26,12 @@ from ktui._adapters.groups.log_offsets import LeaderRanges
 from ktui._adapters.groups.model import GroupDetail, GroupType
 from ktui._adapters.live.connect import make_cluster
 from ktui._adapters.live.state_publisher import ClusterState
-from ktui._adapters.metrics.exporter import MetricsExporter, build_metrics_page
+from ktui._adapters.metrics.exporter import MetricsExporter
 from ktui._adapters.metrics.gzip_pieces import compress_piece, join_as_gzip
 from ktui._adapters.metrics.server import MetricsServer
 from ktui._adapters.metrics.text import MetricsPage, compress_page, response_pieces
 from ktui._adapters.watching.watcher import WatcherHealth
+from ktui._compat.retired.metrics import build_metrics_page
 from ktui._tui.cli.watch.runner import parse_listen_address
 from tests.support.programs.watch_process import HOST, samples
 from tests.tui.builders import NOW, kraft, partition, topic

@@ -5,10 +5,11 @@ from __future__ import annotations
 import pytest
 
 from ktui._adapters.client.connections.codec import ApiKey
-from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.partitions import Partition
 from ktui._adapters.cluster.topics import Topic
 from ktui._adapters.common.errors import NoResponseError, NotSupportedError
 from ktui._adapters.polling.last_writes import MAX_BATCH_PARTITIONS, fetch_last_writes
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.client.fake_cluster import FakeCluster
 
 

@@ -8,11 +8,12 @@ from ktui._adapters.client.client import KafkaClient
 from ktui._adapters.client.connections.codec import ApiKey
 from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui._adapters.client.requests.topic_partitions import ElrPartition
-from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.partitions import Partition
 from ktui._adapters.cluster.topics import Topic
 from ktui._adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
 from ktui._adapters.polling import topic_details
 from ktui._adapters.polling.topic_details import TopicDetails, fetch_topic_details
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.client.fake_cluster import FakeCluster
 
 LEADERS = (1, 2, 1, -1)

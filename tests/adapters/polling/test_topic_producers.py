@@ -11,13 +11,14 @@ import pytest
 
 from ktui._adapters.client.connections.lane import Lane
 from ktui._adapters.client.connections.link import Link, VersionRange
-from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.partitions import Partition
 from ktui._adapters.cluster.topics import Topic
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
 from ktui._adapters.polling.topic_producers import fetch_topic_producers
 from ktui._adapters.polling.transaction_markers import has_recent_markers
 from ktui._adapters.transactions.verdict import TransactionStatus
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.client.connections.scripted_link import ScriptedLink, response
 from tests.adapters.client.fake_cluster import KnownBrokers
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui._adapters.cluster.partitions import build_table
 from ktui._adapters.cluster.topics import Topic
 from ktui._adapters.rates.snapshot import RatesSnapshot
 from ktui._adapters.rates.store import RateStore, Tick
 from ktui._adapters.rates.tracker import TopicRateTracker
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.cluster.clusters import partition
 
 EPOCH: Final = 1_700_000_000.0

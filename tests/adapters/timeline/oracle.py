@@ -7,9 +7,10 @@ from dataclasses import dataclass, field, replace
 from random import Random
 
 from ktui._adapters.cluster.events import TopicState
-from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.partitions import Partition
 from ktui._adapters.timeline.entries import EntryValue
 from ktui._adapters.timeline.kinds import EventKind
+from ktui._compat.retired.cluster import build_table
 
 Row = tuple[str, str, int | None, EntryValue, EntryValue]
 """The kind, topic, partition, old value and new value."""

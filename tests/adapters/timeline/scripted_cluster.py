@@ -15,12 +15,13 @@ from ktui._adapters.cluster.events import (
     TopicState,
 )
 from ktui._adapters.cluster.model import Broker, BrokerState, Mode
-from ktui._adapters.cluster.partitions import Partition, build_table, partitions
+from ktui._adapters.cluster.partitions import Partition, partitions
 from ktui._adapters.live.reducer import TimelineReducer
 from ktui._adapters.timeline.entries import EntryBatch, TimelineEntry
 from ktui._adapters.timeline.event_group import EventGroup
 from ktui._adapters.timeline.kinds import EventKind
 from ktui._adapters.timeline.timeline import Timeline
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.cluster.clusters import partition
 
 LOG, ZK, POLL = SourceName.METADATA_LOG, SourceName.ZOOKEEPER, SourceName.POLL

@@ -13,7 +13,8 @@ from ktui._adapters.cluster.events import (
     TopicState,
 )
 from ktui._adapters.cluster.model import BrokerState, Controller, Mode
-from ktui._adapters.cluster.partitions import build_table, partitions
+from ktui._adapters.cluster.partitions import partitions
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.sample_events import one
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ZK, ScriptedCluster, counts, topic, up

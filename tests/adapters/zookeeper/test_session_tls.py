@@ -15,7 +15,8 @@ from ktui._adapters.common.errors import ConnectError, ConnectStep
 from ktui._adapters.zookeeper.cluster_lookup import look_up_cluster
 from ktui._adapters.zookeeper.connection.protocol import SessionState
 from ktui._adapters.zookeeper.connection.session import KazooSession
-from ktui._adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig, parse_zk_config
+from ktui._adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
+from ktui._compat.retired.zookeeper import parse_zk_config
 from tests.adapters.zookeeper.server import FakeServer
 from tests.adapters.zookeeper.tree import Tree
 

@@ -14,13 +14,14 @@ from ktui._adapters.cluster.events import (
     VersionsInferred,
 )
 from ktui._adapters.cluster.model import Controller, Quorum, QuorumReplica
-from ktui._adapters.cluster.partitions import Partition, build_table, partitions
+from ktui._adapters.cluster.partitions import Partition, partitions
 from ktui._adapters.cluster.topics import TopicSettings
 from ktui._adapters.live.reducer import TimelineReducer
 from ktui._adapters.live.state_publisher import ClusterState, precompute_totals
 from ktui._adapters.rates.store import RateStore, Tick
 from ktui._adapters.rates.tracker import TopicRateTracker
 from ktui._adapters.timeline.timeline import Timeline
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 

@@ -20,10 +20,11 @@ from ktui._adapters.client.connections.link import VersionRange
 from ktui._adapters.client.connections.pool import BrokerPool
 from ktui._adapters.client.protocol.error_codes import ErrorCode
 from ktui._adapters.client.types import OffsetSpec
-from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.partitions import Partition
 from ktui._adapters.cluster.topics import Topic
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.errors import ConnectionLostError
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.client.connections.scripted_link import Sent, response
 from tests.adapters.records.reading.batch_builders import SampleRecord, batch, with_checksum
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import random
 
 from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import build_table
 from ktui._adapters.cluster.topics import Topic, TopicMap
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.cluster.clusters import partition
 
 

@@ -25,9 +25,9 @@ from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.common.errors import ConfigError
 from ktui._adapters.records.filters.conditions import DecodedKeyCondition, KeyIs
 from ktui._adapters.records.filters.filter import Filter
-from ktui._adapters.records.filters.hints import numeric_key_hint
 from ktui._adapters.records.partitioning.learner import PartitionerLearner
 from ktui._adapters.records.writing.lines import JsonLineParser, TextLineParser
+from ktui._compat.retired.records import numeric_key_hint
 from ktui._tui.cli.changes.change_command import parse_field_values
 from ktui._tui.cli.groups.changing import _print_offsets
 from ktui._tui.cli.records import produce_runner

@@ -8,7 +8,8 @@ from ktui._adapters.common.decoded_text import RecordPart
 from ktui._adapters.common.masking import MaskRule, Masks
 from ktui._adapters.records.decoding.decoder import Decoder
 from ktui._adapters.records.record import TimestampType
-from ktui._tui.exports.record_json import record_document, record_line
+from ktui._compat.retired.exports import record_document
+from ktui._tui.exports.record_json import record_line
 from tests.support.records import record
 
 

@@ -6,8 +6,8 @@ from uuid import UUID
 
 from ktui._adapters.records.decoding.decoder import Decoder
 from ktui._adapters.records.decoding.schemas import SchemaRegistry
+from ktui._compat.retired.exports import record_document
 from ktui._tui.cli.records import tail_text
-from ktui._tui.exports.record_json import record_document
 from ktui._tui.text.times import TimeFormatter
 from ktui._tui.views.tail.lines import TailLineFormatter
 from ktui._tui.views.tail.record_text import RecordDisplayOptions, record_lines

@@ -44,11 +44,6 @@ _TITLE_MARGIN: Final = 28
 _BRIEF_TITLE_MARGIN: Final = len("▲  ─ for ≥59m ")
 
 
-def has_no_problems(facts: OverviewFacts) -> bool:
-    """Return whether there is no problem to show, so that the health panel is a single sentence."""
-    return facts.problems.worst is None
-
-
 def health_panel(facts: OverviewFacts, width: int) -> Panel:
     """Build the panel that describes the worst problem and lists the others, or says that there are none."""
     worst = facts.problems.worst

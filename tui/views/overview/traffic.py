@@ -28,8 +28,7 @@ from ktui._tui.text.traffic_changes import (
 )
 from ktui._tui.views.overview.broker_rates import cluster_sparkline
 from ktui._tui.views.overview.facts import OverviewFacts, RowLink
-from ktui._tui.views.overview.topic_lists import topic_lists
-from ktui._tui.views.overview.topic_panels import busiest_panel, spark_width
+from ktui._tui.views.overview.topic_panels import spark_width
 from ktui._tui.views.small_charts import chart_gap_s, chart_span_s
 from ktui._widgets.charts.area_chart import AreaData, Points, area_chart
 from ktui._widgets.charts.chart_axes import short_number
@@ -165,14 +164,6 @@ def _chart_data(facts: OverviewFacts) -> AreaData:
         tuple(sorted(marks, key=lambda mark: mark.at)),
         chart_gap_s(facts.rates),
     )
-
-
-def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
-    """Build one list of the changed and then the busiest topics, or the Largest topics panel if there are none."""
-    if not (lists := topic_lists(facts)):
-        return largest_topics_panel(facts, width, rows)
-    changed, busiest = lists.fitted(rows, 0)
-    return busiest_panel(facts, lists, (*changed, *busiest), width)
 
 
 def largest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:

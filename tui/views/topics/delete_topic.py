@@ -78,14 +78,6 @@ class DeleteTopicDialog(_DeletionDialog):
 
 
 # Formatting the deletion plan
-def deletion_lines(
-    plan: ChangePlan, cluster: str, environment: str | None, *, per_s: float | None, now: float
-) -> tuple[Line, ...]:
-    """Return lines that describe what deleting a topic would destroy, with any warnings.
-
-    `per_s` is the latest message rate, and `now` is in seconds since the epoch.
-    """
-    return tuple(_iter_deletion_lines(plan, cluster, environment, per_s, now))
 
 
 def _iter_deletion_lines(

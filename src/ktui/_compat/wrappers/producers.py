@@ -21,7 +21,7 @@ from ktui._adapters.client.producer import TRANSACTION_TIMEOUT, Producer
 from ktui._adapters.client.protocol.error_codes import error_for_code
 from ktui._adapters.client.requests import produce as requests
 from ktui._adapters.client.requests.find_coordinator import find_coordinator
-from ktui._adapters.client.requests.produce import add_partitions, end_transaction, is_authorized_for
+from ktui._adapters.client.requests.produce import add_partitions, end_transaction
 from ktui._adapters.client.types import CoordinatorType, TopicDescription, TopicPartition
 from ktui._adapters.cluster.partitions import NO_LEADER, Partition
 from ktui._adapters.common.addresses import Address
@@ -30,6 +30,7 @@ from ktui._adapters.dead_letters.journal import ProducedRecordLocation
 from ktui._adapters.records.writing.buffered_writer import BATCH_BYTES, BufferedWriter
 from ktui._adapters.records.writing.new_records import NewRecord
 from ktui._adapters.records.writing.record_sizes import JAVA_LIMIT
+from ktui._compat.retired.client import is_authorized_for
 
 __all__ = [
     "BATCH_BYTES", "TRANSACTION_TIMEOUT", "AdminLinks", "BatchWriter", "Open", "ProducerId", "RecordWriter",

@@ -13,12 +13,11 @@ from ktui._adapters.client.requests.fetch_wire import (
     LOWEST,
     FetchOptions,
     PartitionFetch,
-    decode,
-    encode,
     is_flexible,
     version_for,
 )
 from ktui._adapters.common.errors import NotSupportedError, ProtocolError
+from ktui._compat.retired.client import decode, encode
 from tests.adapters.client.connections.scripted_link import Sent, response
 
 VERSIONS = range(LOWEST, HIGHEST + 1)

@@ -10,13 +10,10 @@ from kio.index import load_response_schema
 from kio.serial import entity_reader
 
 from ktui._adapters.client.protocol.topic_settings import TOPIC_NAMES
-from ktui._adapters.client.requests.topic_settings import (
-    decode_response,
-    fetch_topic_overrides,
-    fetch_topic_settings,
-)
+from ktui._adapters.client.requests.topic_settings import fetch_topic_overrides, fetch_topic_settings
 from ktui._adapters.cluster.topics import TopicSettings
 from ktui._adapters.common.errors import AuthorizationError, NotSupportedError, ProtocolError, RequestError
+from ktui._compat.retired.client import decode_response
 from tests.adapters.client.connections.scripted_link import response, scripted
 from tests.support.calls import calls_of
 

@@ -16,7 +16,6 @@ from ktui._adapters.cluster.model import (
     LogDirUsage,
     ReadFailure,
 )
-from ktui._adapters.cluster.partitions import build_table
 from ktui._adapters.cluster.problems.node_states import (
     NodeCondition,
     broker_health,
@@ -26,6 +25,7 @@ from ktui._adapters.cluster.problems.node_states import (
 from ktui._adapters.cluster.topics import Topic, TopicMap, TopicSettings
 from ktui._adapters.live.problem_detector import ProblemDetector
 from ktui._adapters.problems.model import ProblemImpact, ProblemKind, Severity
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.cluster.clusters import broker, partition, topic
 
 

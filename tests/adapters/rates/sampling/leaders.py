@@ -14,13 +14,14 @@ from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.client.connections.pool import BrokerPool
 from ktui._adapters.client.requests.offsets.wire import API_KEY
 from ktui._adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui._adapters.cluster.partitions import build_table, partition_at
+from ktui._adapters.cluster.partitions import partition_at
 from ktui._adapters.cluster.topics import Topic, TopicMap
 from ktui._adapters.polling.poller import PollState
 from ktui._adapters.rates.sampling.idle_poller import IdleTopicsPoller
 from ktui._adapters.rates.sampling.offsets_channel import OffsetsChannel
 from ktui._adapters.rates.sampling.poller import RatesPoller
 from ktui._adapters.rates.snapshot import RatesSnapshot
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.client.connections.stub import ReceivedRequest, Stub, running
 from tests.adapters.client.requests.offsets.responses import Row, offsets_response
 from tests.adapters.cluster.clusters import partition

@@ -15,10 +15,11 @@ from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui._adapters.changes.waiting import WaitPolicy
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.cluster.model import ClusterSnapshot, DiskSizes, Mode, ReadFailure
-from ktui._adapters.cluster.partitions import Partition, build_table
+from ktui._adapters.cluster.partitions import Partition
 from ktui._adapters.cluster.topics import Topic, TopicMap, TopicSettings
 from ktui._adapters.topic_users import quick
 from ktui._adapters.topic_users.model import TopicUsers
+from ktui._compat.retired.cluster import build_table
 from ktui._tui.cli.changes import run_change
 from ktui._tui.cli.topics import changing as topic_changing
 from ktui._tui.cli.topics import describing

@@ -26,6 +26,7 @@ from ktui._adapters.rates.change_rule import TrafficChange
 from ktui._adapters.rates.keys import CLUSTER
 from ktui._adapters.rates.snapshot import RatesSnapshot
 from ktui._compat.retired.overview_helpers import surge_label
+from ktui._compat.retired.views import busiest_topics_panel
 from ktui._lower_bound import LowerBound
 from ktui._tui.lists.impact import ImpactLevel, ImpactScanner
 from ktui._tui.lists.slices import run_steps_sync
@@ -37,7 +38,7 @@ from ktui._tui.views.overview.facts import OverviewFacts
 from ktui._tui.views.overview.group_panel import MAX_POLLED_GROUPS, group_panel, groups_to_poll
 from ktui._tui.views.overview.health_panel import health_panel
 from ktui._tui.views.overview.layout import lay_out_panels
-from ktui._tui.views.overview.traffic import busiest_topics_panel, chart_panel, message_rate_history
+from ktui._tui.views.overview.traffic import chart_panel, message_rate_history
 from ktui._tui.views.overview.view import find_largest_topics
 from ktui._widgets.panels.panel import Panel, PlacedPanel, inner_width, top_border
 from ktui._widgets.text.cells import Tone, plain

@@ -9,8 +9,8 @@ from ktui._adapters.changes.guard import GuardName, GuardRefusal
 from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState, TopicImpact
 from ktui._adapters.changes.topic_spec import DeleteTopic
 from ktui._adapters.changes.topics.definition import TopicDefinition
+from ktui._compat.retired.views import deletion_lines
 from ktui._tui.dialogs.change_plan import outcome_lines, plan_lines
-from ktui._tui.views.topics.delete_topic import deletion_lines
 from ktui._widgets.text.cells import plain
 from tests.tui.builders import small
 
