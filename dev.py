@@ -49,7 +49,8 @@ DEVELOPER_LOCK = ROOT / "locks/requirements-dev.lock"
 BUNDLE_LOCK = ROOT / "locks/requirements-bundle.lock"
 MUTATION_LOCK = ROOT / "locks/requirements-mutation.lock"
 DIST = ROOT / "dist"
-LINKS = [f"src/ktui/{folder}" for folder in ("adapters", "tui", "widgets")]
+RELEASED_MODULES = ROOT / "src/ktui/_compat/modules.txt"  # The installation has type stubs for them.
+LINKS = [f"src/ktui/_{folder}" for folder in ("adapters", "tui", "widgets")]
 PARALLEL_OPTIONS = ("-n", "auto", "--dist", "loadscope", "--no-loadscope-reorder")
 PYTHON_VARIABLES = ("PYTHONHOME", "PYTHONPATH", "PYTHONSTARTUP")
 IGNORED_VARIABLES = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT", "UV_FIND_LINKS", *PYTHON_VARIABLES)
@@ -103,7 +104,7 @@ def digest(*parts: object) -> str:
 def expected_stamps(is_developer: bool) -> dict[Path, str]:
     """Return the digest that each stamp file in .venv must contain for the environment to be up to date."""
     libraries = digest(RUN_LOCK, DEVELOPER_LOCK, sys.version, sys.base_prefix, str(VENV))
-    project = digest(libraries, ROOT / "pyproject.toml", ROOT / "src/ktui/__init__.py")
+    project = digest(libraries, ROOT / "pyproject.toml", ROOT / "src/ktui/__init__.py", RELEASED_MODULES)
     stamps = {VENV / "libraries.sha256": libraries, VENV / "project.sha256": project}
     return {**stamps, VENV / "tools.sha256": libraries} if is_developer else stamps
 
@@ -151,7 +152,7 @@ def create_symlinks() -> None:
     """Create the package symlinks in src/ktui, which a checkout has but a source distribution lacks."""
     for name in LINKS:
         link = ROOT / name
-        target = Path("../..") / link.name
+        target = Path("../..") / link.name.removeprefix("_")
         if link.is_file() and link.read_bytes() == bytes(target):  # Some zip tools unpack a link as text.
             link.unlink()
         if not link.is_dir():
@@ -404,6 +405,8 @@ def command_dist(arguments: list[str]) -> None:
         pip_install(python, ["--no-deps", wheel], "installing the wheel")
         smoke_test(temp_dir, "wheel")
         check_wheel_types(temp_dir)
+        uses = ROOT / "tests/tools/released_uses.py"
+        run_captured([python, "-I", uses], "using the released Python names of the wheel", temp_dir)
         log_step("building the single file")
         run_check(
             "the single file failed verification",

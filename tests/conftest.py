@@ -34,6 +34,7 @@ pytest_plugins = [
     "tests.support.own_ports",
     "tests.support.scheduling",
     "tests.support.preflight",
+    "tests.support.released_names",
     "tests.support.shards",
     "tests.support.thorough",
 ]

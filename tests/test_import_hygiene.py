@@ -67,7 +67,7 @@ def modules(directory: str) -> list[str]:
     """Return the names of all modules in one of the three packages."""
     paths = (ROOT / directory).rglob("*.py")
     names = (path.relative_to(ROOT).with_suffix("").parts for path in paths if path.stem != "__main__")
-    return sorted("ktui." + ".".join(parts).removesuffix(".__init__") for parts in names)
+    return sorted("ktui._" + ".".join(parts).removesuffix(".__init__") for parts in names)
 
 
 def test_version_option_imports_no_third_party_library() -> None:

@@ -1,24 +1,21 @@
-"""Programs that import modules of a released version keep working."""
+"""Programs that import modules of a released version keep working. Each check runs in a process of its own.
+
+Nothing in the live code shows which names and signatures are released, so these tests are the only guard.
+"""
 
 from __future__ import annotations
 
 import json
 import subprocess
 import sys
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.operation import Operation
-from ktui.adapters.common.addresses import parse_addresses
-from ktui.aliases import method_aliases
-from ktui.frozen import frozen
-from ktui.tui.actions.command import Command, HelpGroup
-from ktui.tui.actions.selection import Selection
-from tests.tools import released_api
+from tests.tools import released_api, released_uses
 
-RELEASED = Path(__file__).parent / "support" / "released_names.txt"
+ROOT = Path(__file__).parents[1]
+RELEASED = ROOT / "tests/support/released_names.txt"
 
 LOOK_UP = """
 import json, sys
@@ -106,8 +103,35 @@ except ModuleNotFoundError as error:
     assert run(program) == "No module named 'ktui.adapters.kafka.nonsense'\n"
 
 
-def test_importing_the_cli_does_not_load_the_table_of_deprecated_names() -> None:
-    assert run("import sys, ktui.tui.cli.root; print('ktui.old_names' in sys.modules)") == "False\n"
+def test_live_code_loads_nothing_that_exists_for_released_names() -> None:
+    program = """
+import pkgutil, sys, ktui
+for top in "adapters", "tui", "widgets":
+    package = __import__(f"ktui._{top}", fromlist=["*"])
+    for module in pkgutil.walk_packages(package.__path__, f"{package.__name__}."):
+        try:
+            __import__(module.name)
+        except ModuleNotFoundError as error:  # It needs an extra that is not installed.
+            assert not error.name.startswith("ktui")
+print(*sorted(name for name in sys.modules if name.startswith("ktui.") and not name.startswith(("ktui._adapters",
+    "ktui._tui", "ktui._widgets", "ktui._frozen", "ktui._lower_bound", "ktui._past_rate"))))
+"""
+    assert run(program).split() == []
+
+
+def test_importing_a_module_of_the_last_release_does_not_load_the_table_of_older_names() -> None:
+    assert run("import sys, ktui.tui.cli; print('ktui._compat.old_names' in sys.modules)") == "False\n"
+
+
+@pytest.mark.parametrize("use", released_uses.USES)
+def test_kind_of_use_keeps_working(use) -> None:
+    assert released_uses.failure(use) is None
+
+
+def test_wrappers_and_aliases_behave_as_released() -> None:
+    command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "tests/compat"]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
 
 
 def test_star_import_provides_the_names_from_earlier_releases() -> None:
@@ -121,26 +145,7 @@ print(Lane.READ, At.LATEST.name, list_offsets.__name__, Refused is RequestError)
     assert run(program) == "read LATEST list_offsets True\n"
 
 
-def test_deprecated_method_alias_calls_the_subclass_override() -> None:
-    @method_aliases(wish="retry_now", shut_out="is_locked")
-    class Base:
-        is_locked = False
-
-        def retry_now(self):
-            return "base"
-
-    class Derived(Base):
-        def retry_now(self):
-            return "derived"
-
-    derived = Derived()
-    derived.shut_out = True
-
-    assert (Base().wish(), derived.wish(), derived.is_locked) == ("base", "derived", True)
-    assert Derived.wish is Derived.retry_now
-
-
-def test_python_api_is_backward_compatible_and_fully_recorded() -> None:
+def test_python_api_is_backward_compatible() -> None:
     done = subprocess.run(
         [sys.executable, released_api.__file__, "check"], capture_output=True, text=True, check=False
     )
@@ -148,82 +153,10 @@ def test_python_api_is_backward_compatible_and_fully_recorded() -> None:
     assert (done.stderr.splitlines(), done.returncode) == ([], 0)
 
 
-@pytest.mark.parametrize(
-    ("command", "parameters", "error"),
-    [("check", None, "private"), ("check", ["text"], "requires"), ("add", ["words", "what"], "instead of")],
-    ids=["unrecorded name", "new required parameter", "a break cannot be recorded"],
-)
-def test_api_check_fails_for_an_unrecorded_or_broken_name(
-    command, parameters, error, monkeypatch, tmp_path
-) -> None:
-    path = "ktui.adapters.common.addresses:parse_addresses"
-    signature = {"positional": parameters, "keyword": [], "required": parameters}
-    monkeypatch.setattr(released_api, "ADDED", tmp_path / "added.jsonl")
-    monkeypatch.setattr(released_api, "load", lambda: {path: signature} if parameters else {})
-    monkeypatch.setattr(
-        released_api, "public_api", lambda: [(path, released_api.signature_of(parse_addresses))]
-    )
-    with pytest.raises(SystemExit, match=error):
-        released_api.main(command)
-
-
 @pytest.mark.parametrize("name", ["is_seen", "ChangeEvidence.is_seen", "ktui.adapters.changes.evidence"])
 def test_released_api_lookup_accepts_a_bare_name_a_qualified_name_or_a_module(name) -> None:
     assert "ktui.adapters.changes.evidence:ChangeEvidence.is_seen" in released_api.find(name)
     assert released_api.find(name[:-1]) == []
-
-
-@method_aliases(old="new")
-class Renamed:
-    def __init_subclass__(cls, label=None):
-        cls.label = label
-
-    def new(self):
-        return ["base"]
-
-
-def override(name, base, label):
-    def method(self):
-        return [label, *getattr(super(subclass, self), name)()]
-
-    subclass = type("Subclass", (base,), {name: method})
-    return subclass
-
-
-@pytest.mark.parametrize("names", ["old", "old old", "old new", "new old", "new old old new"])
-def test_each_override_of_a_renamed_method_runs_exactly_once(names) -> None:
-    cls = Renamed
-    for depth, name in enumerate(names.split()):
-        cls = override(name, cls, depth)
-
-    assert cls().new() == [*reversed(range(len(names.split()))), "base"]
-
-
-def test_mixin_can_override_a_renamed_method_under_its_old_name() -> None:
-    class Mixin:
-        def old(self):
-            return ["mixin", *super().old()]
-
-    class Mixed(Mixin, Renamed, label="kept"):
-        pass
-
-    assert (Mixed().new(), Mixed().old(), Mixed.label) == (["mixin", "base"], ["mixin", "base"], "kept")
-
-
-def test_abstract_method_can_be_implemented_under_its_old_name() -> None:
-    class Custom(Operation):
-        def subject(self, change): ...
-        def words(self, change): ...
-        def parameters(self, plan, change): ...
-        async def plan(self, context, change): ...
-        async def apply(self, context, plan, change): ...
-
-    assert not Custom.__abstractmethods__
-
-
-def test_importing_a_name_that_never_existed_raises_import_error() -> None:
-    with pytest.raises(ImportError, match="cannot import name 'nonsense'"):
-        from ktui.adapters.common.errors import nonsense  # noqa: F401
 
 
 def test_importing_an_old_module_does_not_deadlock_with_a_thread_resolving_an_old_name() -> None:
@@ -236,7 +169,7 @@ faulthandler.dump_traceback_later(60, exit=True)
 table_is_loading, finder_is_running = threading.Event(), threading.Event()
 
 def pause_table(frame, event, argument):
-    if frame.f_globals.get("__name__") == "ktui.old_names":
+    if frame.f_globals.get("__name__") == "ktui._compat.old_names":
         table_is_loading.set()
         finder_is_running.wait()
 
@@ -253,31 +186,3 @@ import ktui.adapters.zookeeper.wire
 thread.join()
 """
     run(program)
-
-
-def test_old_name_of_a_renamed_field_is_accepted_as_a_keyword_and_an_attribute() -> None:
-    @frozen
-    class Labelled(Selection):
-        label: str = ""
-
-    assert Selection(thing="a") == Selection(resource="a") == replace(Selection(resource="b"), thing="a")
-    assert Labelled(thing="a", label="b").thing == "a"
-    assert Command("a", "", "a", "", HelpGroup.SCREENS, words=("b",)).display_name == ":b"
-
-
-def test_subclass_can_override_the_default_of_a_renamed_field_under_the_old_name() -> None:
-    @frozen
-    class Preselected(Selection):
-        thing: str = "default"
-
-    assert (Preselected().resource, Preselected(thing="a").resource) == ("default", "a")
-    assert replace(Preselected(thing="a"), is_marked=True).thing == "a"
-
-
-def test_operation_subclass_can_set_class_attributes_under_their_old_names() -> None:
-    class Custom(Operation):
-        uses, typed_again, can_be_tried = ("use",), ("NAME", "help"), True
-
-    assert Custom.documented_changes == ("use",)
-    assert Custom.confirm_option == ("NAME", "help")
-    assert Custom.supports_validation

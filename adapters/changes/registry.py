@@ -8,11 +8,10 @@ from __future__ import annotations
 from collections import UserDict
 from collections.abc import Mapping
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from ktui._adapters.changes.change import Change
 from ktui._adapters.changes.operation import Operation
-from ktui.aliases import old_names_of
 
 _CLASSES: Final = {
     "create-topic": "create_topic.CreateTopicOperation",
@@ -93,11 +92,3 @@ def operation_for(change: Change) -> Operation[Any]:
     if operation.change is not type(change):
         raise KeyError(type(change))
     return operation
-
-
-if not TYPE_CHECKING:  # Type checkers would accept any attribute.
-
-    def __getattr__(name: str) -> object:
-        if name == "OPERATIONS":
-            return tuple(OPERATIONS_BY_NAME.values())
-        return old_names_of(__name__)(name)

@@ -148,8 +148,21 @@ def _compile_init(cls: type[Any], *, is_frozen: bool) -> Callable[..., None]:
     return _accept_old_keywords(initialiser, aliases) if aliases else initialiser
 
 
+def field_aliases(**new_names: str) -> Callable[[type[T]], type[T]]:
+    """Return a decorator with which the constructor of a `@frozen` class accepts the released names of its fields.
+
+    The constructor is compiled only once, so it must know them from the start. `ktui._compat` adds the attributes.
+    """
+
+    def add_aliases(cls: type[T]) -> type[T]:
+        cls._field_aliases = new_names  # type: ignore[attr-defined]
+        return cls
+
+    return add_aliases
+
+
 def _accept_old_keywords(initialiser: Callable[..., None], new_names: dict[str, str]) -> Callable[..., None]:
-    """Wrap `__init__` so that it also accepts the names that `ktui.aliases.field_aliases` lists."""
+    """Wrap `__init__` so that it also accepts the names that `field_aliases` lists."""
 
     @wraps(initialiser)
     def translate(*args: object, **keywords: object) -> None:

@@ -1,32 +1,25 @@
-"""Record the public Python API, and find what the current code breaks or adds.
+"""Find what the current code breaks in the Python API of the releases up to 0.6.0.
 
-    PYTHONPATH=CHECKOUT/src python tests/tools/released_api.py record FILE.json.gz
     python tests/tools/released_api.py check
-    python tests/tools/released_api.py add
     python tests/tools/released_api.py find NAME
 
 The API consists of modules, type aliases, functions, classes, their members and their parameters, but not constants.
-`record` saves that of a release, and `add` saves the later additions as text, so that a reviewer sees them.
+`tests/support/released_api/` lists it, and that list is closed.
 """
 
 from __future__ import annotations
 
-import ast
 import dis
 import gc
 import gzip
 import inspect
 import json
-import pkgutil
 import sys
 import warnings
-from collections.abc import Iterator
 from functools import cache
 from importlib import import_module
 from itertools import pairwise
 from pathlib import Path
-
-import ktui
 
 RECORDED = Path(__file__).parents[1] / "support/released_api"
 ADDED = RECORDED / "added.jsonl"
@@ -78,26 +71,6 @@ def members_of(cls: type) -> set[str]:
     return {name for name in names if not name.startswith("_")}
 
 
-def public_api() -> Iterator[tuple[str, Signature | None]]:
-    for info in pkgutil.walk_packages(ktui.__path__, "ktui."):
-        if "._" in info.name:
-            continue
-        try:
-            module = import_module(info.name)
-        except ImportError:  # It needs an extra that is not installed.
-            continue
-        for node in ast.parse(inspect.getsource(module)).body:
-            variable = node.targets[0] if isinstance(node, ast.Assign) else getattr(node, "target", None)
-            name = getattr(node, "name", None) or getattr(variable, "id", "_")
-            if name.startswith("_") or name.isupper() or not hasattr(module, name):
-                continue
-            target = getattr(module, name)
-            yield f"{info.name}:{name}", None if variable else signature_of(target)
-            if isinstance(node, ast.ClassDef):
-                for member in sorted(members_of(target)):
-                    yield f"{info.name}:{name}.{member}", signature_of(getattr(target, member, None))
-
-
 def breakage(path: str, released: Signature | None) -> str | None:
     """Return how the current code breaks a released name, or None if it does not."""
     module, _, qualified_name = path.partition(":")
@@ -141,42 +114,21 @@ def broken(recorded: dict[str, Signature | None]) -> list[str]:
     ]
 
 
-def unrecorded(recorded: dict[str, Signature | None]) -> dict[str, Signature | None]:
-    """Return the public names that are new, or whose parameters differ from the recorded ones."""
-    return {
-        path: current for path, current in public_api() if path not in recorded or current != recorded[path]
-    }
-
-
 def find(name: str) -> list[str]:
     """Return the released paths that contain a name, which may be qualified with its class or module."""
     dotted = f".{name}.".replace(":", ".")
     return [path for path in load() if dotted in f".{path}.".replace(":", ".")]
 
 
-def main(command: str, *files: str) -> None:
-    gc.disable()  # Each syntax tree would cause another scan of all the imported modules.
+def main(command: str, name: str = "") -> None:
+    gc.disable()  # Each import would cause another scan of all the imported modules.
     warnings.simplefilter("ignore", DeprecationWarning)
-    if command == "record":
-        Path(*files).write_bytes(gzip.compress(json.dumps(dict(public_api()), indent=0).encode(), mtime=0))
-        return
     if command == "find":
-        (name,) = files
         if not (found := find(name)):
             sys.exit(f"{name} is not a released name")
         sys.stdout.write("".join(f"{path}\n" for path in found))
-        return
-    recorded = load()
-    if problems := broken(recorded):  # Recording a changed signature must not excuse a break.
+    elif problems := broken(load()):
         sys.exit("\n".join(problems))
-    new = unrecorded(recorded)
-    if command == "add":
-        ADDED.write_text("".join(f"{json.dumps(entry)}\n" for entry in sorted((load_added() | new).items())))
-    elif new:
-        advice = (
-            "Make these names or their new parameters private, or run `released_api.py add` to support them:"
-        )
-        sys.exit("\n".join([advice, *new]))
 
 
 if __name__ == "__main__":

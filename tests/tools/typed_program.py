@@ -3,9 +3,20 @@
 import ktui
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.groups.health import assigned_partitions
+from ktui.frozen import frozen
 
 version: str = ktui.__version__
 port: int = Address("localhost", 9092).port
 change = CreateTopic("orders", partitions=3)
+
+
+@frozen
+class Point:
+    x: int
+
+
+point = Point(x=1)
+retired = assigned_partitions
 # In strict mode, this comment is an error unless mypy finds the mistake.
 CreateTopic("orders", partitions="three")  # type: ignore[arg-type]

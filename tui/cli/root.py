@@ -80,10 +80,10 @@ _SECTIONS: Final = {
     "Set up": {
         "demo": ("recordings.demo", "Replay a sample incident (no cluster needed)"),
         "sandbox": ("sandboxes.commands", "Run a local Kafka cluster"),
-        "profile": ("_profiles", "List the clusters in config.toml"),
+        "profile": ("profiles", "List the clusters in config.toml"),
         "doctor": ("cluster.doctor", "Diagnose installation, connection and permission problems"),
         "completion": ("completion", "Print a shell completion script"),
-        "help": ("_help", "Show a command's help, or the connection options"),
+        "help": ("help", "Show a command's help, or the connection options"),
     },
 }
 """The module and summary of each command. The summary repeats the command's help, so that `--help` imports none."""

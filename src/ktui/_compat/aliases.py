@@ -1,89 +1,21 @@
-"""The hooks that keep released modules, classes, functions and methods working after a rename.
-
-This module loads with the package, so it imports almost nothing. The table of old names is read by `ktui.old_names`,
-and only when a program uses one of them.
-"""
+"""Keeps renamed methods, properties and fields available under their released names, also in subclasses."""
 
 from __future__ import annotations
 
-import _imp
-from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
-from types import ModuleType
+from collections.abc import Callable
+from typing import Any, TypeVar
 
-# Importing `typing` would slow down `ktui --version`.
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-    from typing import Any, TypeVar
+from ktui import OldNames, old_names_of
 
-    _Class = TypeVar("_Class", bound=type)
+__all__ = ["OldNames", "field_aliases", "method_aliases", "old_names_of"]
 
-
-class OldNames:
-    """An import finder that resolves ktui's old module names, and the old names inside its current modules."""
-
-    @staticmethod
-    def find_spec(name: str, path: Sequence[str] | None = None, target: object = None) -> ModuleSpec | None:
-        if not name.startswith("ktui."):
-            return None
-        spec = PathFinder.find_spec(name, path)
-        # A directory that holds only `__pycache__` after a package was renamed has no origin.
-        if spec is None or spec.origin is None:
-            return _old_module_spec(name)
-        # Packages are left out: `from package import module` would load the table before each module.
-        if isinstance(spec.loader, SourceFileLoader) and spec.submodule_search_locations is None:
-            spec.loader = _Loader(name, spec.origin)
-        return spec
-
-
-def _old_module_spec(name: str) -> ModuleSpec | None:
-    """Look up a module in the table of old names, without holding the global import lock.
-
-    Python holds that lock while it runs a finder. Loading the table imports modules, so it would deadlock with any
-    thread that is importing one of them.
-    """
-    try:
-        _imp.release_lock()
-        was_locked = True
-    except RuntimeError:  # The finder was called directly.
-        was_locked = False
-    try:
-        from ktui.old_names import old_module
-
-        return old_module(name)
-    finally:
-        if was_locked:
-            _imp.acquire_lock()
-
-
-class _Loader(SourceFileLoader):
-    """The standard loader, except that each module looks up missing attributes in the table of old names."""
-
-    def create_module(self, spec: ModuleSpec) -> ModuleType:
-        module = ModuleType(spec.name)
-        vars(module)["__getattr__"] = old_names_of(spec.name)
-        return module
-
-
-def old_names_of(module: str) -> Callable[[str], object]:
-    """Return a module-level `__getattr__` that resolves the old names of `module`."""
-
-    def look_up(name: str) -> object:
-        # Every `from module import name` looks up `__path__`, which must not load the table.
-        if name.startswith("_") and name != "__all__":
-            raise AttributeError(f"module {module!r} has no attribute {name!r}")
-        from ktui.old_names import renamed
-
-        return renamed(module, name)
-
-    return look_up
+_Class = TypeVar("_Class", bound=type)
 
 
 def method_aliases(**new_names: str) -> Callable[[_Class], _Class]:
     """Return a class decorator that keeps renamed methods and properties available under their released names.
 
-    Each keyword is an old name. A subclass outside ktui may override either name. Type checkers do not see the
-    aliases, so ktui's own code cannot use them.
+    Each keyword is an old name. A subclass outside ktui may override either name.
     """
 
     def add_aliases(cls: _Class) -> _Class:

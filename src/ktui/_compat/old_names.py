@@ -5,11 +5,14 @@ from __future__ import annotations
 import tomllib
 import warnings
 from functools import cache
-from importlib import import_module, resources
+from importlib import import_module
 from importlib.abc import Loader
 from importlib.machinery import ModuleSpec
+from pathlib import Path
 from types import ModuleType
 from typing import TypeAlias
+
+from ktui._compat.modules import INTERNAL_NAMES
 
 Names: TypeAlias = dict[str, str]
 
@@ -17,7 +20,7 @@ Names: TypeAlias = dict[str, str]
 @cache
 def tables() -> dict[str, Names]:
     """Return the sections of `old_names.toml`, each of which maps old names to current ones."""
-    return tomllib.loads(resources.files("ktui").joinpath("old_names.toml").read_text(encoding="utf-8"))
+    return tomllib.loads(Path(__file__).with_name("old_names.toml").read_text(encoding="utf-8"))
 
 
 def renamed(module: str, name: str) -> object:
@@ -54,7 +57,8 @@ def exported_names(module: str) -> list[str]:
 
 
 def _current_module(name: str) -> str:
-    return tables()["modules"].get(name, name)
+    """Return the internal name of a released module, without "ktui.", or else the name unchanged."""
+    return tables()["modules"].get(name) or INTERNAL_NAMES.get(f"ktui.{name}", name).removeprefix("ktui.")
 
 
 class OldModule(ModuleType):
@@ -74,10 +78,16 @@ class OldModuleLoader(Loader):
         """Do nothing, because attributes are resolved on first use."""
 
 
+@cache
+def _old_packages() -> frozenset[str]:
+    parts = (old.split(".") for old in tables()["modules"])
+    return frozenset(".".join(each[:length]) for each in parts for length in range(1, len(each)))
+
+
 def old_module(name: str) -> ModuleSpec | None:
     """Return the spec of a stand-in for a released module or package, or None if there was none of that name."""
     module = name.removeprefix("ktui.")
-    is_package = any(old.startswith(f"{module}.") for old in tables()["modules"])
+    is_package = module in _old_packages()
     if not is_package and module not in tables()["modules"]:
         return None
     return ModuleSpec(name, OldModuleLoader(), is_package=is_package)

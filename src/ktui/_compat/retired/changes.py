@@ -8,11 +8,14 @@ from uuid import UUID
 
 from ktui._adapters.changes.admin import AdminClient
 from ktui._adapters.changes.groups.readers import ReadingGroup, _search
+from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui._adapters.changes.shell import format_ktui_command
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.client.types import TopicDescription
 from ktui._adapters.common import formats
 from ktui._adapters.common.errors import AdapterError
+
+OPERATIONS = tuple(OPERATIONS_BY_NAME.values())
 
 
 async def consuming_groups_before_deletion(

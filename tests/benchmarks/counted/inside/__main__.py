@@ -17,6 +17,13 @@ from tests.benchmarks.counted.inside.lockstep import Lockstep
 exit_process = os._exit
 
 
+def _adapters():
+    """Return the name under which this version imports the package. The other name would load more code."""
+    return (
+        "ktui._adapters" if "ktui._adapters" in sys.modules or "ktui._tui" in sys.modules else "ktui.adapters"
+    )
+
+
 class Probe:
     def __init__(self, channel):
         self._channel = channel
@@ -66,7 +73,7 @@ class Probe:
             if profiler:
                 self._longest.observe(asyncio.Handle, profiler)
             # On virtual time, computing would never end a combined step.
-            import_module("ktui.adapters.common.steps").monotonic = meter.cpu_seconds
+            import_module(f"{_adapters()}.common.steps").monotonic = meter.cpu_seconds
             create(selector)
 
         selectors.DefaultSelector.__init__ = create_first
@@ -80,7 +87,7 @@ class Probe:
     def ktui(self, *arguments):
         sys.argv = ["ktui", *arguments]
         try:
-            import_module("ktui.tui.cli").main()
+            import_module("ktui.__main__").main()
         except SystemExit as end:
             return int(end.code or 0)
         return 0

@@ -10,7 +10,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.common.errors import AuthorizationError
 from tests.adapters.client.fake_cluster import FakeCluster
-from tests.adapters.compat.released_calls import released
+from tests.compat.released_calls import released
 from tests.support.patience import PATIENCE_S
 
 

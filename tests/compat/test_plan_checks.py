@@ -7,7 +7,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_groups import with_groups
-from tests.adapters.compat.released_calls import released
+from tests.compat.released_calls import released
 
 
 async def test_consumer_warnings_name_a_lagging_group() -> None:

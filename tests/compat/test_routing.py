@@ -14,7 +14,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import AuthorizationError
 from tests.adapters.client.fake_cluster import FakeCluster
-from tests.adapters.compat.released_calls import released
+from tests.compat.released_calls import released
 from tests.support.patience import PATIENCE_S
 
 

@@ -1,0 +1,154 @@
+"""Provides each module of 0.6.0 as the very object that ktui uses, so that patching it or reading its files works."""
+
+from __future__ import annotations
+
+import sys
+import tomllib
+from collections.abc import Callable, Sequence
+from functools import cache, partial
+from importlib import import_module
+from importlib.abc import InspectLoader
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from importlib.util import find_spec
+from pathlib import Path
+from threading import RLock
+from types import CodeType, ModuleType
+from typing import Final
+
+from ktui import old_names_of
+from ktui._compat.aliases import method_aliases
+
+_DIRECTORY: Final = Path(__file__).parent
+_ROWS: Final = [line.split() for line in (_DIRECTORY / "modules.txt").read_text("utf-8").splitlines()]
+INTERNAL_NAMES: Final = {f"ktui.{old}": f"ktui.{new[0] if new else f'_{old}'}" for old, *new in _ROWS}
+"""The internal name of each module of 0.6.0. Its private ones are there too, because pickles name them."""
+_RELEASED_NAMES: Final = {new: old for old, new in INTERNAL_NAMES.items()}
+_LIVE: Final = ("ktui._adapters", "ktui._tui", "ktui._widgets")
+_restored: set[str] = set()
+_restoring: Final = RLock()
+
+
+def released_spec(name: str) -> ModuleSpec | None:
+    """Return the spec of a module of any release, or None if there was none of that name."""
+    _restore_from_now_on()
+    if (internal := INTERNAL_NAMES.get(name)) is None:
+        from ktui._compat.old_names import old_module
+
+        return old_module(name)
+    current = find_spec(internal)
+    assert current is not None
+    spec = ModuleSpec(name, _SameModuleLoader(current), origin=current.origin)
+    spec.submodule_search_locations = current.submodule_search_locations
+    return spec
+
+
+def replace_placeholder(name: str) -> None:
+    """Put the internal module in the place of a file such as `ktui/adapters/__init__.py`, which is being imported.
+
+    While one thread imports `ktui`, Python lets others look for its submodules before the finder is installed.
+    """
+    _restore_from_now_on()
+    module = import_module(INTERNAL_NAMES[name])
+    _restore(module)
+    vars(sys.modules[name])["__getattr__"] = partial(
+        getattr, module
+    )  # A waiting thread already has this object.
+    sys.modules[name] = module
+
+
+class _SameModuleLoader(InspectLoader):
+    """A loader that returns an internal module, and its code for `python -m`."""
+
+    def __init__(self, current: ModuleSpec) -> None:
+        self._current = current
+
+    def create_module(self, spec: ModuleSpec) -> ModuleType:
+        module = import_module(self._current.name)
+        self._current = module.__spec__ or self._current
+        _restore(module)
+        return module
+
+    def exec_module(self, module: ModuleType) -> None:
+        module.__spec__ = self._current  # Python has just replaced it with that of the released name.
+
+    def get_source(self, fullname: str) -> str | None:
+        return self._source_loader.get_source(self._current.name)
+
+    def get_code(self, fullname: str) -> CodeType | None:
+        return self._source_loader.get_code(self._current.name)
+
+    def get_data(self, path: str) -> bytes:
+        return self._source_loader.get_data(path)
+
+    @property
+    def _source_loader(self) -> SourceFileLoader:
+        assert isinstance(self._current.loader, SourceFileLoader)
+        return self._current.loader
+
+
+class _RestoringFinder:
+    @staticmethod
+    def find_spec(name: str, path: Sequence[str] | None = None, target: object = None) -> ModuleSpec | None:
+        spec = PathFinder.find_spec(name, path) if name.startswith("ktui._") else None
+        if spec is not None and spec.origin is not None and isinstance(spec.loader, SourceFileLoader):
+            spec.loader = _RestoringLoader(name, spec.origin)
+        return spec
+
+
+class _RestoringLoader(SourceFileLoader):
+    def exec_module(self, module: ModuleType) -> None:
+        super().exec_module(module)
+        _restored.discard(self.name)  # A reload has made new classes.
+        _restore(module)
+
+
+@cache
+def _restore_from_now_on() -> None:
+    """Give ktui's modules their old names, both those that are loaded and those that follow.
+
+    A program can reach a class without importing its module, for example as the type of a result. Two threads may
+    run this at once, which does no harm.
+    """
+    sys.meta_path.insert(0, _RestoringFinder)
+    for name in sys.modules.copy():
+        if name.startswith(_LIVE):
+            _restore(import_module(name))  # This waits for a thread that is still importing the module.
+
+
+@cache
+def _members() -> dict[str, dict[str, dict[str, str]]]:
+    return tomllib.loads((_DIRECTORY / "members.toml").read_text("utf-8"))
+
+
+def _restore(module: ModuleType) -> None:
+    """Add the old names to a module and its classes. This imports nothing, so the lock cannot cause a deadlock."""
+    name, namespace = module.__name__, vars(module)
+    with _restoring:
+        if name in _restored:
+            return
+        _restored.add(name)
+        if (released := _RELEASED_NAMES.get(name)) is not None:
+            look_up = _submodules_of(released) if "__path__" in namespace else old_names_of(released)
+            namespace.setdefault("__getattr__", look_up)
+        for class_name, members in _members().get(name.removeprefix("ktui."), {}).items():
+            method_aliases(**members)(namespace[class_name])
+        for cls in list(namespace.values()):
+            if isinstance(cls, type) and "_field_aliases" in vars(cls) and cls.__module__ == name:
+                method_aliases(**vars(cls)["_field_aliases"])(cls)
+
+
+def _submodules_of(package: str) -> Callable[[str], object]:
+    """Return the `__getattr__` of a package. `from package import module` would look only for the internal name."""
+    old_attribute = old_names_of(package)
+
+    def look_up(name: str) -> object:
+        released = f"{package}.{name}"
+        if released in INTERNAL_NAMES:
+            if INTERNAL_NAMES[released] == f"{INTERNAL_NAMES[package]}.{name}":
+                raise AttributeError(f"module {package!r} has no attribute {name!r}")
+            return import_module(released)
+        if not name.startswith("_") and released_spec(released) is not None:
+            return import_module(released)
+        return old_attribute(name)
+
+    return look_up
