@@ -26,7 +26,7 @@ CODE: Final = sorted(
 )
 MIN_FRAGMENT_LENGTH: Final = 5
 """The minimum length of a message fragment that is searched for."""
-BASE_DIRECTORIES: Final = ("", "adapters", "tui", "widgets")
+BASE_DIRECTORIES: Final = ("", "adapters", "tui", "widgets", "src/ktui/_compat")
 """The directories to which a path in a document may be relative."""
 PATH: Final = re.compile(r"`([a-z_.]+(?:/[a-z_.]+)*(?:/|\.py|\.tcss))`")
 
@@ -113,7 +113,7 @@ def test_every_path_in_the_architecture_document_exists() -> None:
 
 def test_the_examples_in_docstrings_run() -> None:
     paths = [path.relative_to(ROOT).with_suffix("") for path in CODE if ">>> " in path.read_text()]
-    modules = [importlib.import_module(".".join(("ktui", *path.parts))) for path in paths]
+    modules = [importlib.import_module("ktui._" + ".".join(path.parts)) for path in paths]
     assert modules
     assert [module.__name__ for module in modules if doctest.testmod(module, verbose=False).failed] == []
 

@@ -208,7 +208,7 @@ def test_cli_command_imports_only_the_modules_that_it_uses(
     program = printers * (command == "status") + RUN_KTUI_TO_ITS_END
     _, loaded = loaded_by(program, *command.split(), "-b", closed_port())
     assert "ktui._adapters.live.snapshot_reducer" in loaded
-    unused = tuple(f"ktui.{name}." for name in (*UNUSED_BY_ONE_SHOT_COMMANDS, *also_unused))
+    unused = tuple(f"ktui._{name}." for name in (*UNUSED_BY_ONE_SHOT_COMMANDS, *also_unused))
     assert {name for name in loaded if f"{name}.".startswith(unused)} == set()
     assert loaded.isdisjoint(("textual", "plotext", "kazoo", "kio"))
     assert command == "group list" or loaded.isdisjoint(("rich", "decimal"))

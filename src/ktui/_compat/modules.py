@@ -22,7 +22,7 @@ _DIRECTORY: Final = Path(__file__).parent
 _ROWS: Final = [line.split() for line in (_DIRECTORY / "modules.txt").read_text("utf-8").splitlines()]
 INTERNAL_NAMES: Final = {f"ktui.{old}": f"ktui.{new[0] if new else f'_{old}'}" for old, *new in _ROWS}
 """The internal name of each module of 0.6.0. Its private ones are there too, because pickles name them."""
-_RELEASED_NAMES: Final = {new: old for old, new in INTERNAL_NAMES.items()}
+RELEASED_NAMES: Final = {new: old for old, new in INTERNAL_NAMES.items()}
 _LIVE: Final = ("ktui._adapters", "ktui._tui", "ktui._widgets")
 _restored: set[str] = set()
 _restoring: Final = RLock()
@@ -127,7 +127,7 @@ def _restore(module: ModuleType) -> None:
         if name in _restored:
             return
         _restored.add(name)
-        if (released := _RELEASED_NAMES.get(name)) is not None:
+        if (released := RELEASED_NAMES.get(name)) is not None:
             look_up = _submodules_of(released) if "__path__" in namespace else old_names_of(released)
             namespace.setdefault("__getattr__", look_up)
         for class_name, members in _members().get(name.removeprefix("ktui."), {}).items():

@@ -12,7 +12,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import TypeAlias
 
-from ktui._compat.modules import INTERNAL_NAMES
+from ktui._compat.modules import INTERNAL_NAMES, RELEASED_NAMES
 
 Names: TypeAlias = dict[str, str]
 
@@ -35,7 +35,9 @@ def renamed(module: str, name: str) -> object:
     path = tables()["names"].get(old_path, name)
     if successor := tables()["gone"].get(old_path):
         path = successor
-        message = f"ktui.{old_path} was replaced by ktui.{successor}, which has a different signature"
+        home, _, current = f"ktui.{successor}".rpartition(".")
+        replacement = f"{RELEASED_NAMES.get(home, home)}.{current}"
+        message = f"ktui.{old_path} was replaced by {replacement}, which has a different signature"
         warnings.warn(message, DeprecationWarning, stacklevel=3)
     new_module, _, new_name = path.rpartition(".")
     if not new_module and (
