@@ -10,8 +10,8 @@ CHECKPOINTED = {
     "_controllers", "_last_controller", "_is_strict", "_modes",
     "_brokers", "_sizes", "_problems", "_candidates",
 }  # fmt: skip
-RESET_ON_RESTORE = {"timeline", "_observer"}
-"""Past events are not part of a checkpoint."""
+RESET_ON_RESTORE = {"timeline", "_observer", "_may_have_missed_election"}
+"""Past events are not part of a checkpoint, and neither is how exact a controller's start is."""
 DERIVED = {"_served"}
 """Derived from the other fields."""
 

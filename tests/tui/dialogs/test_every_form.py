@@ -43,6 +43,8 @@ from tests.tui.harness import Console, console
 
 NAME: Final = "payments-eu-central-1-primary"
 ABSTRACT: Final = {"ConnectorForm"}
+IN_THE_DEMO: Final = {"_CreateForm"}
+"""A `CreateTopicForm` that stops at the last step."""
 RECORD: Final = Record("orders", 0, 7, 0, TimestampType.CREATE, b"key", b"value", ())
 SELECTED: Final[Mapping[str, Any]] = {
     "topic": "orders",
@@ -102,7 +104,7 @@ def test_shared_form_tests_cover_every_form() -> None:
     sources = (path.read_text(encoding="utf-8") for path in Path(tui.__file__).parent.rglob("*.py"))
     pattern = re.compile(r"^class (\w+)\(\w*Form(?:Screen)?\):", re.MULTILINE)
     found = {name for source in sources for name in pattern.findall(source)}
-    assert found - ABSTRACT == {name.partition("-")[0] for name in FORMS}
+    assert found - ABSTRACT - IN_THE_DEMO == {name.partition("-")[0] for name in FORMS}
 
 
 def assert_names_the_cluster(ui: Console) -> None:
@@ -143,7 +145,7 @@ async def test_every_form_keeps_its_input_after_going_back_from_the_confirmation
         assert isinstance(form, FormScreen)
         assert_names_the_cluster(ui)
         await ui.publish(without_broker_2(small()))
-        assert "2/3 brokers" in ui.header
+        assert re.search(r"broker 2 down.* 2/3 ", ui.header)
         assert_names_the_cluster(ui)
 
         await retype_every_input(ui, form)
