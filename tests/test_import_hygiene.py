@@ -50,7 +50,7 @@ with feed._metadata_first():
     let_tasks_start()
 """
 OTHER_CHECKS = tuple(
-    f"ktui._adapters.{name}.poller" for name in ("groups", "transactions", "latency", "_mirror")
+    f"ktui._adapters.{name}.poller" for name in ("groups", "transactions", "latency", "mirror")
 )
 HELP_MODULES = 120
 # Each of ktui's modules costs about 0.6 ms and 30 kB.

@@ -82,8 +82,6 @@ class _LazyOperations(UserDict[str, Any]):
 
 
 OPERATIONS_BY_NAME: Final[Mapping[str, Operation[Any]]] = _LazyOperations(_CLASSES)
-OPERATIONS: tuple[Operation[Any], ...]
-"""Every operation. Reading this attribute imports them all."""
 
 
 def operation_for(change: Change) -> Operation[Any]:

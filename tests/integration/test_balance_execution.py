@@ -290,7 +290,7 @@ async def test_reassignment_places_new_replicas_in_the_requested_log_directory(
             evidence = await run_moves(
                 ApplyContext(executor.admin, WaitPolicy(), 10, lambda _: None), journal
             )
-        assert (evidence.done, evidence.is_whole) == ("Reassigned 4 partitions.", True)
+        assert (evidence.done, evidence.is_complete) == ("Reassigned 4 partitions.", True)
         assert sorted(path.name for path in second.glob("orders-*")) == [
             f"orders-{index}" for index in range(4)
         ]

@@ -14,7 +14,7 @@ import pytest
 from confluent_kafka import Consumer
 
 from ktui._adapters.acls.model import ResourceKind
-from ktui._adapters.changes.registry import OPERATIONS
+from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui._adapters.client.protocol.acl_operation import AclOperation
 from ktui._adapters.sandbox.spec import SandboxMode
 from ktui._tui.actions.permissions import READ_ACCESS, RequiredPermission
@@ -206,7 +206,7 @@ def documented_permissions(what: str) -> set[RequiredPermission]:
     reads = {need for use in READ_ACCESS if use.what == what for need in use.needs}
     return reads or {
         RequiredPermission(grant.operation, ResourceKind(grant.kind.value.title()))
-        for operation in OPERATIONS
+        for operation in OPERATIONS_BY_NAME.values()
         for use in operation.documented_changes
         if use.what == what
         for grant in use.rights

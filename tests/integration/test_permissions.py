@@ -18,7 +18,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from ktui._adapters.acls.model import ResourceKind
 from ktui._adapters.changes.change import DocumentedChange
 from ktui._adapters.changes.reassignments.balance_operation import BALANCE_PERMISSIONS
-from ktui._adapters.changes.registry import OPERATIONS
+from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui._adapters.client.protocol.acl_operation import AclOperation
 from ktui._adapters.sandbox.spec import SandboxMode
 from ktui._tui.actions.permissions import (
@@ -286,7 +286,7 @@ def change_command(name: str, use: DocumentedChange, spare: str) -> tuple[tuple[
 
 CHANGED: Final = [
     (operation.name, use)
-    for operation in OPERATIONS
+    for operation in OPERATIONS_BY_NAME.values()
     for use in operation.documented_changes
     if use.rights
     and operation.name

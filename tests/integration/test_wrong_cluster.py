@@ -25,7 +25,7 @@ from confluent_kafka.admin import ResourcePatternType as Pattern
 from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui._adapters.changes.kafka_admin import BrokerAdmin
 from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.registry import OPERATIONS
+from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui._adapters.changes.waiting import WaitPolicy
 from ktui._adapters.client.connections.codec import ApiKey
 from ktui._adapters.common.errors import AdapterError
@@ -95,7 +95,7 @@ CHANGES: Final = {
 """The command for each operation that changes Kafka itself. A new operation fails the test until it is listed."""
 KAFKA_OPERATIONS: Final = [
     each.name
-    for each in OPERATIONS
+    for each in OPERATIONS_BY_NAME.values()
     if not any(w in each.name for w in ("connector", "schema", "compatibility"))
 ]
 NEED_THE_BROKER: Final = (

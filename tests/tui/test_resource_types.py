@@ -66,7 +66,7 @@ def test_core_modules_do_not_reference_resource_specific_screens_or_commands(
     own |= {
         f".{command.name.replace('-', '_')}"
         for command in kind.commands
-        if command.leads and "-" in command.name
+        if command.destination and "-" in command.name
     }
     assert {path: names & own for path, names in names_in_core_modules().items() if names & own} == {}
 

@@ -57,9 +57,9 @@ def screens_showing(seen: DataAccess) -> tuple[str, ...]:
 @cache
 def documented_changes() -> tuple[DocumentedChange, ...]:
     """Return the documented uses of every cluster operation, with their required permissions."""
-    from ktui._adapters.changes.registry import OPERATIONS
+    from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
 
-    return tuple(use for operation in OPERATIONS for use in operation.documented_changes)
+    return tuple(use for operation in OPERATIONS_BY_NAME.values() for use in operation.documented_changes)
 
 
 MONITORING_PERMISSIONS: Final = (

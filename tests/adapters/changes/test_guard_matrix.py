@@ -16,7 +16,7 @@ from ktui._adapters.changes.guard import GuardName
 from ktui._adapters.changes.lock import WriteLock
 from ktui._adapters.changes.operation import Operation
 from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME, operation_for
+from ktui._adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
 from ktui._adapters.changes.waiting import WaitPolicy
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.cluster.model import Mode
@@ -26,20 +26,22 @@ from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.examples import EXAMPLES, Example
 from tests.adapters.changes.fake_admin import FakeAdmin
 
-EVERY = pytest.mark.parametrize("operation", OPERATIONS, ids=lambda operation: operation.name)
+EVERY = pytest.mark.parametrize(
+    "operation", OPERATIONS_BY_NAME.values(), ids=lambda operation: operation.name
+)
 ABOUT_TOPICS = pytest.mark.parametrize(
     "operation",
-    [o for o in OPERATIONS if o.subject(EXAMPLES[o.name].change).kind is SubjectKind.TOPIC],
+    [o for o in OPERATIONS_BY_NAME.values() if o.subject(EXAMPLES[o.name].change).kind is SubjectKind.TOPIC],
     ids=lambda operation: operation.name,
 )
 TOUCHING_TOPICS = pytest.mark.parametrize(
     "operation",
-    [o for o in OPERATIONS if o.topics(EXAMPLES[o.name].change)],
+    [o for o in OPERATIONS_BY_NAME.values() if o.topics(EXAMPLES[o.name].change)],
     ids=lambda operation: operation.name,
 )
 WITH_PERMISSIONS = pytest.mark.parametrize(
     "operation",
-    [o for o in OPERATIONS if o.documented_changes[0].rights],
+    [o for o in OPERATIONS_BY_NAME.values() if o.documented_changes[0].rights],
     ids=lambda operation: operation.name,
 )
 WITHOUT_PERMISSIONS = (SubjectKind.CONNECTOR, SubjectKind.SCHEMA)
@@ -91,7 +93,6 @@ def gate(tmp_path: Path, operation: Operation[Any]) -> Gate:
 
 def test_every_change_operation_has_exactly_one_test_example() -> None:
     assert set(EXAMPLES) == set(OPERATIONS_BY_NAME)
-    assert len(OPERATIONS_BY_NAME) == len(OPERATIONS)
     for name, example in EXAMPLES.items():
         assert operation_for(example.change).name == name
 

@@ -6,7 +6,7 @@ import pytest
 
 from ktui._adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
 from ktui._adapters.changes.operation import Operation
-from ktui._adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME, operation_for
+from ktui._adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
 from ktui._adapters.changes.topic_spec import CreateTopic
 from ktui._adapters.client.protocol.acl_operation import AclOperation
 from ktui._adapters.parsing.fields import FieldError, FieldTimeContext, parse_field_value
@@ -15,8 +15,8 @@ from tests.adapters.changes.examples import EXAMPLES
 
 
 def test_every_operation_is_found_by_its_name_and_by_its_change() -> None:
-    assert [operation.name for operation in OPERATIONS] == list(OPERATIONS_BY_NAME)
-    for operation in OPERATIONS:
+    assert [operation.name for operation in OPERATIONS_BY_NAME.values()] == list(OPERATIONS_BY_NAME)
+    for operation in OPERATIONS_BY_NAME.values():
         assert operation_for(object.__new__(operation.change)) is operation
 
 
@@ -26,7 +26,7 @@ def test_a_change_that_only_shares_the_name_of_a_registered_one_has_no_operation
 
 
 def test_registry_can_be_copied_merged_and_patched_like_a_dict(monkeypatch: pytest.MonkeyPatch) -> None:
-    expected = {operation.name: operation for operation in OPERATIONS}
+    expected = {operation.name: operation for operation in OPERATIONS_BY_NAME.values()}
     assert OPERATIONS_BY_NAME.copy() == OPERATIONS_BY_NAME | {} == {} | OPERATIONS_BY_NAME == expected
     replacement = type(expected["create-topic"])()
     monkeypatch.setitem(OPERATIONS_BY_NAME, "create-topic", replacement)
@@ -96,7 +96,7 @@ def test_forms_offer_no_flag_that_widens_a_change_or_overrides_a_guard(name: str
 def test_only_operations_that_implement_validation_offer_it() -> None:
     assert not [
         each.name
-        for each in OPERATIONS
+        for each in OPERATIONS_BY_NAME.values()
         if each.supports_validation and type(each).validate is Operation.validate
     ]
 

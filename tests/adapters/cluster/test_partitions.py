@@ -6,6 +6,7 @@ from array import array
 import pytest
 
 from ktui._adapters.cluster import partitions as p
+from ktui._compat.retired.cluster import build_table
 from tests.adapters.cluster.clusters import partition, table
 
 
@@ -13,13 +14,13 @@ def test_partition_table_sorts_rows_by_partition_number() -> None:
     rows = [partition(i, i % 4, replicas=(i, i + 1), isr=(i,), epoch=i * 2) for i in range(50)]
     shuffled = rows[:]
     random.Random(1).shuffle(shuffled)
-    packed = p.build_table(shuffled)
+    packed = build_table(shuffled)
     assert p.count_partitions(packed) == 50
     assert list(p.partitions(packed)) == rows
 
 
 def test_partition_table_marks_gaps_in_the_partition_numbers_as_not_loaded() -> None:
-    packed = p.build_table([partition(2)])
+    packed = build_table([partition(2)])
     assert [row.is_loaded for row in p.partitions(packed)] == [False, False, True]
 
 
@@ -43,7 +44,7 @@ def test_partition_table_column_returns_one_value_per_partition() -> None:
 @pytest.mark.parametrize("times", [1, 100])
 def test_partitions_are_grouped_by_leader(times: int) -> None:
     """Covers both small and large topics."""
-    packed = p.build_table(
+    packed = build_table(
         partition(index, leader) for index, leader in enumerate((2, 1, p.NO_LEADER, 2) * times)
     )
     assert p.partitions_by_leader(packed) == (
@@ -72,11 +73,11 @@ def test_batched_partition_table_comparison_matches_pairwise_comparison() -> Non
             partition(i, choose.choice((1, 2)), isr=choose.choice(((1, 2), (2,))), epoch=epoch)
             for i in range(9)
         ]
-        return p.build_table(rows)
+        return build_table(rows)
 
     pairs = [(some(3), some(4)) for _ in range(40)]
     pairs.append((pairs[0][0], pairs[0][0]))
     assert p.changed_rows_batch(pairs) == [p.changed_rows(*pair) for pair in pairs]
     assert p.changed_rows_batch([*pairs, (some(4), some(3))]) == [None] * 42
-    moved = p.build_table(partition(i, replicas=(1, 2, 3, 4), epoch=4) for i in range(9))
+    moved = build_table(partition(i, replicas=(1, 2, 3, 4), epoch=4) for i in range(9))
     assert p.changed_rows_batch([*pairs, (some(3), moved)]) == [None] * 42

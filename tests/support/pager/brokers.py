@@ -202,6 +202,6 @@ def bypass_sockets(source: SimulatedCluster | RecordedCluster, patch: pytest.Mon
         "poller.list_groups": list_groups,
         "reading._read_batch": read_batch,
         "log_offsets._list_offsets": list_offsets,
-        "_automatic_records.AutomaticRecords.read": read_records,
+        "automatic_records.AutomaticRecords.read": read_records,
     }.items():
         patch.setattr(f"ktui._adapters.groups.{name}", replacement)

@@ -16,7 +16,7 @@ from ktui._adapters.changes.batch import ChangeBatch
 from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui._adapters.changes.operation import ApplyContext
 from ktui._adapters.changes.plan import ChangePlan
-from ktui._adapters.changes.registry import OPERATIONS
+from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui._adapters.changes.topic_spec import DeleteTopic
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.common.running_work import running_work
@@ -83,7 +83,7 @@ async def run_everything(root: Path, on_stalled: Callable[[], object]) -> None:
         tasks.append(asyncio.create_task(work))
         await has_stalled.wait()
 
-    for operation in OPERATIONS:
+    for operation in OPERATIONS_BY_NAME.values():
         type(operation).apply = send  # type: ignore[method-assign,assignment]
         executor, plan = await plan_example(operation.name, root)
         await start(executor.apply(plan, typed=plan.confirmation.expected))

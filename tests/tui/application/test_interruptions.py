@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui._adapters.changes.registry import OPERATIONS
+from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui._tui.exports.new_files import _last_export
 from tests.support.programs.terminal import ROOT, Terminal
 from tests.tui.application.interruptions import EXPORTS, SIGNALS, WAYS, leave, plan_example
@@ -57,7 +57,7 @@ def check_what_remains(root: Path) -> list[str]:
     assert list((root / "exports").iterdir()) == []
     assert "was not written" in str(_last_export().reminder())
     messages = []
-    for operation in OPERATIONS:
+    for operation in OPERATIONS_BY_NAME.values():
         result = json.loads((root / operation.name / "audit.jsonl").read_text().splitlines()[-1])
         assert (result["outcome"], result["detail"][:11]) == ("unknown", "Interrupted"), operation.name
         _, plan = asyncio.run(plan_example(operation.name, root))
@@ -87,7 +87,7 @@ def test_quitting_reports_all_interrupted_operations_and_removes_partial_files(
     reports = re.findall(r"ktui: (Interrupted.*)", unwrapped)
     for expected in (*check_what_remains(tmp_path), *EXPORTS, "others"):
         assert any(expected in report for report in reports), expected
-    assert len(reports) == len(OPERATIONS) + len(EXPORTS) + 2  # The batch, and its first change.
+    assert len(reports) == len(OPERATIONS_BY_NAME) + len(EXPORTS) + 2  # The batch, and its first change.
 
 
 @pytest.mark.thorough

@@ -10,7 +10,7 @@ import pytest
 
 from ktui._adapters.changes.operation import Operation
 from ktui._adapters.changes.operations.delete_records import DeleteRecords
-from ktui._adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME
+from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui._adapters.cluster.model import ClusterSnapshot
 from ktui._adapters.common.secret import Secret
 from ktui._adapters.parsing.fields import FieldTimeContext, OneOf
@@ -126,7 +126,7 @@ def test_password_confirmation_must_match_including_leading_and_trailing_spaces(
     assert parse_form(operation, texts, NOW, known=here)["password"] == Secret(" pass word ")
 
 
-WITH_FIELDS = [operation for operation in OPERATIONS if operation.fields]
+WITH_FIELDS = [operation for operation in OPERATIONS_BY_NAME.values() if operation.fields]
 
 
 @pytest.mark.parametrize("operation", WITH_FIELDS, ids=lambda each: each.name)
@@ -147,7 +147,7 @@ def test_every_form_field_has_a_label_and_a_cli_option_or_argument_with_help(
 
 def test_only_alter_config_clear_throttle_and_cancel_balance_define_no_form_fields() -> None:
     """The fields of `alter-configs` also ask for the settings of one topic or broker."""
-    assert {each.name for each in OPERATIONS if not each.fields} == {
+    assert {each.name for each in OPERATIONS_BY_NAME.values() if not each.fields} == {
         "alter-config",
         "clear-throttle",
         "cancel-balance",

@@ -125,8 +125,8 @@ def test_partition_is_shown_as_stalled_if_a_follower_dies_while_there_is_no_cont
     )
     assert "1 stalled" in text(*row.cells)
     summary = summarize_outage(snapshot, TIMES)
-    assert summary.goes_on[-1] == "1 of 5 partitions"
-    assert summary.stands[-1].startswith("3 offline, 1 stalled")
+    assert summary.working[-1] == "1 of 5 partitions"
+    assert summary.blocked[-1].startswith("3 offline, 1 stalled")
 
 
 def test_single_replica_notice_is_omitted_for_topics_affected_by_an_outage() -> None:

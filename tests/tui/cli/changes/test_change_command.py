@@ -5,12 +5,12 @@ from __future__ import annotations
 import click
 import pytest
 
-from ktui._adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME
+from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui._adapters.common.errors import ConfigError
 from ktui._tui.cli.changes.change_command import ChangeCommand, parse_field_values
 from ktui._tui.cli.groups.commands import group
 
-WITH_FIELDS = [operation.name for operation in OPERATIONS if operation.fields]
+WITH_FIELDS = [operation.name for operation in OPERATIONS_BY_NAME.values() if operation.fields]
 
 
 @pytest.mark.parametrize("name", WITH_FIELDS)

@@ -19,7 +19,7 @@ import pytest
 from ktui._adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui._adapters.changes.guard import GuardName
 from ktui._adapters.changes.operations import delete_topic
-from ktui._adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME
+from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.common.errors import AdapterError, GuardError, WrongClusterError
 from ktui._tui.cli import options
@@ -37,7 +37,7 @@ from tests.tui.cli.command_tree import COMMANDS, flags_of
 
 DOCUMENTED = {
     command.partition(" --")[0]
-    for operation in OPERATIONS
+    for operation in OPERATIONS_BY_NAME.values()
     for use in operation.documented_changes
     for command in use.commands
 }

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from ktui._adapters.changes.operation import Operation
-from ktui._adapters.changes.registry import OPERATIONS
+from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui._adapters.common.errors import WrongClusterError
 from ktui._adapters.live.oneshot import open_cluster
 from ktui._adapters.polling.topics import TopicsPoller
@@ -19,7 +19,7 @@ from tests.support.live import target
 from tests.support.patience import PATIENCE_S
 
 
-@pytest.mark.parametrize("operation", OPERATIONS, ids=lambda each: each.name)
+@pytest.mark.parametrize("operation", OPERATIONS_BY_NAME.values(), ids=lambda each: each.name)
 def test_operation_sets_reads_snapshot_exactly_when_its_code_uses_the_cluster_snapshot(
     operation: Operation[Any],
 ) -> None:

@@ -112,7 +112,7 @@ async def test_resuming_or_cancelling_a_killed_batched_reassignment_restores_the
             assert [cluster.row(move.partition).leader for move in moves] == [4, 1, 3], step
         else:
             evidence = await abandon_moves(replace(context, patience=WaitPolicy(10, 0.0001)), journal)
-        assert (evidence.is_seen, evidence.is_whole) == (True, True), step
+        assert (evidence.is_confirmed, evidence.is_complete) == (True, True), step
         assert (cluster.throttles, cluster.copying, cluster.journal()) == (EARLIER, {}, None), step
     assert step > 25
 
@@ -177,7 +177,7 @@ async def test_second_process_can_cancel_but_not_resume_a_running_batched_reassi
         await run_moves(cluster.context, journal)
     evidence = await abandon_moves(replace(cluster.context, patience=WaitPolicy(10, 0.001)), journal)
     assert evidence.done == "Cancelled the reassignment after 1 of 3 partitions."
-    assert "another ktui process is cancelling the run" in (await running).unseen
+    assert "another ktui process is cancelling the run" in (await running).unconfirmed
     assert (cluster.throttles, cluster.row(("orders", 1)).replicas) == (EARLIER, (1, 2))
     with pytest.raises(NothingToDoError):
         await run_moves(cluster.context, journal)
@@ -297,4 +297,4 @@ async def test_batched_reassignment_can_be_resumed_or_cancelled_from_a_version_1
     evidence = await (run_moves if is_resumed else abandon_moves)(cluster.context, journal)
     expected = [(4, 1), (1, 4), (3, 4)] if is_resumed else [(4, 1), (1, 2), (3, 2)]
     assert [cluster.row(move.partition).replicas for move in journal.moves] == expected
-    assert (evidence.is_seen, cluster.throttles, cluster.journal()) == (True, EARLIER, None)
+    assert (evidence.is_confirmed, cluster.throttles, cluster.journal()) == (True, EARLIER, None)

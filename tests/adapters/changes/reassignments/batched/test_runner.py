@@ -80,7 +80,7 @@ async def test_batched_reassignment_limits_concurrent_reassignments_per_broker(
 
     cluster.on_start = count
     evidence = await cluster.run(moves)
-    assert (evidence.done, evidence.is_whole) == ("Reassigned 16 partitions.", True)
+    assert (evidence.done, evidence.is_complete) == ("Reassigned 16 partitions.", True)
     assert max(peaks.values()) == peaks["in", 4] == peaks["out", 1] == 2
     assert [cluster.row(move.partition).replicas for move in moves] == [move.after for move in moves]
     assert sorted(cluster.started) == [move.partition for move in moves]
@@ -155,7 +155,7 @@ async def test_partition_is_not_reassigned_if_the_broker_refuses_its_log_directo
 ) -> None:
     cluster.codes[ApiKey.ALTER_REPLICA_LOG_DIRS] = ErrorCode.KAFKA_STORAGE_ERROR
     evidence = await cluster.run([replace(cluster.plan(TO_FOUR)[0], log_dirs={4: "/data"})])
-    assert (cluster.started, evidence.is_whole) == ([], False)
+    assert (cluster.started, evidence.is_complete) == ([], False)
     assert "broker 4 refused log directory /data" in evidence.notes[0]
 
 
@@ -169,7 +169,7 @@ async def test_move_is_skipped_if_the_partition_has_grown_too_large_for_the_dest
     cluster.sizes[THIRD] = 2 * SIZE + 1  # It has grown since the plan was made.
     evidence = await cluster.run(moves)
     assert cluster.started == [FIRST, SECOND, ("orders", 3)]
-    assert (evidence.done, evidence.is_whole) == ("Reassigned 3 of 4 partitions.", False)
+    assert (evidence.done, evidence.is_complete) == ("Reassigned 3 of 4 partitions.", False)
     assert evidence.notes[0] == "Skipped orders-2: the disk of broker 4 would be more than 85% full."
 
 
@@ -194,7 +194,7 @@ async def test_reassignment_to_a_full_disk_waits_for_another_reassignment_to_fre
 
     cluster.other_bytes[4], cluster.wait_s, cluster.on_report = 84 * SIZE, 10, end_wait
     evidence = await cluster.run(cluster.plan(TO_FOUR, ((3, 4), (3, 2))))
-    assert (cluster.started, evidence.is_whole) == ([SECOND, FIRST], True)
+    assert (cluster.started, evidence.is_complete) == ([SECOND, FIRST], True)
     assert any("broker 4 has yet to free the disk space" in report for report in cluster.reports)
 
 
@@ -253,7 +253,7 @@ async def test_batched_reassignment_pauses_when_a_broker_goes_down(
     on_first_start(cluster, lambda: cluster.stop(broker))
     started = recover_during_pause(cluster, lambda: cluster.restart(broker))
     evidence = await cluster.run(cluster.plan(TO_FOUR, ((1, 3), (1, 4))), ONE_AT_A_TIME)
-    assert (started, evidence.is_whole, cluster.throttles) == ([1], True, {})
+    assert (started, evidence.is_complete, cluster.throttles) == ([1], True, {})
     assert any(report.startswith(f"Paused: broker {broker} is down.") for report in cluster.reports)
 
 
@@ -334,7 +334,7 @@ async def test_move_waiting_for_a_dead_broker_is_throttled_again_if_its_new_repl
 
     cluster.on_tick = on_tick
     evidence = await cluster.run(moves)
-    assert (throttled, evidence.is_whole, cluster.throttles) == ([None, "0:4"], True, {})
+    assert (throttled, evidence.is_complete, cluster.throttles) == ([None, "0:4"], True, {})
 
 
 async def test_reassignment_waiting_for_a_lagging_replica_counts_toward_the_concurrency_limit(
@@ -388,7 +388,7 @@ async def test_move_postponed_for_lack_of_disk_space_starts_once_space_is_freed(
 
     cluster.on_tick = on_tick
     evidence = await cluster.run(moves)
-    assert (started, evidence.is_whole) == ([2 if fits_at_tick == 2 else 1], True)
+    assert (started, evidence.is_complete) == ([2 if fits_at_tick == 2 else 1], True)
 
 
 async def test_throttle_on_a_down_broker_is_removed_when_the_broker_returns(
@@ -432,7 +432,7 @@ async def test_batched_reassignment_pauses_while_requests_for_the_cluster_state_
 
     cluster.before_request = fail
     evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
-    assert (set(failures), evidence.is_whole, cluster.throttles) == ({1}, True, {})
+    assert (set(failures), evidence.is_complete, cluster.throttles) == ({1}, True, {})
     request = "ListPartitionReassignments failed: " if api is ApiKey.LIST_PARTITION_REASSIGNMENTS else ""
     pause = f"Paused: a request to the cluster failed ({request}no response within 5s)"
     assert any(pause in report for report in cluster.reports)
@@ -453,7 +453,7 @@ async def test_batched_reassignment_moves_each_partition_exactly_once_despite_lo
 
     setattr(cluster, "after_change" if is_applied else "before_request", lose)
     evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
-    assert (cluster.started, evidence.is_whole, cluster.throttles) == ([FIRST, SECOND], True, {})
+    assert (cluster.started, evidence.is_complete, cluster.throttles) == ([FIRST, SECOND], True, {})
 
 
 @pytest.mark.parametrize("code", [ErrorCode.NOT_CONTROLLER, ErrorCode.REQUEST_TIMED_OUT])
@@ -470,7 +470,7 @@ async def test_batched_reassignment_retries_and_completes_after_a_controller_cha
 
     cluster.after_change = elect_controller
     evidence = await cluster.run(cluster.plan(TO_FOUR))
-    assert (cluster.started, evidence.is_whole) == ([FIRST], True)
+    assert (cluster.started, evidence.is_complete) == ([FIRST], True)
 
 
 def delete_topic(cluster: ReassigningCluster) -> None:
@@ -505,7 +505,7 @@ async def test_batched_reassignment_skips_and_reports_partitions_changed_by_some
     moves = [*cluster.plan(TO_FOUR, TO_FOUR), *cluster.plan(TO_FOUR, topic="last")]
     cluster.on_tick = lambda: interfere(cluster) if cluster.ticks == 2 else None
     evidence = await cluster.run(moves, ONE_AT_A_TIME)
-    assert (evidence.notes[0], evidence.is_whole) == (f"Skipped {note}.", False)
+    assert (evidence.notes[0], evidence.is_complete) == (f"Skipped {note}.", False)
     assert cluster.started.count(FIRST) == 1
     assert (SECOND in cluster.started) == ("orders-1" not in note)
     assert (cluster.row(("last", 0)).replicas, cluster.throttles) == ((1, 4), {})
@@ -522,7 +522,7 @@ async def test_cancelled_move_is_detected_even_if_stale_metadata_still_lists_the
 
     cluster.on_tick = cancel_with_stale_metadata
     evidence = await cluster.run(cluster.plan(((1, 2), (1, 2, 4))))
-    assert evidence.unseen.startswith("Stopped after 0 of 1 partition: someone else cancelled")
+    assert evidence.unconfirmed.startswith("Stopped after 0 of 1 partition: someone else cancelled")
 
 
 async def test_partition_move_does_not_start_while_its_topic_cannot_be_throttled(
@@ -538,7 +538,7 @@ async def test_partition_move_does_not_start_while_its_topic_cannot_be_throttled
     cluster.before_request = respond_without_topics
     cluster.on_start = lambda _: throttled.append("orders" in cluster.throttles)
     evidence = await cluster.run(moves)
-    assert (throttled, evidence.is_whole, cluster.throttles) == ([True], True, {})
+    assert (throttled, evidence.is_complete, cluster.throttles) == ([True], True, {})
 
 
 async def test_reassignment_completes_even_if_one_metadata_response_omits_the_topic(
@@ -614,8 +614,8 @@ async def test_batched_reassignment_stops_if_the_cluster_id_changes_midway(
 ) -> None:
     on_first_start(cluster, lambda: setattr(cluster, "cluster_id", "cluster-b"))
     evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
-    assert (cluster.started, evidence.is_seen) == ([FIRST], False)
-    assert "belongs to cluster cluster-a, but this is cluster cluster-b" in evidence.unseen
+    assert (cluster.started, evidence.is_confirmed) == ([FIRST], False)
+    assert "belongs to cluster cluster-a, but this is cluster cluster-b" in evidence.unconfirmed
 
 
 async def test_unthrottled_batched_reassignment_changes_no_config(cluster: ReassigningCluster) -> None:

@@ -100,7 +100,7 @@ async def test_batched_reassignment_pauses_if_someone_removes_its_throttle_a_sec
 
     at_ticks(cluster, {3: remove, 5: remove, 12: put_back})
     evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE), ONE_AT_A_TIME)
-    assert (removed[0], evidence.is_whole, cluster.throttles) == (removed[1], True, {})
+    assert (removed[0], evidence.is_complete, cluster.throttles) == (removed[1], True, {})
     assert "set it again" in evidence.notes[0]
 
 
@@ -154,14 +154,14 @@ async def test_small_partition_moves_to_a_nearly_full_disk_if_the_usage_limit_is
 ) -> None:
     cluster.other_bytes, cluster.sizes = {3: 99 * SIZE}, {FIRST: SIZE // 10}
     evidence = await cluster.run(cluster.plan(OFF_ONE), replace(SETTINGS, limit=1))
-    assert (evidence.is_whole, cluster.started) == (True, [FIRST])
+    assert (evidence.is_complete, cluster.started) == (True, [FIRST])
 
 
 async def test_reassignment_proceeds_if_only_the_source_disks_exceed_the_usage_limit(
     cluster: ReassigningCluster,
 ) -> None:
     cluster.other_bytes = dict.fromkeys((1, 2), 98 * SIZE)
-    assert ((await cluster.run(cluster.plan(OFF_ONE))).is_whole, cluster.started) == (True, [FIRST])
+    assert ((await cluster.run(cluster.plan(OFF_ONE))).is_complete, cluster.started) == (True, [FIRST])
 
 
 async def test_move_is_not_cancelled_for_a_full_disk_once_the_new_replica_is_in_sync(
@@ -173,7 +173,7 @@ async def test_move_is_not_cancelled_for_a_full_disk_once_the_new_replica_is_in_
     at_ticks(
         cluster, {10: lambda: cluster.other_bytes.update({3: 86 * SIZE}), 14: lambda: cluster.restart(2)}
     )
-    assert ((await cluster.run(moves)).is_whole, cluster.started) == (True, [FIRST])
+    assert ((await cluster.run(moves)).is_complete, cluster.started) == (True, [FIRST])
 
 
 def give_disks(cluster: ReassigningCluster, monkeypatch: pytest.MonkeyPatch, free: Mapping[str, int]) -> None:
@@ -211,7 +211,7 @@ async def test_new_replica_goes_to_the_second_log_directory_if_the_first_is_too_
 ) -> None:
     give_disks(cluster, monkeypatch, {"/a": SIZE // 10, "/b": 2 * SIZE})
     evidence = await cluster.run(cluster.plan(OFF_ONE))
-    assert (evidence.is_whole, cluster.named_dirs) == (True, {(3, FIRST): "/b"})
+    assert (evidence.is_complete, cluster.named_dirs) == (True, {(3, FIRST): "/b"})
 
 
 async def test_reassignment_counts_free_space_once_if_two_log_directories_share_a_disk(
@@ -219,7 +219,7 @@ async def test_reassignment_counts_free_space_once_if_two_log_directories_share_
 ) -> None:
     cluster.directories, cluster.other_bytes = ("/a", "/b"), {3: 84 * SIZE}
     evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE, OFF_ONE))
-    assert (evidence.is_whole, cluster.started) == (False, [FIRST])
+    assert (evidence.is_complete, cluster.started) == (False, [FIRST])
 
 
 async def test_batched_reassignment_stops_until_resumed_if_someone_cancels_all_running_reassignments(
@@ -231,7 +231,7 @@ async def test_batched_reassignment_stops_until_resumed_if_someone_cancels_all_r
 
     at_ticks(cluster, {3: cancel_all})
     evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE, OFF_ONE))
-    assert (evidence.is_seen, cluster.copying, len(saved(cluster).remaining)) == (False, {}, 3)
+    assert (evidence.is_confirmed, cluster.copying, len(saved(cluster).remaining)) == (False, {}, 3)
     assert {row.replicas for row in cluster.topics["orders"].partitions} == {(1, 2)}
     assert (await run_moves(cluster.context, saved(cluster))).done == "Reassigned 3 partitions."
 
@@ -289,7 +289,7 @@ async def test_drain_continues_from_the_surviving_replicas_if_the_drained_broker
         await run_moves(cluster.context, replace(journal, drained_broker=1, is_full_drain=True))
     evidence = await run_moves(cluster.context, saved(cluster))
     assert [cluster.row(key).replicas for key in (FIRST, SECOND, THIRD)] == [(1,), (3, 2), (3, 2)]
-    assert (evidence.is_whole, set(cluster.throttles), cluster.journal()) == (False, {"1"}, None)
+    assert (evidence.is_complete, set(cluster.throttles), cluster.journal()) == (False, {"1"}, None)
     assert "still has 1 replica (orders-0)" in evidence.notes[-1]
 
 
@@ -326,6 +326,6 @@ async def test_batched_reassignment_reports_a_stray_replica_left_on_the_source_b
 ) -> None:
     cluster.strays = {(1, SECOND)}
     evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE))
-    assert evidence.is_whole
+    assert evidence.is_complete
     (note,) = evidence.notes
     assert ": orders-1 on broker 1." in note
