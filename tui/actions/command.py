@@ -134,6 +134,10 @@ class Command:
     """Whether the command is withheld while ktui cannot authenticate, and so does not know the current leaders."""
     uses_files: bool = False
     """Whether the command reads or writes files that the user names, which the web view must not allow."""
+    in_demo: bool = False
+    """Whether the demo has a sample for the command, although other replays have none."""
+    opens_in_demo: str = ""
+    """The function that replaces `opens` in the demo, and shows the change up to its last step."""
 
     @property
     def changes_cluster(self) -> bool:

@@ -22,18 +22,12 @@ KINDS: Final[tuple[ResourceType, ...]] = tuple(
     import_module(f"ktui._tui.resources.{name}").RESOURCE_TYPE for name in FILES
 )
 _BY_NAME: Final = {kind.name: kind for kind in KINDS}
-DEMO_DIALOGS: Final = {
-    "create": "views.topics.demo_dialogs.create",
-    "delete": "views.topics.demo_dialogs.delete",
-}
-"""The changes that the demo shows up to their last step, each with the function that replaces its `opens`."""
 NOT_IN_DEMO: Final = "The demo is a recording. To try this, connect to a cluster: ktui -b HOST:PORT"
-SAMPLE_COMMANDS: Final = frozenset({"why", "why-here", *DEMO_DIALOGS}) | frozenset(
+SAMPLE_COMMANDS: Final = frozenset(
     command.name
     for kind in KINDS
-    if kind.has_demo_samples
     for command in (*(screen.command for screen in kind.screens), *kind.commands)
-    if not command.changes_cluster
+    if command.in_demo or command.opens_in_demo or (kind.has_demo_samples and not command.changes_cluster)
 )
 """The commands that work in the demo, but in no other replay."""
 

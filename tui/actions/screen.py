@@ -67,6 +67,12 @@ class Screen(NamedTuple):
     """Whether the screen's key returns to its last subject, because that is still running, instead of to its picker."""
     of_partition: Callable[[Location, int], Location] | None = None
     """The function that narrows a topic's location to one partition, if the command accepts names like `orders-3`."""
+    in_demo: bool = False
+    """Whether the demo has a sample for the screen, although other replays have none."""
+    shows_one_topic: bool = False
+    """Whether the subject is a topic, whose deletion closes the screen."""
+    lists_topics: bool = False
+    """Whether the console may return to the screen after it has deleted a topic."""
 
     @property
     def label(self) -> str:
@@ -97,4 +103,5 @@ class Screen(NamedTuple):
             destination=self.leads,
             starts_over=self.key.isdigit(),
             in_replay=self.in_replay,
+            in_demo=self.in_demo,
         )

@@ -100,8 +100,8 @@ def _works_in_demo(shown: ConsoleContext, command: Command) -> bool:
     """Return whether this is the demo, and it has samples for the command and for the screen that it would open."""
     if not shown.state.settings.is_demo or command.name not in SAMPLE_COMMANDS:
         return False
-    place = target_location(shown, command) if command.name == "why-here" else None
-    return place is None or place.screen == ScreenName.WHY
+    place = target_location(shown, command) if command.in_demo else None
+    return place is None or SCREENS[place.screen].in_demo
 
 
 def _forbidden_reason(shown: ConsoleContext, command: Command) -> str | None:

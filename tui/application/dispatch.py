@@ -39,8 +39,6 @@ from ktui._tui.tty.unexpected_errors import log_unexpected_error
 from ktui._tui.views.pages import load_view_class
 from ktui._widgets.bars.command_bar import CommandBar
 
-_TOPIC_SCREENS = (ScreenName.TOPIC, ScreenName.TAIL, ScreenName.CHART, ScreenName.RECORD_COUNTS)
-_REVIEW = "review"
 _COPY_AGAIN_S = 5.0
 
 
@@ -373,13 +371,13 @@ class CommandDispatcher:
     async def _leave_deleted_topic(self, name: str) -> None:
         """Remove a deleted topic's screens from the history. If one is displayed, go to Topics or the review."""
         stack, before = self._host.page_stack, self._host.page_stack.here
-        places = [Location(screen, name) for screen in _TOPIC_SCREENS]
+        places = [Location(screen.name, name) for screen in SCREENS.values() if screen.shows_one_topic]
         for place in places:
             stack.forget(place)
             if (last := self._last_locations.get(place.screen)) and last.subject == name:
                 del self._last_locations[place.screen]
         if Location(before.screen, before.subject) in places:
-            if stack.here.screen not in (ScreenName.TOPICS, _REVIEW):
+            if not SCREENS[stack.here.screen].lists_topics:
                 stack.start(Location(ScreenName.TOPICS))
             await self._show(stack.here)
 

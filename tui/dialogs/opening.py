@@ -16,7 +16,7 @@ from ktui._adapters.common.errors import AdapterError
 from ktui._adapters.parsing.fields import Field, FieldTimeContext, Values
 from ktui._tui.actions.command import Command
 from ktui._tui.actions.commands import COMMANDS
-from ktui._tui.actions.resource_types import DEMO_DIALOGS, NOT_IN_DEMO, resource_type_of
+from ktui._tui.actions.resource_types import NOT_IN_DEMO, resource_type_of
 from ktui._tui.actions.selection import Selection
 from ktui._tui.dialogs.change_dialog import ChangeDialog
 from ktui._tui.dialogs.change_form import NOTHING_OFFERED, ChangeForm, form_fields, parse_form
@@ -53,8 +53,9 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
             f"{app.state.key(editor.name)} to change them, or {app.state.key('unmark')} to clear the marks."
         )
         return
-    opens = DEMO_DIALOGS.get(command.name) if app.state.settings.is_demo else command.opens
-    if opens is None:  # The key that deletes a topic deletes other resources too.
+    is_demo = app.state.settings.is_demo
+    opens = command.opens_in_demo if is_demo else command.opens
+    if is_demo and not opens:  # The key that deletes a topic deletes other resources too.
         app.refuse(NOT_IN_DEMO)
         return
     if opens:

@@ -106,7 +106,7 @@ RESOURCE_TYPE: Final = ResourceType(
                "coordinator, consumer offsets, current offset, lag per partition, assigned partitions, consumer host, "
                "client id"),
         Screen("why", "causes.view.CausesView", "", "diagnose the lag of a group by name", ("causes",),
-               title="lag causes", short="lag causes", argument=GROUP, in_replay=False, under="groups"),
+               title="lag causes", short="lag causes", argument=GROUP, in_replay=False, under="groups", in_demo=True),
         Screen("group-history", "group_history.view.GroupHistoryView", "", "show a group's past lag and rebalances",
                ("past",), title="group history", short="history", argument=GROUP, in_replay=False, under="groups",
                keywords="rebalances, consumer rebalance, rebalance storm, lag history, lag chart, frequent rebalances, "
@@ -115,7 +115,7 @@ RESOURCE_TYPE: Final = ResourceType(
     (
         Command("why-here", "W", "diagnose lag", "find out why a group lags or a broker is slow", HelpGroup.MOVING,
                 aliases=("diagnose",), destination=_diagnosis_location, is_remedy=True, is_local=True, in_replay=False,
-                where=_SELECT,
+                in_demo=True, where=_SELECT,
                 keywords="stuck, stuck consumer, slow consumer, stalled, poison pill, hot partition, root cause, "
                 "lag growing, lag increasing, falling behind, not consuming, hot key"),
         Command("reset-offsets", "R", "reset offsets", "reset the group's offsets", HelpGroup.CHANGING,

@@ -118,9 +118,9 @@ RESOURCE_TYPE: Final = ResourceType(
                keywords="messages, consume, console consumer, read, browse, peek, search records, find key, grep, "
                "kcat, payload, headers, tombstones, filter records, filter by json field, filter by header, "
                "filter by key, search by value, query, jq, decode avro, decode protobuf, deserialize, hex, kafkacat, "
-               "consume topic"),
+               "consume topic", shows_one_topic=True),
         Screen("record-counts", "record_counts.view.RecordCountsView", "", "", ("records",), short="counts",
-               argument=Argument("TOPIC"), in_replay=False, under="tail"),
+               argument=Argument("TOPIC"), in_replay=False, under="tail", shows_one_topic=True),
     ),
     (
         Command("tail-here", "t", "tail", "show the records of the selected topic", HelpGroup.MOVING,

@@ -160,18 +160,19 @@ RESOURCE_TYPE: Final = ResourceType(
                ("topics", "topic-settings", "sizes"), argument=TOPICS_FILTER, tab=("Topics",),
                keywords="bytes, size, topic size, largest topics, biggest topics, disk, disk usage, growth, retention, "
                "last write, search topics, topic count, inactive topics, "
-               "marked for deletion"),
+               "marked for deletion", lists_topics=True),
         Screen("topic", "topic.view.TopicView", "", "show the details of one topic", ("topics", "topic-settings"),
                argument=TOPIC, under="topics", of_partition=lambda place, index: replace(place, partition=index),
                keywords="describe topic, producers, active producers, transactional id, end offsets, high watermark, "
                "log start offset, record count, topic details, count records, number of records, earliest offset, "
-               "latest offset, topic consumers, writers, how many records, who consumes topic, who produces to topic"),
+               "latest offset, topic consumers, writers, how many records, who consumes topic, who produces to topic",
+               shows_one_topic=True),
         Screen("review", "review.view.ReviewView", "", "find unused topics and topics that do not shrink",
                ("topics", "review"), words=("unused",), argument=Argument("[IDLE-TIME]"), in_replay=False,
                under="topics",
                keywords="topic review, unused topics, idle topics, empty topics, stale topics, abandoned topics, "
                "free disk space, disk full, clean up, retention not working, not shrinking, compaction not working, "
-               "future timestamp, skewed topics"),
+               "future timestamp, skewed topics", lists_topics=True),
         Screen("mirror", "mirror.view.MirrorView", "", "check MirrorMaker's lag and failover readiness",
                ("topics", "topic-settings", "groups", "records"), argument=Argument("[PROFILE]"), in_replay=False,
                under="topics",
@@ -180,7 +181,7 @@ RESOURCE_TYPE: Final = ResourceType(
         Screen("chart", "chart.view.ChartView", "c", "chart throughput for the selected rows", ("topics",),
                argument=TOPICS, leads=_chart_location, pins=_charted_topics,
                keywords="graph, plot, throughput, traffic, metrics, bytes, bytes in, bytes per second, "
-               "messages per second, message rate, traffic history"),
+               "messages per second, message rate, traffic history", shows_one_topic=True),
     ),
     (
         _sort_command("busiest", "sort topics by messages per second",
@@ -212,6 +213,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 shown="]", aliases=("zoom-out",), is_local=True, where=CommandLocation("chart")),
         Command("create", "n", "new", "create a topic", HelpGroup.CHANGING, aliases=("create",),
                 argument=NEW_TOPIC, operation="create-topic", opens="views.topics.changes.create",
+                opens_in_demo="views.topics.demo_dialogs.create",
                 keywords="create topic, new topic, create compacted topic"),
         Command("create-like", "N", "clone", "create a topic with the same configs", HelpGroup.CHANGING,
                 aliases=("clone",), operation="create-topic", opens="views.topics.changes.create_like", is_local=True,
@@ -222,7 +224,8 @@ RESOURCE_TYPE: Final = ResourceType(
                 uses_files=True, keywords="restore backup, load backup, import topic"),
         Command("delete", "ctrl+d", "delete", "delete the selected topic or other item", HelpGroup.CHANGING,
                 shown="^d", aliases=("delete",), argument=TOPIC, operation="delete-topic",
-                opens="views.topics.changes.delete", is_local=True, where=_SELECT, keywords="delete topic"),
+                opens="views.topics.changes.delete", opens_in_demo="views.topics.demo_dialogs.delete",
+                is_local=True, where=_SELECT, keywords="delete topic"),
         Command("produce", "P", "produce", "produce a record to the topic", HelpGroup.CHANGING,
                 aliases=("produce",), argument=TOPIC, operation="produce", opens="views.topics.changes.produce",
                 needs_topic=True, where=_SELECT,

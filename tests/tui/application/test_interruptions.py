@@ -21,7 +21,7 @@ from tests.tui.application.interruptions import EXPORTS, SIGNALS, WAYS, leave, p
 
 LONG_WORK = re.compile(
     r"(?<!def )\b(_track_backup|_track_export|_new_export|PartialFile|run_with_progress|terminal_progress)\("
-    r"|opener=open_private|_running_work import .*\btrack\b"
+    r"|opener=open_private|running_work import .*\btrack\b"
 )
 """The calls that reveal long work: it is tracked, shows its progress, or writes an export."""
 COVERED = {
