@@ -172,6 +172,33 @@ def use_resources():
     assert "cluster" in {module.name for module in pkgutil.iter_modules(ktui.adapters.sandbox.__path__)}
 
 
+def use_zip_archive():
+    """This is how a program gets ktui with `zipapp`, or with the wheel on its module path."""
+    import tempfile
+    import zipfile
+
+    import ktui
+
+    program = """
+import sys
+sys.path.insert(0, sys.argv[1])
+from ktui.adapters.common import errors
+from ktui.adapters.records.decoding import decoder
+print(errors.__file__.startswith(sys.argv[1]), errors.Refused.__name__, decoder.Decoder.part_of.__name__)
+"""
+    package = Path(ktui.__file__).parent
+    with tempfile.NamedTemporaryFile(suffix=".zip") as file:
+        with zipfile.ZipFile(file.name, "w") as archive:
+            for path in (
+                *package.iterdir(),
+                *package.glob("_compat/*"),
+                *(package / "_adapters").rglob("*.py"),
+            ):
+                archive.write(path, path.relative_to(package.parent))
+        done = python("-c", program, file.name)
+    assert done.stdout == "True RequestError read_part\n", done.stderr
+
+
 def use_loggers():
     import logging
 

@@ -7,19 +7,26 @@ import tomllib
 from collections.abc import Callable, Sequence
 from functools import cache, partial
 from importlib import import_module
-from importlib.abc import InspectLoader
+from importlib.abc import InspectLoader, Loader
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from importlib.util import find_spec
-from pathlib import Path
+from pkgutil import get_data
 from threading import RLock
 from types import CodeType, ModuleType
-from typing import Final
+from typing import Any, Final, cast
 
 from ktui import old_names_of
 from ktui._compat.aliases import method_aliases
 
-_DIRECTORY: Final = Path(__file__).parent
-_ROWS: Final = [line.split() for line in (_DIRECTORY / "modules.txt").read_text("utf-8").splitlines()]
+
+def read_table(file_name: str) -> str:
+    """Return the text of a file in this package, which may have been imported from a zip archive."""
+    data = get_data("ktui._compat", file_name)
+    assert data is not None
+    return data.decode()
+
+
+_ROWS: Final = [line.split() for line in read_table("modules.txt").splitlines()]
 INTERNAL_NAMES: Final = {f"ktui.{old}": f"ktui.{new[0] if new else f'_{old}'}" for old, *new in _ROWS}
 """The internal name of each module of 0.6.0. Its private ones are there too, because pickles name them."""
 RELEASED_NAMES: Final = {new: old for old, new in INTERNAL_NAMES.items()}
@@ -50,9 +57,8 @@ def replace_placeholder(name: str) -> None:
     _restore_from_now_on()
     module = import_module(INTERNAL_NAMES[name])
     _restore(module)
-    vars(sys.modules[name])["__getattr__"] = partial(
-        getattr, module
-    )  # A waiting thread already has this object.
+    # A waiting thread already has the placeholder.
+    vars(sys.modules[name])["__getattr__"] = partial(getattr, module)
     sys.modules[name] = module
 
 
@@ -82,23 +88,34 @@ class _SameModuleLoader(InspectLoader):
 
     @property
     def _source_loader(self) -> SourceFileLoader:
-        assert isinstance(self._current.loader, SourceFileLoader)
-        return self._current.loader
+        return cast(SourceFileLoader, self._current.loader)  # A zip importer has the same methods.
 
 
 class _RestoringFinder:
     @staticmethod
     def find_spec(name: str, path: Sequence[str] | None = None, target: object = None) -> ModuleSpec | None:
         spec = PathFinder.find_spec(name, path) if name.startswith("ktui._") else None
-        if spec is not None and spec.origin is not None and isinstance(spec.loader, SourceFileLoader):
-            spec.loader = _RestoringLoader(name, spec.origin)
+        if spec is not None and spec.loader is not None:
+            spec.loader = _RestoringLoader(spec.loader)
         return spec
 
 
-class _RestoringLoader(SourceFileLoader):
+class _RestoringLoader(Loader):
+    """A wrapper around any loader, which adds the old names to a module once it has run."""
+
+    def __init__(self, loader: Loader) -> None:
+        self._loader = loader
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._loader, name)
+
     def exec_module(self, module: ModuleType) -> None:
-        super().exec_module(module)
-        _restored.discard(self.name)  # A reload has made new classes.
+        assert module.__spec__ is not None
+        module.__loader__ = module.__spec__.loader = (
+            self._loader
+        )  # `pkg_resources` goes by the loader's type.
+        self._loader.exec_module(module)
+        _restored.discard(module.__name__)  # A reload has made new classes.
         _restore(module)
 
 
@@ -117,7 +134,7 @@ def _restore_from_now_on() -> None:
 
 @cache
 def _members() -> dict[str, dict[str, dict[str, str]]]:
-    return tomllib.loads((_DIRECTORY / "members.toml").read_text("utf-8"))
+    return tomllib.loads(read_table("members.toml"))
 
 
 def _restore(module: ModuleType) -> None:

@@ -8,11 +8,10 @@ from functools import cache
 from importlib import import_module
 from importlib.abc import Loader
 from importlib.machinery import ModuleSpec
-from pathlib import Path
 from types import ModuleType
 from typing import TypeAlias
 
-from ktui._compat.modules import INTERNAL_NAMES, RELEASED_NAMES
+from ktui._compat.modules import INTERNAL_NAMES, RELEASED_NAMES, read_table
 
 Names: TypeAlias = dict[str, str]
 
@@ -20,7 +19,7 @@ Names: TypeAlias = dict[str, str]
 @cache
 def tables() -> dict[str, Names]:
     """Return the sections of `old_names.toml`, each of which maps old names to current ones."""
-    return tomllib.loads(Path(__file__).with_name("old_names.toml").read_text(encoding="utf-8"))
+    return tomllib.loads(read_table("old_names.toml"))
 
 
 def renamed(module: str, name: str) -> object:
