@@ -144,6 +144,10 @@ def use_patches():
 
     with mock.patch("ktui.adapters.records.keys.UUID", return_value="patched"):
         assert keys.key_bytes("", keys.KeyFormat.UUID) == b"patched"
+    from ktui._tui.views import last_writes
+
+    with mock.patch("ktui.tui.views.topics.last_writes.LastWriteReader") as reader:  # It has moved since.
+        assert last_writes.LastWriteReader is reader
     with mock.patch("ktui.tui.cli.main") as main:
         import runpy
 
