@@ -24,7 +24,15 @@ from ktui._adapters.records.decoding import avro_types
 from ktui._adapters.records.decoding.avro_logical import READERS, LogicalReader, prepare_schema
 from ktui._adapters.records.decoding.registry_client import Schema
 
-__all__ = ["FAILURES", "UnknownType", "create_reader", "parse_avro_schema", "serialize_avro"]
+__all__ = [
+    "FAILURES",
+    "UnknownType",
+    "create_reader",
+    "is_plain_bytes",
+    "parse_avro_schema",
+    "serialize_avro",
+    "type_name",
+]
 
 FAILURES = (
     EOFError, ValueError, LookupError, TypeError, OverflowError, ArithmeticError, RecursionError, MemoryError,
