@@ -176,6 +176,20 @@ def use_resources():
     assert "cluster" in {module.name for module in pkgutil.iter_modules(ktui.adapters.sandbox.__path__)}
 
 
+def use_discovery():
+    """A released package also lists internal modules, which must not be loaded a second time."""
+    import pkgutil
+    from importlib import import_module
+
+    import ktui.adapters.zookeeper
+
+    listed = pkgutil.walk_packages(ktui.adapters.zookeeper.__path__, "ktui.adapters.zookeeper.")
+    modules = {each.name: import_module(each.name) for each in listed}
+    assert "ktui.adapters.zookeeper.configs.stored" in modules
+    for name, module in modules.items():
+        assert module is import_module(name.replace("ktui.", "ktui._")), name
+
+
 def use_zip_archive():
     """This is how a program gets ktui with `zipapp`, or with the wheel on its module path."""
     import tempfile

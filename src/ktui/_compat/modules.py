@@ -36,14 +36,32 @@ _restoring: Final = RLock()
 
 
 def released_spec(name: str) -> ModuleSpec | None:
-    """Return the spec of a module of any release, or None if there was none of that name."""
+    """Return the spec of a module that is imported under a released package's name, or None if there is none."""
     _restore_from_now_on()
-    if (internal := INTERNAL_NAMES.get(name)) is None:
-        from ktui._compat.old_names import old_module
+    if name in INTERNAL_NAMES:
+        return _same_module_spec(name, INTERNAL_NAMES[name])
+    return _stand_in_spec(name) or _unreleased_spec(name)
 
-        return old_module(name)
-    current = find_spec(internal)
-    assert current is not None
+
+def _stand_in_spec(name: str) -> ModuleSpec | None:
+    from ktui._compat.old_names import old_module
+
+    return old_module(name)
+
+
+def _unreleased_spec(name: str) -> ModuleSpec | None:
+    """Return the spec of an internal module that is named as part of a released package, as `pkgutil` does.
+
+    Python would otherwise find the file, run it again, and put that copy into the live package.
+    """
+    parent, _, child = name.rpartition(".")
+    package = getattr(sys.modules.get(parent), "__name__", "")
+    return _same_module_spec(name, f"{package}.{child}") if package.startswith("ktui._") else None
+
+
+def _same_module_spec(name: str, internal: str) -> ModuleSpec | None:
+    if (current := find_spec(internal)) is None:
+        return None
     spec = ModuleSpec(name, _SameModuleLoader(current), origin=current.origin)
     spec.submodule_search_locations = current.submodule_search_locations
     return spec
@@ -164,7 +182,7 @@ def _submodules_of(package: str) -> Callable[[str], object]:
             if INTERNAL_NAMES[released] == f"{INTERNAL_NAMES[package]}.{name}":
                 raise AttributeError(f"module {package!r} has no attribute {name!r}")
             return import_module(released)
-        if not name.startswith("_") and released_spec(released) is not None:
+        if not name.startswith("_") and _stand_in_spec(released) is not None:
             return import_module(released)
         return old_attribute(name)
 
