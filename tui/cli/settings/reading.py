@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
+from ktui._adapters.changes.admin import AdminClient
 from ktui._adapters.changes.topic_checks import TopicMissingError, require_topic
 from ktui._adapters.changes.topics.configs import SECRET, ConfigOwner, read_configs
 from ktui._adapters.client.connections.config import ConnectionConfig
@@ -43,13 +44,7 @@ async def show_configs(
         await cluster.snapshot()
         admin = cluster.operator.admin
         if owner.kind is ConfigResourceType.TOPIC:
-            try:
-                await require_topic(admin, owner.name)
-            except TopicMissingError as error:
-                if not _may_be_key:
-                    raise
-                hint = f"If {owner.name} is a config, add --topic TOPIC or --broker ID."
-                raise TopicMissingError(error.code, error.name, f"{error} {hint}") from error
+            await _require_topic(admin, owner.name, may_be_key=_may_be_key)
         values = await read_configs(admin, owner, with_documentation=is_documented)
     selected = [
         values[key] for key in sorted(values) if _should_show(values[key], owner, keys, is_all=is_all)
@@ -79,6 +74,17 @@ async def show_configs(
         )
     )
     return ExitCode.DONE
+
+
+async def _require_topic(admin: AdminClient, name: str, *, may_be_key: bool) -> None:
+    """Raise TopicMissingError if there is no such topic, with a hint if the name could be a config's."""
+    try:
+        await require_topic(admin, name)
+    except TopicMissingError as error:
+        if not may_be_key:
+            raise
+        hint = f"If {name} is a config, add --topic TOPIC or --broker ID."
+        raise TopicMissingError(error.code, error.name, f"{error} {hint}") from error
 
 
 def _should_show(value: ConfigValue, owner: ConfigOwner, keys: Sequence[str], *, is_all: bool) -> bool:
