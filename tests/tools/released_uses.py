@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 PICKLE = Path(__file__).parents[1] / "support/released_api/0.6.0.pickle"
-"""`[Address("broker", 9092), GroupDetail("billing"), LowerBound(2.5)]`, which names a private module too."""
+"""An address, a group, a lower bound, a connection config and a snapshot. Some have gained fields since."""
 
 
 def python(*arguments):
@@ -157,9 +157,11 @@ def use_patches():
 
 
 def use_pickle():
-    address, group, bound = pickle.loads(PICKLE.read_bytes())
+    address, group, bound, config, snapshot = pickle.loads(PICKLE.read_bytes())
+    from ktui.adapters.client.connections.config import ConnectionConfig
     from ktui.adapters.groups.model import GroupDetail
 
+    assert (config, snapshot.cluster_id) == (ConnectionConfig(timeout_s=7.0), "c1")
     assert (address.port, group.name, repr(bound)) == (9092, "billing", "LowerBound(2.5)")
     assert isinstance(group, GroupDetail)
     assert pickle.loads(pickle.dumps(address)) == address

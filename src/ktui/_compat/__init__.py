@@ -8,5 +8,5 @@ ktui itself loads none of it. At the first import of a released name, the finder
 - `old_names.toml` lists the other modules, classes and functions that were renamed or moved.
 
 `wrappers/` keeps released signatures on top of new implementations, and `retired/` holds what no command uses any more.
-`stubs.py` describes the released modules to type checkers.
+`pickles.py` loads the pickles of 0.6.0, and `stubs.py` describes the released modules to type checkers.
 """

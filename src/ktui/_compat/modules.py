@@ -17,6 +17,7 @@ from typing import Any, Final, cast
 
 from ktui import old_names_of
 from ktui._compat.aliases import method_aliases
+from ktui._compat.pickles import set_state
 
 
 def read_table(file_name: str) -> str:
@@ -168,8 +169,15 @@ def _restore(module: ModuleType) -> None:
         for class_name, members in _members().get(name.removeprefix("ktui."), {}).items():
             method_aliases(**members)(namespace[class_name])
         for cls in list(namespace.values()):
-            if isinstance(cls, type) and "_field_aliases" in vars(cls) and cls.__module__ == name:
-                method_aliases(**vars(cls)["_field_aliases"])(cls)
+            if isinstance(cls, type) and cls.__module__ == name:
+                _restore_fields(cls)
+
+
+def _restore_fields(cls: type[Any]) -> None:
+    if "_field_aliases" in vars(cls):
+        method_aliases(**vars(cls)["_field_aliases"])(cls)
+    if getattr(vars(cls).get("__setstate__"), "__module__", None) == "ktui._frozen":
+        cls.__setstate__ = set_state
 
 
 def _submodules_of(package: str) -> Callable[[str], object]:
