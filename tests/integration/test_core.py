@@ -124,7 +124,7 @@ def test_new_console_shows_whose_traffic_changed_before_it_opened(production: Sa
 
     def are_marked() -> bool:
         catch_up()
-        rows = find(console, r"^▌? +(refunds|scans|checkins) .*[▁-█] (stop|drop|surge)[a-z]* (\d+)m")
+        rows = find(console, r"^▌? +(refunds|scans|checkins) +(stop|drop|surge)[a-z]* (\d+)m .*[▁-█]{8}")
         minutes = pytest.approx((time.time() - changed_at) / 60 - 0.5, abs=1)  # Ages are rounded down.
         shown = {name: (kind, int(age)) for name, kind, age in rows}
         return shown == {name: (kind, minutes) for name, (kind, _, _) in changes.items()}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import cached_property
 from typing import Final
 
 from ktui._adapters.common.data_formats import DataFormat
@@ -69,7 +70,7 @@ class HexDigits:
         """Return the filter that asks for these digits."""
         return f"key{'^' if self.is_prefix else '*'}=0x{_ELLIPSIS.join(self._parts)}"
 
-    @property
+    @cached_property
     def needles(self) -> list[bytes]:
         """Return byte strings of which a key with these digits contains one. The first digit can be half a byte."""
         part = max(self._parts, key=len)

@@ -94,6 +94,7 @@ class Probe:
 
     @meter.uncounted
     def prepare(self, name, *arguments):
+        import_module(f"{__package__}.internal_names").provide()
         self._workload = getattr(import_module(f"{__package__}.workloads"), name)(*arguments)
         next(self._workload)
         gc.collect()

@@ -21,7 +21,8 @@ def count_by_function(frame, event, argument):
     if event in ("call", "c_call"):
         while frame.f_back and not frame.f_globals.get("__name__", "").startswith("ktui."):
             frame = frame.f_back
-        by_function[f"{frame.f_globals.get('__name__')}:{frame.f_code.co_qualname}"] += 1
+        module = str(frame.f_globals.get("__name__")).replace("._", ".")  # The same name in every version.
+        by_function[f"{module}:{frame.f_code.co_qualname}"] += 1
 
 
 PROFILERS = {"calls": count_event, "functions": count_by_function, "instructions": None}
