@@ -15,13 +15,14 @@ import threading
 import time
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor, wait
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
-from ktui._adapters.client.connections.blocking.persistence import MARKER, has_persistent_state
-
 ROOT: Final = Path(__file__).resolve().parents[3]
 _POLL_S: Final = 0.002
+_PREFIX: Final = "ktui._" if find_spec("ktui._adapters") else "ktui."
+"""Releases up to 0.6.0 have no internal package names."""
 
 
 class ForkServer:
@@ -119,6 +120,8 @@ class Command:
 
 
 def _enter_home(home: str) -> None:
+    from ktui._adapters.client.connections.blocking.persistence import MARKER, has_persistent_state
+
     os.chdir(home)
     os.environ.update(XDG_STATE_HOME=home, XDG_CONFIG_HOME=home)
     has_persistent_state()
@@ -144,7 +147,7 @@ def _run_ktui(action: str, words: Sequence[str], *setting: Any) -> NoReturn:
     try:
         (_enter_home if action == "start" else _inherit)(*setting)
         sys.argv = ["ktui", *words]
-        importlib.import_module("ktui._tui.cli").main()
+        importlib.import_module(f"{_PREFIX}tui.cli").main()
     finally:
         os._exit(os.EX_SOFTWARE)  # ktui exits the process itself.
 
@@ -163,7 +166,7 @@ def _respond(request: list[Any], children: set[int]) -> int | None:
 
 def main() -> None:
     gc.disable()  # As ktui does during its own imports.
-    for package in ("ktui._adapters", "ktui._tui.cli"):
+    for package in (f"{_PREFIX}adapters", f"{_PREFIX}tui.cli"):
         for module in pkgutil.walk_packages(importlib.import_module(package).__path__, f"{package}."):
             importlib.import_module(module.name)
     gc.freeze()
