@@ -408,16 +408,16 @@ class AlertTracker:
         tracker._ended = list(map(_parse_entry, document["ended"]))
         for name, stored in document["causes"].items():
             tracker._causes[name] = _Cause(
-                str(stored["kind"]),
-                stored["subject"] and str(stored["subject"]),
-                float(stored["since"]),
-                _optional_float(stored["held_from"]),
-                _optional_float(stored["well_from"]),
-                bool(stored["is_planned"]),
-                list(map(_parse_entry, stored["entries"])),
-                _optional_float(stored.get("absent_from", stored["well_from"])),
-                bool(stored.get("is_over_limit")),
-                stored.get("state"),
+                kind=str(stored["kind"]),
+                subject=stored["subject"] and str(stored["subject"]),
+                since=float(stored["since"]),
+                held_from=_optional_float(stored["held_from"]),
+                well_from=_optional_float(stored["well_from"]),
+                is_planned=bool(stored["is_planned"]),
+                entries=list(map(_parse_entry, stored["entries"])),
+                absent_from=_optional_float(stored.get("absent_from", stored["well_from"])),
+                is_over_limit=bool(stored.get("is_over_limit")),
+                state=stored.get("state"),
             )
         sighted = (name for name, cause in tracker._causes.items() if cause.absent_from is None)
         tracker._restored = {*sighted, *document.get("restored", ())}

@@ -40,14 +40,14 @@ class SourceStateStore:
         if event.kind is FailureKind.NOT_REFRESHED:
             since = event.stamp.happened_at or since
         self.faults[key] = ReadFailure(
-            event.what,
-            event.where,
-            event.reason,
-            since,
-            event.blocks,
-            event.until,
-            event.is_urgent,
-            event.kind,
+            what=event.what,
+            where=event.where,
+            reason=event.reason,
+            since=since,
+            blocks=event.blocks,
+            until=event.until,
+            is_urgent=event.is_urgent,
+            kind=event.kind,
         )
 
     def _in_use(self, sources: Iterable[SourceName]) -> list[SourceName]:

@@ -259,7 +259,14 @@ def _merge_topic_state(
     ):  # fmt: skip
         return None if table == current.table else _diff_with_table(current, table)
     topic = Topic(
-        state.name, state.id, state.is_internal, table, topic_settings, reassigning, state.is_deleting, added
+        name=state.name,
+        id=state.id,
+        is_internal=state.is_internal,
+        table=table,
+        settings=topic_settings,
+        moving=reassigning,
+        is_deleting=state.is_deleting,
+        adding=added,
     )
     is_healthy = state.standing is HealthHint.WELL and table is state.table
     return TopicDiff(current, topic.mark_healthy() if is_healthy else topic)

@@ -135,9 +135,16 @@ class _CauseAccumulator:
             if sent_back and topic is not None and (count := len(letters.intersection(self.letters)))
         }
         return CauseCount(
-            cause, self.writer, len(self.letters), sent_back, self.returned, self.first_ms, self.last_ms,
-            tuple(reversed(self.newest)), sent_to,
-        )  # fmt: skip
+            cause=cause,
+            writer=self.writer,
+            count=len(self.letters),
+            sent_back=sent_back,
+            came_back=self.returned,
+            first_ms=self.first_ms,
+            last_ms=self.last_ms,
+            newest=tuple(reversed(self.newest)),
+            sent_to=sent_to,
+        )
 
 
 class CauseCounter:
@@ -186,7 +193,14 @@ class CauseCounter:
         causes.sort(key=lambda entry: (-entry.count, entry.cause.id))
         faults = (*log.error_messages(), *self._limit_warnings())
         return CauseReport(
-            self.topic, tuple(causes), len(spans), self._records, unread, faults, sent.letters, sent.by_target
+            topic=self.topic,
+            causes=tuple(causes),
+            partitions=len(spans),
+            records=self._records,
+            unread=unread,
+            faults=faults,
+            sent=sent.letters,
+            sent_to=sent.by_target,
         )
 
     def _is_outdated(self, partition: int, span: range) -> bool:

@@ -288,7 +288,7 @@ class LagSeries:
         at, committed, end, lag, start = self._numbers[-_WIDTH:]
         known_start = None if start == _UNKNOWN else start
         if committed == end:
-            # Fast path: most partitions are fully consumed.
+            # Fast path: most partitions are fully consumed. Keywords would slow down every poll.
             self._is_late = False
             elapsed_s = (at - self._numbers[0]) / 1000
             growth = -self._numbers[_LAG] / elapsed_s if elapsed_s >= MIN_TREND_WINDOW_S else None

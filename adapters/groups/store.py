@@ -500,10 +500,20 @@ class GroupStore:
         (report, read_at, uncommitted), record = entry, self._ledger.of(name)
         presence, (stopped_at, topics) = record.presence, record.stopped or (None, None)
         return GroupDetail(
-            name, report.seen, parts, report.reason, read_at, record.lags, report.is_partial,
-            presence.steady_since, presence.last_member_at, record.behind_since, presence.topics or topics,
-            stopped_at, uncommitted=tuple(uncommitted),
-        )  # fmt: skip
+            name=name,
+            seen=report.seen,
+            parts=parts,
+            reason=report.reason,
+            read_at=read_at,
+            past=record.lags,
+            is_partial=report.is_partial,
+            steady_since=presence.steady_since,
+            manned_at=presence.last_member_at,
+            behind_since=record.behind_since,
+            assigned_topics=presence.topics or topics,
+            stopped_at=stopped_at,
+            uncommitted=tuple(uncommitted),
+        )
 
     def _evict_groups(self, names: Collection[str]) -> None:
         """Remove all cached data about these groups. Their history stays in the ledger."""

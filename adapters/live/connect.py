@@ -410,7 +410,16 @@ def make_cluster(
         poll._add_zookeeper_checks(zookeeper)
     log = _create_metadata_log_source(poll) if target.live_log else None
     sources: list[ClusterSource] = [source for source in (log, zookeeper, poll) if source is not None]
-    return LiveCluster(target, pool, controllers, poll, pictures, zookeeper, sources, with_log_dirs)
+    return LiveCluster(
+        target=target,
+        pool=pool,
+        controllers=controllers,
+        poll=poll,
+        pictures=pictures,
+        zookeeper=zookeeper,
+        sources=sources,
+        knows_sizes=with_log_dirs,
+    )
 
 
 def _controller_pool(target: ConnectionConfig, brokers: BrokerPool) -> BrokerPool:

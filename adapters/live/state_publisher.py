@@ -269,14 +269,14 @@ class StatePublisher(SnapshotPublisher):
         """Remove the pending events, and return them with the latest state of the other parts."""
         events, self._pending_events = self._pending_events, []
         return _PendingUpdates(
-            events,
-            self._rates,
-            self._groups,
-            self._connectors,
-            self._transactions,
-            time.time(),
-            self._latency,
-            self._flows,
+            events=events,
+            rates=self._rates,
+            groups=self._groups,
+            connectors=self._connectors,
+            transactions=self._transactions,
+            seen_at=time.time(),
+            latency=self._latency,
+            flows=self._flows,
         )
 
     @freeze_allocations(least=CONSOLE_MIN_OBJECTS_TO_FREEZE)
@@ -311,15 +311,15 @@ class StatePublisher(SnapshotPublisher):
             log.exception("failed to check for problems")
             problems = before.problems.outdated()
         picture = ClusterState(
-            snapshot,
-            updates.rates,
-            groups,
-            timeline,
-            updates.connectors,
-            problems,
-            transactions,
-            updates.latency,
-            updates.flows,
+            snapshot=snapshot,
+            rates=updates.rates,
+            groups=groups,
+            timeline=timeline,
+            connectors=updates.connectors,
+            problems=problems,
+            transactions=transactions,
+            latency=updates.latency,
+            flows=updates.flows,
         )
         return before if picture.is_same(before) else precompute_totals(picture), is_complete
 

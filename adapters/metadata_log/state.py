@@ -147,12 +147,12 @@ class NodeRegistry:
             state = BrokerState.SHUTTING_DOWN
         listener = self._select_listener(broker.listeners)
         return Broker(
-            broker.id,
-            listener.host if listener else None,
-            listener.port if listener else None,
-            broker.rack,
-            state,
-            self._fenced_at.get(broker.id),
+            id=broker.id,
+            host=listener.host if listener else None,
+            port=listener.port if listener else None,
+            rack=broker.rack,
+            state=state,
+            since=self._fenced_at.get(broker.id),
             registered_at=self._registered_at.get(broker.id),
             epoch=broker.epoch,
         )

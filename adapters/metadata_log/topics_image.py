@@ -352,6 +352,7 @@ def _to_partition_change(topic: bytes, index: int, leader: int, isr: int) -> Par
     """Convert one (leader, ISR) entry of a run to an individual partition change."""
     new_leader = None if leader == LEADER_UNCHANGED else leader
     new_isr = None if isr == ISR_UNCHANGED else isr
+    # Keywords would slow down a call that is made for every partition of a failover.
     return PartitionChanged(topic, index, new_leader, None, new_isr, None, None, None)
 
 

@@ -66,12 +66,12 @@ class MirrorCheck:
             forecast = FailoverForecast(flow, progress, on_target, shortfalls, is_running=bool(is_running))
             flows.append(
                 Flow(
-                    flow.alias,
-                    flow.target_alias or target.name,
-                    is_running,
-                    None if heartbeat is None or is_running is None else heartbeat.age_s,
-                    progress.topics,
-                    tuple(forecast.groups(on_source)),
+                    source=flow.alias,
+                    target=flow.target_alias or target.name,
+                    is_running=is_running,
+                    heartbeat_age_s=None if heartbeat is None or is_running is None else heartbeat.age_s,
+                    topics=progress.topics,
+                    groups=tuple(forecast.groups(on_source)),
                     has_source=source is not None,
                     failures=flow.incoming.failures,
                     are_tasks_unreadable=flow.incoming.are_tasks_unreadable,

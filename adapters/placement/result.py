@@ -58,14 +58,14 @@ def _usages(placement: Placement, moves: Iterable[Move], leaders: Leaders) -> It
     for broker in placement.layout.brokers:
         if broker.is_up and broker.stored_bytes is not None:
             yield BrokerUsage(
-                broker.id,
-                broker.rack,
-                broker.stored_bytes,
-                broker.stored_bytes + broker.arriving_bytes + received[broker.id],
+                broker=broker.id,
+                rack=broker.rack,
+                before_bytes=broker.stored_bytes,
+                peak_bytes=broker.stored_bytes + broker.arriving_bytes + received[broker.id],
                 # A replica that lags is smaller than its partition's size.
-                max(0, settled_bytes(broker) - removed[broker.id]) + received[broker.id],
-                capacity_bytes(broker),
-                other_bytes(broker),
-                leaders.before[broker.id],
-                leaders.after[broker.id],
+                after_bytes=max(0, settled_bytes(broker) - removed[broker.id]) + received[broker.id],
+                capacity_bytes=capacity_bytes(broker),
+                other_bytes=other_bytes(broker),
+                before_leaders=leaders.before[broker.id],
+                after_leaders=leaders.after[broker.id],
             )

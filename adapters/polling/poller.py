@@ -199,7 +199,20 @@ class PollState:
         """Report a current or upcoming failure of `what` at the location `where`, unless it is already reported."""
         if self._open_faults.get((what, where)) != (reason, is_urgent):
             self._open_faults[what, where] = reason, is_urgent
-            self.sink([SourceState(self.stamp(), what, where, reason, blocks, until, is_urgent, kind)])
+            self.sink(
+                [
+                    SourceState(
+                        stamp=self.stamp(),
+                        what=what,
+                        where=where,
+                        reason=reason,
+                        blocks=blocks,
+                        until=until,
+                        is_urgent=is_urgent,
+                        kind=kind,
+                    )
+                ]
+            )
 
     def fault_locations(self, what: str) -> list[str]:
         """Return the locations that have a fault about `what`."""

@@ -77,14 +77,14 @@ class _CountersBuilder:
             for is_in, topic, value in self.bare_bytes:
                 self.put(is_in=is_in, topic=topic, value=value)
         return BrokerCounters(
-            _total_or_sum(self.bytes_in, self.topic_in),
-            _total_or_sum(self.bytes_out, self.topic_out),
-            self.topic_in,
-            self.topic_out,
-            self.idle,
-            self.idle_ns,
-            self.is_of_broker,
-            requests,
+            bytes_in=_total_or_sum(self.bytes_in, self.topic_in),
+            bytes_out=_total_or_sum(self.bytes_out, self.topic_out),
+            topic_bytes_in=self.topic_in,
+            topic_bytes_out=self.topic_out,
+            handler_idle=self.idle,
+            handler_idle_ns=self.idle_ns,
+            is_idle_of_broker_pool=self.is_of_broker,
+            requests=requests,
         )
 
     def put_idle(self, full_name: str, normalised: str, value: float) -> None:

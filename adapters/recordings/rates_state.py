@@ -117,8 +117,21 @@ class RatesState:
         """Return a snapshot of the rates with a new revision. The snapshot is safe to use from any thread."""
         self.revision += 1
         return RatesSnapshot(
-            self.revision, self.at, self.clock, self.own, self.active_period_s, self.shortened,
-            self.began, self.stopped, self.topics.snapshot(), self.totals.snapshot(), dict(self.partitions),
-            self.quiet, self.record_sizes, self.total_record_sizes, self.exact, unmeasured=self.unmeasured,
+            revision=self.revision,
+            at=self.at,
+            clock=self.clock,
+            own=self.own,
+            active_period_s=self.active_period_s,
+            shortened=self.shortened,
+            began=self.began,
+            stopped=self.stopped,
+            topics=self.topics.snapshot(),
+            totals=self.totals.snapshot(),
+            partitions=dict(self.partitions),
+            quiet=self.quiet,
+            record_sizes=self.record_sizes,
+            total_record_sizes=self.total_record_sizes,
+            exact=self.exact,
+            unmeasured=self.unmeasured,
             application_totals=self.application_totals.snapshot(),
-        )  # fmt: skip
+        )

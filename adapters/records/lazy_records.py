@@ -115,6 +115,7 @@ class MixedRecords(Sequence[Record]):
     def __iter__(self) -> Iterator[Record]:
         rows = zip(self._origins, self._raws.rows(), strict=False)
         for (topic, partition, kind), (offset, at, key, value, headers) in rows:
+            # Keywords would slow down a call that is made for every record.
             yield Record(topic, partition, offset, -1 if at is None else at, kind, key, value, headers)
 
     def size(self) -> RecordsSize:
@@ -141,6 +142,7 @@ def _build_record(origin: BatchOrigin, raw: RawRecord) -> Record:
     """Create a `Record` from a raw record and the fields shared by its batch."""
     topic, partition, timestamp_type = origin
     timestamp = raw.timestamp
+    # Keywords would slow down a call that is made for every record.
     return Record(
         topic,
         partition,

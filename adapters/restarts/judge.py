@@ -103,13 +103,13 @@ def _assess_running_nodes(
                 node_harms.append(lost)
         avoidable = (reason for reason, is_unavoidable in node_harms if not is_unavoidable)
         yield StopVerdict(
-            node,
-            _node_role(snapshot, controllers, node),
-            sort_by_severity(chain(avoidable, *checks.values())),
-            sort_by_severity(reason for reason, is_unavoidable in node_harms if is_unavoidable),
-            snapshot.shares.get(node, EMPTY_SHARE).leaders,
-            survey.one_from_refusing[node],
-            survey.one_from_offline[node],
+            id=node,
+            role=_node_role(snapshot, controllers, node),
+            blocks=sort_by_severity(chain(avoidable, *checks.values())),
+            warnings=sort_by_severity(reason for reason, is_unavoidable in node_harms if is_unavoidable),
+            leaders=snapshot.shares.get(node, EMPTY_SHARE).leaders,
+            one_from_refusing=survey.one_from_refusing[node],
+            one_from_offline=survey.one_from_offline[node],
             is_active=node == _active_controller_id(snapshot, controllers),
             controllers_left=controllers.voter_counts_without(stop) if is_voter else None,
             checked=frozenset((*checks, *checked)),

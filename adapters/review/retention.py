@@ -136,14 +136,14 @@ def _future_finding(
     partition = footprint.largest
     offset = records[partition].offset if records[partition].offset >= 0 else None
     return Finding(
-        facts.name,
-        FindingKind.FUTURE_TIMESTAMP,
-        footprint,
-        evidence,
-        facts.config,
-        partition,
-        offset,
-        bool(held),
+        topic=facts.name,
+        kind=FindingKind.FUTURE_TIMESTAMP,
+        footprint=footprint,
+        evidence=evidence,
+        config=facts.config,
+        partition=partition,
+        offset=offset,
+        is_reclaimable=bool(held),
     )
 
 

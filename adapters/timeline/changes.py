@@ -140,7 +140,16 @@ class ChangeBlockBuilder:
         numbers = {number: index for index, number in enumerate(dict.fromkeys(topic))}
         names = tuple(map(self._names.__getitem__, numbers))
         topic = array("i", map(numbers.__getitem__, topic))
-        return ChangeBlock(stamp, names, bytes(kind.tolist()), topic, partition, before, after, extra)
+        return ChangeBlock(
+            stamp=stamp,
+            topics=names,
+            kind=bytes(kind.tolist()),
+            topic=topic,
+            partition=partition,
+            before=before,
+            after=after,
+            extra=extra,
+        )
 
 
 def _decode_value(kind: EventKind, number: int) -> EntryValue:

@@ -115,9 +115,18 @@ class Incident:
             is_outage = head is not None and head.kind in BROKER_DOWN_KINDS
             first = head.at if head is not None and is_outage else min(part.at for part in parts)
             self.frozen = EventGroup(
-                self.id, head, parts, dict(self.counts), self._failed_at or first, self.last_at,
-                self.is_open, self.healed_at, back, self.dropped, _is_missing=self._is_missing,
-            )  # fmt: skip
+                id=self.id,
+                head=head,
+                parts=parts,
+                counts=dict(self.counts),
+                started_at=self._failed_at or first,
+                last_at=self.last_at,
+                is_open=self.is_open,
+                healed_at=self.healed_at,
+                back=back,
+                dropped=self.dropped,
+                _is_missing=self._is_missing,
+            )
         return self.frozen
 
 

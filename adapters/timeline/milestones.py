@@ -91,9 +91,15 @@ def _milestones(group: EventGroup, broker: int) -> Iterator[Milestone]:
             for part in parts:
                 counts.update(part.counts)
             yield Milestone(
-                -(group.id * _MAX_PER_GROUP + number), head, tuple(parts), dict(counts), parts[0].at, parts[-1].at,
-                origin_id=group.id, origin_broker=broker,
-            )  # fmt: skip
+                id=-(group.id * _MAX_PER_GROUP + number),
+                head=head,
+                parts=tuple(parts),
+                counts=dict(counts),
+                started_at=parts[0].at,
+                last_at=parts[-1].at,
+                origin_id=group.id,
+                origin_broker=broker,
+            )
 
 
 def _is_election_of(part: EntryBatch, broker: int) -> bool:

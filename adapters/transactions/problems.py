@@ -69,7 +69,16 @@ def _transaction_problem(transaction: PartitionTransaction, now: float) -> Probl
         waiting_groups=groups[:MAX_NAMED_GROUPS],
     )
     effect = ProblemImpact(held_back=transaction.held_back, groups_waiting=len(groups) or None)
-    return Problem(kind, about, severity, since, effect, step, reason, is_at_least=transaction.predates_scans)
+    return Problem(
+        kind=kind,
+        about=about,
+        severity=severity,
+        since=since,
+        effect=effect,
+        next=step,
+        reason=reason,
+        is_at_least=transaction.predates_scans,
+    )
 
 
 def _with_overflow(problems: Sequence[Problem]) -> list[Problem]:

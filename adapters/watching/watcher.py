@@ -338,14 +338,14 @@ class ClusterWatcher:
         recording, is_up = self.orders.recording, unavailable_reason is None
         failures = {"memory": self._store.failure, **({"recording": recording.failure} if recording else {})}
         self._health = WatcherHealth(
-            is_up,
-            now - self.sight.silent_s if is_up else self._health.looked_at,
-            () if self.sight.access_error else state.problems.problems,
-            (*state.problems.not_known, *(self._exporter.not_known if self._exporter else ())),
-            sum(entry.alert.ends_at is None for entry in self._tracker.entries),
-            self.dispatch.waiting,
-            [(store, failure is not None) for store, failure in failures.items()],
-            len(self.dispatch.errors),
+            is_up=is_up,
+            looked_at=now - self.sight.silent_s if is_up else self._health.looked_at,
+            problems=() if self.sight.access_error else state.problems.problems,
+            not_known=(*state.problems.not_known, *(self._exporter.not_known if self._exporter else ())),
+            firing=sum(entry.alert.ends_at is None for entry in self._tracker.entries),
+            waiting=self.dispatch.waiting,
+            write_fails=[(store, failure is not None) for store, failure in failures.items()],
+            unreadable_receivers=len(self.dispatch.errors),
         )
         self._report_transition("sight", unavailable_reason, "the cluster is responding")
         for store, failure in failures.items():

@@ -262,14 +262,14 @@ class ConsoleState:
         period_s = self.feed.period_s()
         settings = self.settings
         return HeaderContext(
-            settings._shown_name,
-            settings.environment,
-            settings.color,
-            settings.is_read_only and self.player is None,
-            settings.lock.is_locked,
-            settings.lock.remaining_s,
-            self._age_line(response_age_s, period_s),
-            health_verdict(
+            name=settings._shown_name,
+            environment=settings.environment,
+            color=settings.color,
+            is_read_only=settings.is_read_only and self.player is None,
+            is_locked=settings.lock.is_locked,
+            unlocked_s=settings.lock.remaining_s,
+            age=self._age_line(response_age_s, period_s),
+            verdict=health_verdict(
                 self.snapshot,
                 self.problems,
                 times=self.times,
@@ -278,7 +278,7 @@ class ConsoleState:
                 error=self.feed.last_error(),
                 title_width=title_width,
             ),
-            self.rates,
+            rates=self.rates,
             problems=self.problems.problems,
             _skips_safeguards=settings._skips_safeguards,
             width=width,

@@ -51,13 +51,13 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
 
     def build_change(self, values: Values) -> RestoreTopic:
         return RestoreTopic(
-            values["file"],
-            values["topic"] or "",
-            tuple(dict.fromkeys(values["groups"])),
-            values["all_groups"],
-            values["replication_factor"],
-            parse_configs(values["configs"]),
-            values["allows_gaps"],
+            file=values["file"],
+            topic=values["topic"] or "",
+            groups=tuple(dict.fromkeys(values["groups"])),
+            all_groups=values["all_groups"],
+            replication_factor=values["replication_factor"],
+            configs=parse_configs(values["configs"]),
+            allows_gaps=values["allows_gaps"],
             allows_expiry=values.get("allows_expiry", False),
         )
 

@@ -145,7 +145,14 @@ def _broker_layout(broker: Broker, report: LogDirs | None, arriving: int, leavin
             arriving += max(0, current - copied)
             leaving += current
     return BrokerLayout(
-        broker.id, broker.rack, is_up, report.directories, stored, arriving, leaving, report.directory_bytes
+        id=broker.id,
+        rack=broker.rack,
+        is_up=is_up,
+        directories=report.directories,
+        stored_bytes=stored,
+        arriving_bytes=arriving,
+        leaving_bytes=leaving,
+        directory_bytes=report.directory_bytes,
     )
 
 

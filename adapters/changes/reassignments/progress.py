@@ -103,13 +103,13 @@ def _partition_progress(
     new_sizes = [held(broker) for broker in move.adding]
     known = [size for size in new_sizes if size is not None]
     return ReassignmentProgress(
-        topic,
-        index,
-        leader,
-        move.adding,
-        move.removing,
-        move.replicas,
-        sum(known) if len(known) == len(new_sizes) else None,
-        None if leader_size is None else leader_size * len(move.adding),
-        read_at,
+        topic=topic,
+        partition=index,
+        leader=leader,
+        adding=move.adding,
+        removing=move.removing,
+        replicas=move.replicas,
+        copied_bytes=sum(known) if len(known) == len(new_sizes) else None,
+        total_bytes=None if leader_size is None else leader_size * len(move.adding),
+        read_at=read_at,
     )

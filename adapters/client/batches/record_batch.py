@@ -125,4 +125,16 @@ def _parse_legacy_message(data: bytes, start: int, end: int) -> RecordBatch:
     """
     (offset,) = struct.unpack_from(">q", data, start)
     magic, attributes = data[start + _MAGIC_AT], data[start + _ATTRIBUTES_AT]
-    return RecordBatch(start, end, offset, offset, LEGACY, magic, attributes, -1, -1, -1, 0)
+    return RecordBatch(
+        start=start,
+        end=end,
+        base_offset=offset,
+        last_offset=offset,
+        records=LEGACY,
+        magic=magic,
+        attributes=attributes,
+        epoch=-1,
+        max_timestamp=-1,
+        producer_id=-1,
+        crc=0,
+    )

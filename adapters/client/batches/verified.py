@@ -135,7 +135,19 @@ def _legacy_message(data: bytes, position: int, end: int) -> RecordBatch | None:
         return None
     if zlib.crc32(memoryview(data)[position + _MAGIC_AT : after]) != crc:
         return None
-    message = RecordBatch(position, after, offset, offset, LEGACY, magic, attributes, -1, -1, -1, crc)
+    message = RecordBatch(
+        start=position,
+        end=after,
+        base_offset=offset,
+        last_offset=offset,
+        records=LEGACY,
+        magic=magic,
+        attributes=attributes,
+        epoch=-1,
+        max_timestamp=-1,
+        producer_id=-1,
+        crc=crc,
+    )
     return _with_inner_offsets(data, message) if message.codec else message
 
 

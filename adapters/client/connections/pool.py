@@ -596,12 +596,12 @@ class AnyLink:
     async def _send(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         deadline = _deadline(self._timeout_s)
         call = LaneRequest(
-            api_key,
-            version,
-            body,
-            is_flexible,
-            deadline,
-            self._is_urgent,
+            api_key=api_key,
+            version=version,
+            body=body,
+            is_flexible=is_flexible,
+            deadline=deadline,
+            is_urgent=self._is_urgent,
             has_alternatives=True,
             timeout_s=self._timeout_s,
         )

@@ -138,7 +138,15 @@ class FetchVerifier:
         damage = [Damage(header.partition, offsets, broker, str(cause)) for offsets, cause in lost if offsets]
         damage.sort(key=lambda one: one.offsets.start)
         return RecordSet(
-            offset, excerpt.data, batches, visible, header, end, finding.is_cleaned, damage, probed_bytes
+            offset=offset,
+            data=excerpt.data,
+            batches=batches,
+            visible=visible,
+            header=header,
+            readable_end=end,
+            is_gap=finding.is_cleaned,
+            damage=damage,
+            probed_bytes=probed_bytes,
         )
 
 

@@ -122,14 +122,14 @@ def config_values(told: Iterable[Any]) -> dict[str, ConfigValue]:
     """Convert one resource's DescribeConfigs entries to config values by key."""
     return {
         entry.name: ConfigValue(
-            entry.name,
-            entry.value,
-            decode_config_source(entry.config_source),
-            entry.is_sensitive,
-            entry.read_only,
-            decode_config_type(getattr(entry, "config_type", 0)),
-            getattr(entry, "documentation", None),
-            tuple(
+            name=entry.name,
+            value=entry.value,
+            source=decode_config_source(entry.config_source),
+            is_sensitive=entry.is_sensitive,
+            is_read_only=entry.read_only,
+            type=decode_config_type(getattr(entry, "config_type", 0)),
+            documentation=getattr(entry, "documentation", None),
+            synonyms=tuple(
                 ConfigSynonym(synonym.name, synonym.value, decode_config_source(synonym.source))
                 for synonym in getattr(entry, "synonyms", ())
             ),

@@ -60,7 +60,17 @@ async def fetch_topics(
 
 def _failed_partition(index: int, code: int) -> FetchedPartition:
     unknown = fetch_wire.NOTHING
-    return FetchedPartition(index, code, unknown, unknown, unknown, (), unknown, 0, 0)
+    return FetchedPartition(
+        partition=index,
+        error=code,
+        high_watermark=unknown,
+        last_stable=unknown,
+        log_start=unknown,
+        aborted=(),
+        preferred=unknown,
+        start=0,
+        end=0,
+    )
 
 
 async def _send(

@@ -191,9 +191,17 @@ def _read_partition(reader: WireReader, version: int) -> FetchedPartition:
     start, end = _skip_record_set(reader)
     diverged_at = _read_diverging_offset(reader) if reader.is_flexible else NOTHING
     return FetchedPartition(
-        partition, error, high_watermark, last_stable, log_start, tuple(aborted), preferred, start, end,
-        diverged_at,
-    )  # fmt: skip
+        partition=partition,
+        error=error,
+        high_watermark=high_watermark,
+        last_stable=last_stable,
+        log_start=log_start,
+        aborted=tuple(aborted),
+        preferred=preferred,
+        start=start,
+        end=end,
+        diverged_at=diverged_at,
+    )
 
 
 def _skip_record_set(reader: WireReader) -> tuple[int, int]:

@@ -124,13 +124,13 @@ def _parse_partition(part: Any) -> ElrPartition:
     """Convert one partition entry of a DescribeTopicPartitions response."""
     eligible = part.eligible_leader_replicas
     return ElrPartition(
-        part.partition_index,
-        part.leader_id,
-        part.leader_epoch,
-        tuple(part.replica_nodes),
-        tuple(part.isr_nodes),
-        tuple(part.offline_replicas),
-        None if eligible is None else tuple(eligible),
-        int(part.error_code),
-        tuple(part.last_known_elr or ()),
+        index=part.partition_index,
+        leader=part.leader_id,
+        leader_epoch=part.leader_epoch,
+        replicas=tuple(part.replica_nodes),
+        isr=tuple(part.isr_nodes),
+        offline=tuple(part.offline_replicas),
+        eligible=None if eligible is None else tuple(eligible),
+        error_code=int(part.error_code),
+        last_known=tuple(part.last_known_elr or ()),
     )

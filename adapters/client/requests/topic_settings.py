@@ -169,14 +169,14 @@ def _overrides(entries: Sequence[_Entry]) -> Mapping[str, ConfigValue]:
 def _values(entries: Sequence[_Entry]) -> Mapping[str, ConfigValue]:
     return {
         name: ConfigValue(
-            name,
-            text,
-            decode_config_source(source),
-            bool(sensitive),
-            bool(read_only),
-            decode_config_type(kind),
-            documentation,
-            synonyms,
+            name=name,
+            value=text,
+            source=decode_config_source(source),
+            is_sensitive=bool(sensitive),
+            is_read_only=bool(read_only),
+            type=decode_config_type(kind),
+            documentation=documentation,
+            synonyms=synonyms,
         )
         for name, text, (read_only, source, sensitive), kind, documentation, synonyms in entries
     }

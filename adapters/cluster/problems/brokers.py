@@ -113,13 +113,13 @@ def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         health = snapshot.topics.health  # from ZooKeeper
         effect = ProblemImpact(offline=health.offline, refuse_writes=health.under_min_isr)
     yield Problem(
-        ProblemKind.CLUSTER_UNREACHABLE,
-        ProblemSubject(),
-        Severity.RED,
-        since,
-        effect,
-        SuggestedAction.START,
-        reason,
+        kind=ProblemKind.CLUSTER_UNREACHABLE,
+        about=ProblemSubject(),
+        severity=Severity.RED,
+        since=since,
+        effect=effect,
+        next=SuggestedAction.START,
+        reason=reason,
         failure=kind,
         may_be_running=snapshot._has_bootstrap_failed,
     )
@@ -201,13 +201,13 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         ):
             action, reason = _advice_for_stale(snapshot, broker)
         yield Problem(
-            DOWN_BROKER_KINDS[broker.state],
-            ProblemSubject(broker=broker.id),
-            severity,
-            broker.outage_since,
-            effect,
-            action,
-            reason,
+            kind=DOWN_BROKER_KINDS[broker.state],
+            about=ProblemSubject(broker=broker.id),
+            severity=severity,
+            since=broker.outage_since,
+            effect=effect,
+            next=action,
+            reason=reason,
             may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
             start_first=first,
             _first_may_be_running=any(
@@ -324,14 +324,14 @@ def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         health = broker_health(snapshot, broker)
         if health.condition is NodeCondition.NOT_RESPONDING and health.since is not None:
             yield Problem(
-                ProblemKind.BROKER_NOT_RESPONDING,
-                ProblemSubject(broker=broker.id),
-                Severity.AMBER,
-                health.since,
-                ProblemImpact(may_stall=snapshot.shares.get(broker.id, EMPTY_SHARE).in_sync),
-                SuggestedAction.CHECK_BROKER,
-                _SILENT if broker.id not in refusing else _NOT_FENCED if broker.version else _REFUSING,
-                (CLUSTER_UNREACHABLE_KEY,),
+                kind=ProblemKind.BROKER_NOT_RESPONDING,
+                about=ProblemSubject(broker=broker.id),
+                severity=Severity.AMBER,
+                since=health.since,
+                effect=ProblemImpact(may_stall=snapshot.shares.get(broker.id, EMPTY_SHARE).in_sync),
+                next=SuggestedAction.CHECK_BROKER,
+                reason=_SILENT if broker.id not in refusing else _NOT_FENCED if broker.version else _REFUSING,
+                may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
                 # Without a version, the broker has never responded, and may have hung before ktui connected.
                 is_at_least=broker.version is None,
                 failure=FailureKind.REFUSED if broker.id in refusing else None,

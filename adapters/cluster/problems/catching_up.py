@@ -236,14 +236,14 @@ def _isolation_problems(
     deficits = sum((Counter(topic.deficits) for topic in own), Counter[ReplicaDeficit]())
     effect = replace(summarize_deficits(deficits), may_stall=_count_stuck(snapshot, broker, isolation))
     cause = Problem(
-        ProblemKind.BROKER_ISOLATED,
-        ProblemSubject(broker=broker, peers=isolation.peers),
-        Severity.RED if effect.refuse_writes else Severity.AMBER,
-        _earliest_start(own),
-        replace(effect, topic=_only_unavailable_topic(snapshot.topics, deficits)),
-        SuggestedAction.CHECK_NETWORK,
-        _COMMON_END if len(isolation.peers) > 1 else _EITHER_END,
-        (CLUSTER_UNREACHABLE_KEY,),
+        kind=ProblemKind.BROKER_ISOLATED,
+        about=ProblemSubject(broker=broker, peers=isolation.peers),
+        severity=Severity.RED if effect.refuse_writes else Severity.AMBER,
+        since=_earliest_start(own),
+        effect=replace(effect, topic=_only_unavailable_topic(snapshot.topics, deficits)),
+        next=SuggestedAction.CHECK_NETWORK,
+        reason=_COMMON_END if len(isolation.peers) > 1 else _EITHER_END,
+        may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
     )
     yield cause
     blocked = {problem.key for problem, others in rest if summarize_deficits(others).refuse_writes}
@@ -286,14 +286,14 @@ def _broker_problem(
     effect = summarize_deficits(deficits)
     replicas = snapshot.shares.get(broker, EMPTY_SHARE).replicas
     return Problem(
-        ProblemKind.BROKER_CATCHING_UP,
-        ProblemSubject(broker=broker),
-        Severity.RED if effect.refuse_writes else Severity.AMBER,
-        since,
-        replace(effect, count=out_of_sync, topic=_only_unavailable_topic(snapshot.topics, deficits)),
-        SuggestedAction.LOOK,
-        f"{out_of_sync:,} of {counted(replicas, 'replica')} out of sync",
-        (CLUSTER_UNREACHABLE_KEY,),
+        kind=ProblemKind.BROKER_CATCHING_UP,
+        about=ProblemSubject(broker=broker),
+        severity=Severity.RED if effect.refuse_writes else Severity.AMBER,
+        since=since,
+        effect=replace(effect, count=out_of_sync, topic=_only_unavailable_topic(snapshot.topics, deficits)),
+        next=SuggestedAction.LOOK,
+        reason=f"{out_of_sync:,} of {counted(replicas, 'replica')} out of sync",
+        may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
     )
 
 

@@ -94,13 +94,13 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         # Only a refused connection shows that ZooKeeper is stopped. Older recordings have just the text.
         is_stopped = reports_refusal(reason) if fault.kind is None else fault.kind is FailureKind.REFUSED
         yield Problem(
-            kind,
-            about,
-            Severity.RED,
-            since,
-            effect,
-            SuggestedAction.START,
-            reason,
+            kind=kind,
+            about=about,
+            severity=Severity.RED,
+            since=since,
+            effect=effect,
+            next=SuggestedAction.START,
+            reason=reason,
             may_be_running=not is_stopped,
         )
 
@@ -156,22 +156,24 @@ def _no_leader_problem(snapshot: ClusterSnapshot) -> Problem:
     # Only a leader reports replaced disks. If ktui never saw one, a controller that responds may have no vote.
     are_voters_confirmed = any(probe.log_end is not None for probe in probes)
     return Problem(
-        ProblemKind.NO_CONTROLLER,
-        ProblemSubject(controllers=tuple(probe.id for probe in down if probe.id is not None)),
-        Severity.RED,
-        _majority_lost_at(probes, down),
-        ProblemImpact(
+        kind=ProblemKind.NO_CONTROLLER,
+        about=ProblemSubject(controllers=tuple(probe.id for probe in down if probe.id is not None)),
+        severity=Severity.RED,
+        since=_majority_lost_at(probes, down),
+        effect=ProblemImpact(
             may_fail=-shortfall if down and shortfall > 0 else None,
             count=len(probes) or None,
             stalled=count_stalled(snapshot),
         ),
-        SuggestedAction.START
+        next=SuggestedAction.START
         if down and (shortfall > 0 or not are_voters_confirmed)
         else SuggestedAction.WAIT
         if _has_elected_leader(probes)
         else SuggestedAction.LOOK,
-        snapshot.controller_reason,
-        () if responding else (CLUSTER_UNREACHABLE_KEY,),  # no node is left to report a leader
+        reason=snapshot.controller_reason,
+        may_follow_from=()
+        if responding
+        else (CLUSTER_UNREACHABLE_KEY,),  # no node is left to report a leader
         may_be_running=any(_may_be_hung(snapshot, probe) for probe in down),
     )
 
@@ -207,14 +209,14 @@ def _missing_controller_problem(
     """Return the problem for a controller that does not respond."""
     about = ProblemSubject(controller=probe.id, place=probe.address if probe.id is None else None)
     return Problem(
-        ProblemKind.CONTROLLER_MISSING,
-        about,
-        Severity.AMBER,
-        probe.since,
-        effect or ProblemImpact(),
-        SuggestedAction.START,
-        probe.reason,
-        (NO_CONTROLLER_KEY, *_combined_node_keys(snapshot, probe.id)),
+        kind=ProblemKind.CONTROLLER_MISSING,
+        about=about,
+        severity=Severity.AMBER,
+        since=probe.since,
+        effect=effect or ProblemImpact(),
+        next=SuggestedAction.START,
+        reason=probe.reason,
+        may_follow_from=(NO_CONTROLLER_KEY, *_combined_node_keys(snapshot, probe.id)),
         may_be_running=_may_be_hung(snapshot, probe),
     )
 

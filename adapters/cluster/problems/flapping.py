@@ -117,15 +117,15 @@ def _with_flapping(
     is_recent = now - flapping.drops[-1] < MAX_DROP_S
     minutes = max(1, ceil((flapping.drops[-1] - flapping.drops[0]) / 60))
     problem = Problem(
-        ProblemKind.BROKER_FLAPPING,
-        ProblemSubject(broker=broker),
-        Severity.AMBER,
-        flapping.since,
-        ProblemImpact(count=len(flapping.drops)),
-        SuggestedAction.CHECK_BROKER,
-        f"left {len(flapping.drops)} times in {counted(minutes, 'minute')}; look for crashes, long GC pauses "
+        kind=ProblemKind.BROKER_FLAPPING,
+        about=ProblemSubject(broker=broker),
+        severity=Severity.AMBER,
+        since=flapping.since,
+        effect=ProblemImpact(count=len(flapping.drops)),
+        next=SuggestedAction.CHECK_BROKER,
+        reason=f"left {len(flapping.drops)} times in {counted(minutes, 'minute')}; look for crashes, long GC pauses "
         "and network faults",
-        (CLUSTER_UNREACHABLE_KEY,),
+        may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
     )
     for other in found:
         # A voter with a new disk stays out of the quorum however stable its process becomes.

@@ -185,14 +185,14 @@ class _BackwardReader:
         if history.is_share and self._reason is None:
             self._reason = _SHARE_GROUP_NOTICE
         return GroupLog(
-            self._group,
-            await run_steps(scan.commits()),
-            history.generations,
-            whole_from,
-            read_at,
-            self._damage or self._reason,
-            self._location.partition,
-            self._bytes,
+            group=self._group,
+            commits=await run_steps(scan.commits()),
+            generations=history.generations,
+            whole_from=whole_from,
+            read_at=read_at,
+            reason=self._damage or self._reason,
+            partition=self._location.partition,
+            read_bytes=self._bytes,
         )
 
 

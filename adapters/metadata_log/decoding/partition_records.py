@@ -78,6 +78,7 @@ def read_partition(data: bytes, position: int, end: int, version: int) -> Partit
             is_recovering = value[0] == _RECOVERING
     _check_end(position, end)
     _check_index(index)
+    # Keywords would slow down a call that is made for every partition of a snapshot.
     return PartitionSet(
         topic, index, leader, leader_epoch, epoch, replica_set_number(replicas or b""), replica_set_number(isr or b""),
         bool(removing), bool(adding), is_recovering, replica_set_number(adding or b""),

@@ -89,7 +89,17 @@ def _read(stored: PartialRecord, topic: str, decoder: Decoder) -> DecodedText:
     ):
         return DecodedText(MASK, TextForm.TEXT, is_masked=True, shows_bytes=False)
     return decoder.read_part(
-        Record(topic, 0, 0, -1, TimestampType.NONE, stored.key, None, headers), RecordPart.KEY
+        Record(
+            topic=topic,
+            partition=0,
+            offset=0,
+            timestamp=-1,
+            timestamp_type=TimestampType.NONE,
+            key=stored.key,
+            value=None,
+            headers=headers,
+        ),
+        RecordPart.KEY,
     )
 
 

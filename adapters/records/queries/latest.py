@@ -86,7 +86,16 @@ class LatestRecords:
         for key, packed in held.items():
             if packed:
                 offset, timestamp, kind, value, headers = marshal.loads(packed)
-                yield Record(topic, partition, offset, timestamp, TimestampType(kind), key, value, headers)
+                yield Record(
+                    topic=topic,
+                    partition=partition,
+                    offset=offset,
+                    timestamp=timestamp,
+                    timestamp_type=TimestampType(kind),
+                    key=key,
+                    value=value,
+                    headers=headers,
+                )
 
     def count_older(self) -> int:
         """Return the number of matches that were only counted and are older than the start time."""

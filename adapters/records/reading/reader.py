@@ -497,13 +497,13 @@ class BrokerReader:
         if fetched.batches and fetched.batches[0].has_no_time and context.filter.has_time_range:
             context._note_for_filter(NO_TIME)
         job = ScanJob(
-            spec.topic,
-            cursor.partition,
-            fetched.data,
-            fetched.visible,
-            fetched.offset,
-            cursor.stop,
-            None,
+            topic=spec.topic,
+            partition=cursor.partition,
+            data=fetched.data,
+            batches=fetched.visible,
+            first=fetched.offset,
+            stop=cursor.stop,
+            aborted=None,
             is_verified=True,
         )
         job.counts_only = spec.delivery is Delivery.COUNT_ONLY and context.filter.matches_all

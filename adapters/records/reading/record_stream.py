@@ -144,13 +144,13 @@ class RecordStream:
     def _decode(self, data: bytes, batch: RecordBatch) -> Iterator[Record]:
         """Yield the records of a batch that are in range, recording the error if the batch is corrupt."""
         job = ScanJob(
-            self._reader.topic.name,
-            self._partition,
-            data,
-            [batch],
-            self.position,
-            self.stop,
-            None,
+            topic=self._reader.topic.name,
+            partition=self._partition,
+            data=data,
+            batches=[batch],
+            first=self.position,
+            stop=self.stop,
+            aborted=None,
             is_verified=True,
         )
         for step in scan(job, AcceptAllFilter()):

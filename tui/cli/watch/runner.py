@@ -137,19 +137,21 @@ def _retry_authentication(watchers: Sequence[ClusterWatcher]) -> None:
 def _watch_config(target: WatchTarget, options: WatchOptions, *, is_alone: bool) -> WatchConfig:
     """Build one cluster's watcher configuration from its target and the shared options."""
     return WatchConfig(
-        target.name,
-        target.open_target,
-        options.receivers,
-        partial(alert_annotations, None if target.profile is None else target.name, _options=target._options),
-        partial(log_status, target.name),
-        partial(print_alert, as_json=options.as_json),
-        options.each_partition,
-        None
+        name=target.name,
+        open_target=target.open_target,
+        receivers=options.receivers,
+        annotate=partial(
+            alert_annotations, None if target.profile is None else target.name, _options=target._options
+        ),
+        say=partial(log_status, target.name),
+        on_alert=partial(print_alert, as_json=options.as_json),
+        each_partition=options.each_partition,
+        recording=None
         if options.recordings is None
         else WatchRecorder(options.recordings, target.name, options.keeping),
-        target.receiver_loaders(),
-        options.interval_s,
-        is_alone,
+        receiver_loaders=target.receiver_loaders(),
+        interval_s=options.interval_s,
+        is_alone=is_alone,
     )
 
 

@@ -141,12 +141,12 @@ def _decode_fingerprint(document: Mapping[str, Any]) -> Fingerprint:
 def _decode_group(document: Mapping[str, Any]) -> EventGroup:
     """Build a closed group: whether it was resolved after the console stopped is not known."""
     group = EventGroup(
-        0,
-        _optional(_decode_entry, document["cause"]),
-        tuple(map(_decode_entry, document["entries"])),
-        {EventKind(kind): int(count) for kind, count in document["counts"].items()},
-        _time(document["started_at"]),
-        _time(document["last_at"]),
+        id=0,
+        head=_optional(_decode_entry, document["cause"]),
+        parts=tuple(map(_decode_entry, document["entries"])),
+        counts={EventKind(kind): int(count) for kind, count in document["counts"].items()},
+        started_at=_time(document["started_at"]),
+        last_at=_time(document["last_at"]),
         healed_at=_optional(_time, document["resolved_at"]),
         back=_optional(_decode_entry, document["return"]),
         dropped=int(document["dropped"]),

@@ -274,7 +274,14 @@ class ProblemsView(DetailedTableView):
             readers = yield from self._consumers.update(state.groups, state.problems, state.connectors)
             clients = KnownClients(readers, state.groups, state.connectors)
             body = detail_lines(
-                problem, state.problems, state.snapshot, impact, clients, state.hint, width, state.times
+                problem=problem,
+                problems=state.problems,
+                snapshot=state.snapshot,
+                damage=impact,
+                users=clients,
+                key=state.hint,
+                width=width,
+                times=state.times,
             )
             events = related_event_lines(problem, state.timeline, state.times, state.now(), width)
             model = self.table.model

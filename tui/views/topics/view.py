@@ -244,16 +244,16 @@ class TopicsView(DetailedTableView):
             return ()
         state = self.state
         context = TopicDetailContext(
-            BrokerStates.from_snapshot(snapshot),
-            (yield from self._consumers.update(state.groups, state.problems, state.connectors)),
-            state.groups,
-            state.rate_renderer(self.spark_width, lambda: [topic.name]),
-            state.times.shown_zone,
-            state.glyphs,
-            self._last_writes.last_writes,
-            state.connectors,
-            snapshot.sizes,
-            self._newest.lines if self._update_preview_topic() else None,
+            states=BrokerStates.from_snapshot(snapshot),
+            readers=(yield from self._consumers.update(state.groups, state.problems, state.connectors)),
+            groups=state.groups,
+            rates=state.rate_renderer(self.spark_width, lambda: [topic.name]),
+            zone=state.times.shown_zone,
+            glyphs=state.glyphs,
+            written=self._last_writes.last_writes,
+            connectors=state.connectors,
+            sizes=snapshot.sizes,
+            newest=self._newest.lines if self._update_preview_topic() else None,
         )
         return topic_lines(topic, context, self.size.width, self.detail_height)
 

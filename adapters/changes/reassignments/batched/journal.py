@@ -116,7 +116,14 @@ class MoveJournal:
             )
         path, rollback = journal_path(state_folder, cluster_id), new_rollback_path(state_folder)
         return MoveJournal(
-            path, cluster_id, os.urandom(8).hex(), time.time(), tuple(moves), settings, rollback, is_new=True
+            path=path,
+            cluster_id=cluster_id,
+            run_id=os.urandom(8).hex(),
+            created_at=time.time(),
+            moves=tuple(moves),
+            settings=settings,
+            rollback_path=rollback,
+            is_new=True,
         )
 
     @property

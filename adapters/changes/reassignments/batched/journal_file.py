@@ -165,13 +165,13 @@ def _load(journal: MoveJournal) -> JournalFile:
         ) from None
     return JournalFile(
         MoveJournal(
-            journal.path,
-            journal.cluster_id,
-            journal.run_id,
-            journal.created_at,
-            journal.moves,
-            journal.settings,
-            journal.rollback_path,
+            path=journal.path,
+            cluster_id=journal.cluster_id,
+            run_id=journal.run_id,
+            created_at=journal.created_at,
+            moves=journal.moves,
+            settings=journal.settings,
+            rollback_path=journal.rollback_path,
             is_new=True,
             drained_broker=journal.drained_broker,
             is_full_drain=journal.is_full_drain,

@@ -104,13 +104,13 @@ def _parse_journal(document: Mapping[str, Any], path: Path) -> MoveJournal:
     """Build a journal from its JSON document, checking every value that could reach the cluster."""
     drained = document.get("drained_broker")
     journal = MoveJournal(
-        path,
-        _typed(document["cluster_id"], str),
-        _typed(document["run_id"], str),
-        float(document["created_at"]),
-        tuple(map(_parse_move, document["moves"])),
-        _parse_settings(document),
-        Path(document["rollback_file"]),
+        path=path,
+        cluster_id=_typed(document["cluster_id"], str),
+        run_id=_typed(document["run_id"], str),
+        created_at=float(document["created_at"]),
+        moves=tuple(map(_parse_move, document["moves"])),
+        settings=_parse_settings(document),
+        rollback_path=Path(document["rollback_file"]),
         is_abandoned=_typed(document["abandoned"], bool),
         baseline=None if document["baseline"] is None else _parse_baseline(document["baseline"]),
         in_flight={_partition(key): MoveState(state) for *key, state in document["in_flight"]},
