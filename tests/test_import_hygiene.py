@@ -34,7 +34,7 @@ UNUSED_BY_ONE_SHOT_COMMANDS = (
     "adapters.changes.topic_spec", "adapters.changes.executor", "adapters.changes.operations",
     "adapters.common.masking",
     "adapters.authentication.client_properties", "tui.actions", "tui.resources", "tui.views.groups",
-    "adapters.authentication.kerberos", "adapters.placement", "adapters.restarts",
+    "adapters.authentication.kerberos", "adapters.placement", "adapters.safe_to_stop",
 )  # fmt: skip
 START_FEED = """
 import asyncio, os, sys

@@ -34,7 +34,7 @@ from ktui._adapters.cluster.topic_names import is_internal_name
 from ktui._adapters.common.errors import AdapterError, AuthorizationError, ConfigError, GuardError
 from ktui._adapters.common.formats import counted, format_size
 from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.dead_letters.masks import DeadLetterMasks
+from ktui._adapters.dlq.masks import DeadLetterMasks
 from ktui._adapters.parsing.timestamps import iso_utc
 from ktui._adapters.records.reading.budget import BandwidthLimiter
 from ktui._frozen import frozen

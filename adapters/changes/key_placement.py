@@ -125,8 +125,8 @@ async def sample_key_placement(
 ) -> KeyPlacement:
     """Read the offsets and then the newest records of a few partitions, allowing `within_s` for each step."""
     # Imported lazily: the readers are slow to load, and most input needs no sample.
-    from ktui._adapters.changes.dead_letters.targets import best_fit, sampled_keys
-    from ktui._adapters.dead_letters.topic_log import TopicLog
+    from ktui._adapters.changes.dlq.targets import best_fit, sampled_keys
+    from ktui._adapters.dlq.topic_log import TopicLog
 
     log, unread = TopicLog(admin, topic), KeyPlacement(topic, is_compacted)
     spans = await best_effort(log.spans(), within_s=within_s)

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from ktui._adapters.dead_letters.names import may_be_dead_letter_topic
+from ktui._adapters.dlq.names import may_be_dead_letter_topic
 from ktui._adapters.review.facts import LARGE_TOPIC_BYTES, ClusterFacts, GroupPosition, TopicFacts
 from ktui._adapters.review.model import HOUR_MS, Finding, FindingKind, Unchecked, Usage
 from ktui._adapters.topic_users.model import TopicUser, UserKind

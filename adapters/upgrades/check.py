@@ -27,7 +27,7 @@ from ktui._adapters.client.types import OffsetAndTimestamp
 from ktui._adapters.cluster.model import ClusterSnapshot
 from ktui._adapters.common.errors import AdapterError, ProtocolError, RequestError
 from ktui._adapters.rates.sampling.broker_counters import MetricsEndpoint
-from ktui._adapters.restarts.probes import StopProbes
+from ktui._adapters.safe_to_stop.probes import StopProbes
 from ktui._adapters.upgrades.facts import Evidence, UpgradeFacts
 from ktui._adapters.upgrades.findings import FormatCommand, UpgradeReport
 from ktui._adapters.upgrades.levels import Release

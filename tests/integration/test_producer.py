@@ -13,7 +13,7 @@ from typing import Final
 import pytest
 from confluent_kafka import Producer
 
-from ktui._adapters.changes.dead_letters.selection import SendBack
+from ktui._adapters.changes.dlq.selection import SendBack
 from ktui._adapters.changes.plan import OutcomeState
 from ktui._adapters.common.errors import RequestError
 from ktui._adapters.sandbox.cluster import Sandbox

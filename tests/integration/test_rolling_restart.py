@@ -14,8 +14,8 @@ from typing import Final
 import pytest
 
 from ktui._adapters.sandbox.spec import SandboxMode, SandboxSpec
-from tests.integration.may_stop_command import affected_partitions, stop_verdicts
 from tests.integration.real import ROOT, Real
+from tests.integration.safe_to_stop_command import affected_partitions, stop_verdicts
 from tests.support.clients.independent import wait_until
 from tests.support.clients.rolling_restart import ActiveClients
 from tests.support.clusters.factory import running_sandbox

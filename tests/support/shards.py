@@ -41,7 +41,7 @@ SHARDS: Final = {
     "credentials": integration("certificate_rotation kerberos oauth"),
     # Tail, search, produce, dead-letter queues, schemas and connectors.
     "records": integration(
-        "connectors dead_letters* hostile_records confluent_serializers produce* schema_registry search resend tail*"
+        "connectors dlq* hostile_records confluent_serializers produce* schema_registry search resend tail*"
         " topic_keys"
     ),
     # Consumer groups, lag and open transactions.
@@ -56,9 +56,9 @@ SHARDS: Final = {
         "all_clusters false_healthy full_disk connector_problems cluster_problems* start_order"
         " unclean_election problems_screen"
     ),
-    # `may-stop`, rolling restarts and a ZooKeeper outage.
+    # `safe-to-stop`, rolling restarts and a ZooKeeper outage.
     "restarts": integration(
-        "may_stop may_stop_accuracy may_stop_topologies quorum rolling_restart zookeeper_outage"
+        "safe_to_stop safe_to_stop_accuracy safe_to_stop_topologies quorum rolling_restart zookeeper_outage"
     ),
     # A migration with a rollback, a new listener, every state of an outage, and `status` throughout rolling restarts.
     "transitions": integration("migration_phases broker_transitions dead_broker"),
@@ -76,7 +76,7 @@ SHARDS: Final = {
     # controller failovers.
     "balance": integration("balance*"),
     # `may-stop` under seeded random faults (`KTUI_TEST_SEED`).
-    "random-faults": integration("may_stop_under_random_faults"),
+    "random-faults": integration("safe_to_stop_under_random_faults"),
     # The console, `status`, `topic list`, `topic describe` and the exporter against the truth, under seeded
     # random faults, throttles, a reassignment, a deletion, an emptied disk and a flapping broker.
     "outages": integration("console_under_random_faults"),

@@ -54,7 +54,7 @@ def console(given: dict[str, Any]) -> int:
         print_missing_address_note(target)
         target = ask(None) if switcher is None else switcher.choose_first()
     if terminal.is_served():
-        from ktui._adapters.dead_letters.visitor_masks import VisitorMasks
+        from ktui._adapters.dlq.visitor_masks import VisitorMasks
 
         target = replace(target, _visitor_masks=VisitorMasks)
     if given.get("schema_registry"):

@@ -63,7 +63,7 @@ _SECTIONS: Final = {
         "broker": ("brokers.commands", "List and diagnose brokers, check safe stops and set log levels"),
         "quorum": ("quorum.commands", "Describe the KRaft quorum, and add or remove voters"),
         "upgrade": ("upgrades.commands", "Check a migration to KRaft or an upgrade, and finalize features"),
-        "config": ("settings.commands", "Get, set and delete topic, broker and group configs"),
+        "config": ("configs.commands", "Get, set and delete topic, broker and group configs"),
         "connector": ("connectors.commands", "Manage Kafka Connect connectors"),
         "schema": ("schemas.commands", "Manage Schema Registry subjects and compatibility"),
     },
@@ -79,7 +79,7 @@ _SECTIONS: Final = {
     },
     "Set up": {
         "demo": ("recordings.demo", "Replay a sample incident (no cluster needed)"),
-        "sandbox": ("sandboxes.commands", "Run a local Kafka cluster"),
+        "sandbox": ("sandbox.commands", "Run a local Kafka cluster"),
         "profile": ("profiles", "List the clusters in config.toml"),
         "doctor": ("cluster.doctor", "Diagnose installation, connection and permission problems"),
         "completion": ("completion", "Print a shell completion script"),

@@ -10,7 +10,7 @@ from itertools import groupby
 from typing import Final
 
 from ktui._adapters.problems.model import Severity
-from ktui._adapters.watching.day import DAY_S, MAX_GAP_S, HealthState
+from ktui._adapters.watch.day import DAY_S, MAX_GAP_S, HealthState
 from ktui._tui.clusters.summary import ClusterSummary
 from ktui._tui.text.times import TimeFormatter
 from ktui._widgets.text.cells import Line, TextRun, Tone

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from ktui._adapters.common.formats import and_more
-from ktui._adapters.watching.day import HealthState
+from ktui._adapters.watch.day import HealthState
 from ktui._tui.clusters.summary import NEEDS_LOGIN, ClusterHealth, ClusterSummary, health_since
 from ktui._tui.problems.descriptions import describe_effect, problem_title
 from ktui._tui.problems.fitted_title import fit_problem_title

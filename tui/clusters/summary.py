@@ -9,7 +9,7 @@ from typing import Final
 from ktui._adapters.live.state_publisher import ClusterState
 from ktui._adapters.problems.model import Problem, ProblemKind, Severity
 from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.watching.day import HealthHistory, HealthPeriod, HealthState
+from ktui._adapters.watch.day import HealthHistory, HealthPeriod, HealthState
 from ktui._frozen import frozen
 
 GROUP_PROBLEM_KINDS: Final = (

@@ -30,7 +30,7 @@ from ktui._adapters.live.feed import Feed
 from ktui._adapters.live.oneshot import TOPICS
 from ktui._adapters.live.state_publisher import ClusterState
 from ktui._adapters.rates.keys import CLUSTER
-from ktui._adapters.watching.day import SAVE_INTERVAL_S, HealthHistory, read_health_history
+from ktui._adapters.watch.day import SAVE_INTERVAL_S, HealthHistory, read_health_history
 from ktui._tui.clusters.summary import (
     HISTORY_STATES,
     INITIAL_POLL_S,

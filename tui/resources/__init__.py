@@ -7,6 +7,6 @@ from typing import Final
 
 FILES: Final = (
     "cluster", "topics", "partitions", "brokers", "loggers", "records", "groups", "acls", "users", "quotas",
-    "connectors", "schemas", "dead_letters", "transactions",
+    "connectors", "schemas", "dlq", "transactions",
 )  # fmt: skip
 """The modules that define resource types, in the order that the help lists their commands."""

@@ -147,7 +147,7 @@ RESOURCE_TYPE: Final = ResourceType(
         Screen("broker", "partitions.view.BrokerPartitionsView", "", "show the partitions on one broker",
                ("brokers", "topics"),
                argument=BROKER, under="brokers", keywords="describe broker, broker details"),
-        Screen("may-stop", "may_stop.view.MayStopView", "B", "check whether a broker is safe to stop",
+        Screen("may-stop", "safe_to_stop.view.SafeToStopView", "B", "check whether a broker is safe to stop",
                ("brokers", "topics", "topic-settings", "controller"), title="safe to stop", short="safe to stop",
                word="safe-to-stop", argument=NODES, in_replay=False, under="brokers", leads=_safe_to_stop_location,
                keywords="rolling restart, rolling upgrade, restart broker, stop broker, shutdown, shut down, reboot, "
@@ -156,7 +156,7 @@ RESOURCE_TYPE: Final = ResourceType(
                under="brokers",
                keywords="slow broker, kafka is slow, response time, request latency, produce latency, request queue, "
                "handler idle, gc pauses, jmx"),
-        Screen("upgrade", "upgrade.view.UpgradeView", "", "check readiness for KRaft or a new release",
+        Screen("upgrade", "upgrades.view.UpgradeView", "", "check readiness for KRaft or a new release",
                ("brokers", "topics", "upgrade"), argument=Argument("[VERSION]"), in_replay=False, under="brokers",
                problems=(ProblemKind.UPGRADE_NOT_FINALIZED,),
                keywords="upgrade check, migrate to kraft, kraft migration, zookeeper migration, kafka 4, finalize, "

@@ -6,7 +6,13 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
 from ktui._adapters.common.formats import counted
-from ktui._adapters.restarts.model import MissingEvidence, Precondition, ReasonKind, StopVerdict, UnsafeReason
+from ktui._adapters.safe_to_stop.model import (
+    MissingEvidence,
+    Precondition,
+    ReasonKind,
+    StopVerdict,
+    UnsafeReason,
+)
 from ktui._tui.text.formats import age
 from ktui._tui.text.sanitise import safe
 from ktui._tui.text.voter_steps import add_voter_step, replace_voter_steps

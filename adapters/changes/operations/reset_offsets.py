@@ -59,7 +59,7 @@ from ktui._adapters.common.formats import counted, first_few
 from ktui._adapters.common.request_errors import kafka_error
 from ktui._adapters.common.shell_words import Positional
 from ktui._adapters.common.suggestions import STATUS
-from ktui._adapters.dead_letters.masks import DeadLetterMasks
+from ktui._adapters.dlq.masks import DeadLetterMasks
 from ktui._adapters.groups.requests.commit_offsets import commit_offsets
 from ktui._adapters.groups.requests.share_offsets import alter_share_offsets
 from ktui._adapters.parsing.fields import Values, ZonedTimestamp

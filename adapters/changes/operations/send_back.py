@@ -19,9 +19,9 @@ from ktui._adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui._adapters.changes.dead_letters import plan_text
-from ktui._adapters.changes.dead_letters.lost_deliveries import find_lost_deliveries
-from ktui._adapters.changes.dead_letters.selection import (
+from ktui._adapters.changes.dlq import plan_text
+from ktui._adapters.changes.dlq.lost_deliveries import find_lost_deliveries
+from ktui._adapters.changes.dlq.selection import (
     DEFAULT_SEND_RATE,
     DEFAULT_TRIAL_WAIT_S,
     SendBack,
@@ -29,7 +29,7 @@ from ktui._adapters.changes.dead_letters.selection import (
     SendBackSelection,
     select_dead_letters,
 )
-from ktui._adapters.changes.dead_letters.sender import RESUME_HINT, DeadLetterSender
+from ktui._adapters.changes.dlq.sender import RESUME_HINT, DeadLetterSender
 from ktui._adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
 from ktui._adapters.changes.groups.readers import read_consumers
 from ktui._adapters.changes.operation import ApplyContext, Operation, PlanContext
@@ -55,14 +55,14 @@ from ktui._adapters.common.masking import Masks
 from ktui._adapters.common.request_errors import kafka_error
 from ktui._adapters.common.shell_words import Positional
 from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.dead_letters.journal import (
+from ktui._adapters.dlq.journal import (
     BatchOutcome,
     Journal,
     check_batch_outcome,
     journal_path,
     read_journal,
 )
-from ktui._adapters.dead_letters.topic_log import TopicLog
+from ktui._adapters.dlq.topic_log import TopicLog
 from ktui._adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui._adapters.records.partitioning.partitioners import PARTITIONERS
 

@@ -12,7 +12,7 @@ from ktui._adapters.client.requests.describe_quorum import QuorumResponse, descr
 from ktui._adapters.cluster.model import ClusterSnapshot, Quorum
 from ktui._adapters.cluster.problems.controllers import quorum_majority
 from ktui._adapters.common.addresses import Address
-from ktui._adapters.restarts.majority import MAX_CAUGHT_UP_AGE_S, controller_quorum
+from ktui._adapters.safe_to_stop.majority import MAX_CAUGHT_UP_AGE_S, controller_quorum
 from ktui._frozen import frozen
 
 _POLL_INTERVAL_S: Final = 0.2

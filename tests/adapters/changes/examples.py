@@ -9,7 +9,7 @@ from uuid import uuid4
 
 from ktui._adapters.changes.audit import default_state_folder
 from ktui._adapters.changes.change import Change
-from ktui._adapters.changes.dead_letters.selection import SendBack
+from ktui._adapters.changes.dlq.selection import SendBack
 from ktui._adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui._adapters.changes.operations.abort_transaction import AbortTransaction
 from ktui._adapters.changes.operations.add_partitions import AddPartitions

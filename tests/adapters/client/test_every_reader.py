@@ -27,15 +27,15 @@ from ktui._adapters.common.errors import AdapterError
 from ktui._adapters.connectors.failed_record import find_failed_record
 from ktui._adapters.connectors.model import Connector
 from ktui._adapters.connectors.status_log import read_state_times
-from ktui._adapters.dead_letters.causes import CauseCounter
-from ktui._adapters.dead_letters.journal import (
+from ktui._adapters.dlq.causes import CauseCounter
+from ktui._adapters.dlq.dead_letter import parse_dead_letter
+from ktui._adapters.dlq.journal import (
     BatchOutcome,
     JournalBatch,
     ProducedRecordLocation,
     check_batch_outcome,
 )
-from ktui._adapters.dead_letters.letter import parse_dead_letter
-from ktui._adapters.dead_letters.originals import OriginalFetcher
+from ktui._adapters.dlq.originals import OriginalFetcher
 from ktui._adapters.groups.causes.facts import PartitionFacts
 from ktui._adapters.groups.causes.inspector import PartitionInspector
 from ktui._adapters.groups.history.log_reader import read_group_log

@@ -9,7 +9,7 @@ import pytest
 from ktui._adapters.client.connections.codec import ApiKey
 from ktui._adapters.cluster.problems.node_states import NodeCondition, voter_health
 from ktui._adapters.problems.model import SuggestedAction
-from ktui._adapters.restarts.observation import node_statuses
+from ktui._adapters.safe_to_stop.observation import node_statuses
 from tests.adapters.live.proxied_cluster import Proxied
 from tests.support.network.simulated_cluster import HOST, Values
 

@@ -30,7 +30,7 @@ from ktui._adapters.metrics.exporter import MetricsExporter
 from ktui._adapters.metrics.gzip_pieces import compress_piece, join_as_gzip
 from ktui._adapters.metrics.server import MetricsServer
 from ktui._adapters.metrics.text import MetricsPage, compress_page, response_pieces
-from ktui._adapters.watching.watcher import WatcherHealth
+from ktui._adapters.watch.watcher import WatcherHealth
 from ktui._compat.retired.metrics import build_metrics_page
 from ktui._tui.cli.watch.runner import parse_listen_address
 from tests.support.programs.watch_process import HOST, samples

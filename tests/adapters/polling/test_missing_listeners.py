@@ -18,7 +18,7 @@ from ktui._adapters.cluster.problems.node_states import broker_health
 from ktui._adapters.live.problem_detector import ProblemDetector
 from ktui._adapters.live.snapshot_reducer import SnapshotReducer
 from ktui._adapters.polling import missing_listeners as module
-from ktui._adapters.restarts.judge import assess_stop
+from ktui._adapters.safe_to_stop.judge import assess_stop
 from ktui._tui.cli.cluster import status_text
 from ktui._tui.cli.cluster.status_json import status_document
 from ktui._tui.problems.descriptions import shell_step

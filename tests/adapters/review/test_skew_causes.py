@@ -9,7 +9,7 @@ import pytest
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.common.decoded_text import RecordPart
 from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.dead_letters.visitor_masks import VisitorMasks
+from ktui._adapters.dlq.visitor_masks import VisitorMasks
 from ktui._adapters.records.key_stats import sampler
 from ktui._adapters.records.key_stats.model import KeyShare, KeyStats
 from ktui._adapters.review.model import Skew

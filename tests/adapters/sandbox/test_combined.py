@@ -18,8 +18,8 @@ from ktui._adapters.sandbox.nodes import processes
 from ktui._adapters.sandbox.properties import server_properties
 from ktui._adapters.sandbox.spec import FaultAction, SandboxMode
 from ktui._adapters.sandbox.state import STATE_FILE, load_state, save_state
-from ktui._tui.cli.sandboxes.choice import SandboxOptions, build_sandbox_spec
-from ktui._tui.cli.sandboxes.commands import sandbox
+from ktui._tui.cli.sandbox.choice import SandboxOptions, build_sandbox_spec
+from ktui._tui.cli.sandbox.commands import sandbox
 from tests.adapters.sandbox.properties_helpers import DIRECTORY, read, state_of
 
 

@@ -13,7 +13,7 @@ from ktui._adapters.sandbox.layout import with_controller, with_node_version, wi
 from ktui._adapters.sandbox.properties import server_properties
 from ktui._adapters.sandbox.spec import SandboxMode
 from ktui._adapters.sandbox.state import STATE_FILE, SandboxState, load_state, save_state
-from ktui._tui.cli.sandboxes.choice import SandboxOptions, build_sandbox_spec
+from ktui._tui.cli.sandbox.choice import SandboxOptions, build_sandbox_spec
 from tests.adapters.sandbox.properties_helpers import DIRECTORY, read, state_of
 
 

@@ -9,7 +9,7 @@ from itertools import count
 from typing import Any, Final
 
 from ktui._adapters.client.producer import Producer
-from ktui._adapters.dead_letters.journal import Journal
+from ktui._adapters.dlq.journal import Journal
 from ktui._tui.cli.root import run
 
 STEPS: Final = {

@@ -32,7 +32,9 @@ TARGETS: Final = {
         " changes/operations/stop_connector.py changes/operations/fence_producer.py"
         " changes/operations/finalize_upgrade.py changes/operations/add_partitions.py"
     ),
-    "safe to stop": "restarts/judge.py restarts/majority.py restarts/preconditions.py restarts/stop_check.py",
+    "safe to stop": (
+        "safe_to_stop/judge.py safe_to_stop/majority.py safe_to_stop/preconditions.py safe_to_stop/stop_check.py"
+    ),
     "account of a read": "records/account.py client/fetching/account.py common/offset_account.py",
     "partition health": (
         "cluster/health.py cluster/partition_states.py cluster/served_topics.py"

@@ -12,7 +12,7 @@ from tests.tui.harness import console
 
 
 @pytest.mark.parametrize(
-    ("command", "module"), [("upgrade", "upgrade.view"), ("dead-letters", "dead_letters.choice")]
+    ("command", "module"), [("upgrade", "upgrades.view"), ("dead-letters", "dlq.choice")]
 )
 async def test_a_screen_that_cannot_be_imported_is_reported_and_the_console_keeps_running(
     monkeypatch: pytest.MonkeyPatch, command: str, module: str

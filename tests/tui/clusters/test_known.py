@@ -19,8 +19,8 @@ from ktui._adapters.common.addresses import parse_addresses
 from ktui._adapters.live.feed import Feed
 from ktui._adapters.live.state_publisher import ClusterState
 from ktui._adapters.tunnels.login_gate import login_gate_for
-from ktui._adapters.watching import day
-from ktui._adapters.watching.state_store import WatchStateStore
+from ktui._adapters.watch import day
+from ktui._adapters.watch.state_store import WatchStateStore
 from ktui._tui.clusters.known import KnownClusters
 from ktui._tui.clusters.summary import ClusterHealth, ClusterSummary
 from ktui._tui.clusters.watched import NOT_RESPONDING, _evaluate_health

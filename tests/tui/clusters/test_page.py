@@ -15,7 +15,7 @@ from ktui._adapters.problems.model import (
     SuggestedAction,
 )
 from ktui._adapters.problems.tracker import ProblemsSnapshot
-from ktui._adapters.watching.day import HealthHistory, HealthPeriod, HealthState
+from ktui._adapters.watch.day import HealthHistory, HealthPeriod, HealthState
 from ktui._tui.clusters.day_bar import day_bar, hour_labels
 from ktui._tui.clusters.page import ClusterListData, ScrollPosition, render_page
 from ktui._tui.clusters.status_text import status_detail, status_line

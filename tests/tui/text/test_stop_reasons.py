@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui._adapters.restarts.model import MissingEvidence, ReasonKind, UnsafeReason
+from ktui._adapters.safe_to_stop.model import MissingEvidence, ReasonKind, UnsafeReason
 from ktui._tui.text.stop_reasons import describe_stop_reason
 
 ONE = (("orders", (3,)),)

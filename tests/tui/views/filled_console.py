@@ -35,13 +35,13 @@ from ktui._tui.views.brokers import settings_view
 from ktui._tui.views.causes import view as causes_view
 from ktui._tui.views.group_history import view as history_view
 from ktui._tui.views.log_levels import view as log_levels_view
-from ktui._tui.views.may_stop import poller
 from ktui._tui.views.mirror.monitor import MirrorMonitor, PeerReport
 from ktui._tui.views.quotas import view as quotas_view
 from ktui._tui.views.reassignments import view as reassignments_view
 from ktui._tui.views.review import view as review_view
+from ktui._tui.views.safe_to_stop import poller
 from ktui._tui.views.topic.tabs import access
-from ktui._tui.views.upgrade import view as upgrade_view
+from ktui._tui.views.upgrades import view as upgrade_view
 from ktui._tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.in_memory_dead_letters import DLQ, with_dead_letters
@@ -59,8 +59,8 @@ from tests.tui.mirror_report import MIRROR_REPORT
 from tests.tui.rate_builders import rates
 from tests.tui.scripted_feed import SilentPool
 from tests.tui.scripted_tail import record
-from tests.tui.views.may_stop_stubs import Brokers, quorum_of
 from tests.tui.views.review_stubs import REVIEW, Reviewer
+from tests.tui.views.safe_to_stop_stubs import Brokers, quorum_of
 from tests.tui.views.sample_acls import RULES
 from tests.tui.views.sample_group_history import history
 from tests.tui.views.topic.sample_key_stats import STATS

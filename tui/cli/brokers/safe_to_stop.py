@@ -22,11 +22,11 @@ from ktui._adapters.common.errors import (
 from ktui._adapters.common.formats import ids
 from ktui._adapters.live.advice import with_advice
 from ktui._adapters.live.oneshot import OpenCluster, open_cluster, require_topics
-from ktui._adapters.restarts.judge import node_ids, with_blocks
-from ktui._adapters.restarts.model import MissingEvidence, StopAnswer, StopAssessment
-from ktui._adapters.restarts.preconditions import unverified_blocks
-from ktui._adapters.restarts.probes import StopProbes
-from ktui._adapters.restarts.stop_check import StopCheck
+from ktui._adapters.safe_to_stop.judge import node_ids, with_blocks
+from ktui._adapters.safe_to_stop.model import MissingEvidence, StopAnswer, StopAssessment
+from ktui._adapters.safe_to_stop.preconditions import unverified_blocks
+from ktui._adapters.safe_to_stop.probes import StopProbes
+from ktui._adapters.safe_to_stop.stop_check import StopCheck
 from ktui._tui.cli.brokers.safe_to_stop_text import verdict_lines, verdicts_document, waiting_reason
 from ktui._tui.cli.exits import ExitCode, print_error, print_note
 from ktui._tui.cli.printing import print_json, print_read_failures, print_text

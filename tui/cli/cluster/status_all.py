@@ -28,7 +28,7 @@ from ktui._adapters.live.oneshot import OpenCluster, open_cluster
 from ktui._adapters.live.problem_detector import ProblemDetector
 from ktui._adapters.polling.scope import LIVE, WHOLE_CLUSTER
 from ktui._adapters.problems.model import Problem, Severity
-from ktui._adapters.watching.day import HealthState, read_health_history
+from ktui._adapters.watch.day import HealthState, read_health_history
 from ktui._tui.cli.cluster.status_check import StatusReport, check_status, unreachable_listeners, worst_code
 from ktui._tui.cli.cluster.status_connectors import ConnectorTimesCache
 from ktui._tui.cli.cluster.status_json import controller_document, partition_counts

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 from ktui._adapters.client.connections.config import ConnectionConfig
-from ktui._adapters.dead_letters.causes import CauseCount, CauseCounter, CauseReport
+from ktui._adapters.dlq.causes import CauseCount, CauseCounter, CauseReport
 from ktui._adapters.live.oneshot import open_cluster
 from ktui._adapters.polling.scope import BROKERS
 from ktui._tui.cli.cluster.status_json import iso_timestamp
@@ -14,7 +14,7 @@ from ktui._tui.cli.csv_output import print_csv
 from ktui._tui.cli.exits import ExitCode, print_error
 from ktui._tui.cli.printing import print_json, print_lines
 from ktui._tui.cli.text_table import table_lines
-from ktui._tui.text.dead_letters import cause_text
+from ktui._tui.text.dlq import cause_text
 from ktui._tui.text.formats import number
 from ktui._tui.text.sanitise import safe
 

@@ -6,7 +6,7 @@ import time
 from math import inf
 from typing import Any, Final
 
-from ktui._adapters.changes.dead_letters.selection import SendBack
+from ktui._adapters.changes.dlq.selection import SendBack
 from ktui._adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
 from ktui._adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui._adapters.client.connections.config import ConnectionConfig

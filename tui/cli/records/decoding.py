@@ -7,7 +7,7 @@ from ktui._adapters.common.data_formats import (
     TEXT_FORMATS,
     RecordFormats,
 )
-from ktui._adapters.dead_letters.masks import DeadLetterMasks
+from ktui._adapters.dlq.masks import DeadLetterMasks
 from ktui._adapters.records.decoding.decoder import Decoder
 from ktui._adapters.records.decoding.schemas import create_schema_registry
 

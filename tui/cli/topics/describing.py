@@ -15,7 +15,7 @@ from ktui._adapters.common.concurrency import _in_background, gather_pair
 from ktui._adapters.common.errors import AdapterError
 from ktui._adapters.common.shell_words import Positional
 from ktui._adapters.common.suggestions import suggest
-from ktui._adapters.dead_letters.names import may_be_dead_letter_topic
+from ktui._adapters.dlq.names import may_be_dead_letter_topic
 from ktui._adapters.live.oneshot import OpenCluster, open_cluster
 from ktui._adapters.polling.scope import Scope
 from ktui._adapters.polling.topic_details import TopicDetails, fetch_details_of_topics
@@ -134,8 +134,8 @@ async def _describe_dead_letters(cluster: OpenCluster, topic: str) -> str | None
     records.
     """
     from ktui._adapters.changes.optional_reads import best_effort, unknown_to_none
-    from ktui._adapters.dead_letters.causes import detect_dead_letter_writer
-    from ktui._tui.text.dead_letters import describe_dead_letter_topic
+    from ktui._adapters.dlq.causes import detect_dead_letter_writer
+    from ktui._tui.text.dlq import describe_dead_letter_topic
 
     return describe_dead_letter_topic(
         topic, unknown_to_none(await best_effort(detect_dead_letter_writer(cluster.operator.admin, topic)))

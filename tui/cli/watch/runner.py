@@ -27,8 +27,8 @@ from ktui._adapters.metrics.offset_poller import PERIOD_S
 from ktui._adapters.metrics.server import PATH, MetricsServer
 from ktui._adapters.problems.model import Severity
 from ktui._adapters.recordings.directories.writer import RecordingRetention
-from ktui._adapters.watching.recording import WatchRecorder
-from ktui._adapters.watching.watcher import ClusterWatcher, WatchConfig
+from ktui._adapters.watch.recording import WatchRecorder
+from ktui._adapters.watch.watcher import ClusterWatcher, WatchConfig
 from ktui._frozen import frozen
 from ktui._tui.cli.exits import ExitCode
 from ktui._tui.cli.printing import print_json, print_lines

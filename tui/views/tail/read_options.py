@@ -10,7 +10,7 @@ from ktui._adapters.common.data_formats import (
     TEXT_FORMATS,
     RecordFormats,
 )
-from ktui._adapters.dead_letters.masks import DeadLetterMasks
+from ktui._adapters.dlq.masks import DeadLetterMasks
 from ktui._adapters.parsing.sizes import parse_size_bytes
 from ktui._adapters.records.decoding.decoder import Decoder
 from ktui._adapters.records.decoding.schemas import create_schema_registry
@@ -44,7 +44,7 @@ def create_decoder(
     )
     masks = DeadLetterMasks(settings.mask_rules)
     if settings._is_for_visitor:
-        from ktui._adapters.dead_letters.visitor_masks import VisitorMasks
+        from ktui._adapters.dlq.visitor_masks import VisitorMasks
 
         masks = VisitorMasks(settings.mask_rules)
     return Decoder(registry, masks, schema_came, formats, settings.decoder_commands)

@@ -8,7 +8,7 @@ from typing import Final
 
 from ktui._adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui._adapters.common.formats import counted
-from ktui._adapters.dead_letters.conventions import CONVENTIONS
+from ktui._adapters.dlq.conventions import CONVENTIONS
 from ktui._adapters.records.decoding.decoder import Decoder
 from ktui._adapters.records.decoding.json_text import indent_json, is_json
 from ktui._adapters.records.decoding.plain import hex_lines, possible_forms, read_as

@@ -14,7 +14,7 @@ from ktui._adapters.cluster.partitions import partition_at
 from ktui._adapters.cluster.topics import Topic, TopicMap
 from ktui._adapters.common.formats import counted
 from ktui._adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
-from ktui._adapters.dead_letters.names import has_dead_letter_name
+from ktui._adapters.dlq.names import has_dead_letter_name
 from ktui._adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui._frozen import frozen
 from ktui._tui.cells.offline_lag import (

@@ -21,7 +21,7 @@ from ktui._adapters.client.requests.fetch_wire import FetchedPartition
 from ktui._adapters.client.retries import pause_s
 from ktui._adapters.client.types import TopicDescription
 from ktui._adapters.common.errors import AdapterError, AuthenticationError
-from ktui._adapters.dead_letters import topic_log
+from ktui._adapters.dlq import topic_log
 
 T = TypeVar("T")
 

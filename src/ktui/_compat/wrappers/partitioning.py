@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui._adapters.changes.dead_letters.targets import best_fit, sampled_keys
+from ktui._adapters.changes.dlq.targets import best_fit, sampled_keys
 from ktui._adapters.records.record import Record
 
 

@@ -7,8 +7,8 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from datetime import timedelta
 from typing import Protocol
 
-from ktui._adapters.changes.dead_letters.delivery import deliver
-from ktui._adapters.changes.dead_letters.selection import OutgoingRecord
+from ktui._adapters.changes.dlq.delivery import deliver
+from ktui._adapters.changes.dlq.selection import OutgoingRecord
 from ktui._adapters.changes.operation import ApplyContext
 from ktui._adapters.changes.topic_checks import require_topic
 from ktui._adapters.client.batches.builder import BatchBuilder, ProducerId
@@ -26,7 +26,7 @@ from ktui._adapters.client.types import CoordinatorType, TopicDescription, Topic
 from ktui._adapters.cluster.partitions import NO_LEADER, Partition
 from ktui._adapters.common.addresses import Address
 from ktui._adapters.common.errors import AdapterError, NoResponseError
-from ktui._adapters.dead_letters.journal import ProducedRecordLocation
+from ktui._adapters.dlq.journal import ProducedRecordLocation
 from ktui._adapters.records.writing.buffered_writer import BATCH_BYTES, BufferedWriter
 from ktui._adapters.records.writing.new_records import NewRecord
 from ktui._adapters.records.writing.record_sizes import JAVA_LIMIT

@@ -11,8 +11,8 @@ from ktui._adapters.cluster.model import BrokerState, ControllerProbe, Quorum, Q
 from ktui._adapters.cluster.problems.node_states import NodeCondition, voter_health
 from ktui._adapters.live.problem_detector import ProblemDetector
 from ktui._adapters.problems.model import SuggestedAction
-from ktui._adapters.restarts.judge import assess_stop
-from ktui._adapters.restarts.model import ReasonKind
+from ktui._adapters.safe_to_stop.judge import assess_stop
+from ktui._adapters.safe_to_stop.model import ReasonKind
 from ktui._tui.problems.descriptions import shell_step
 from ktui._tui.text.stop_reasons import describe_stop_reason
 from tests.support.broker_faults import (

@@ -12,7 +12,7 @@ import pytest
 from ktui._adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
 from ktui._adapters.common.decoded_text import RecordPart
 from ktui._adapters.common.masking import MaskRule
-from ktui._adapters.dead_letters.masks import DeadLetterMasks
+from ktui._adapters.dlq.masks import DeadLetterMasks
 from ktui._adapters.records.decoding.decoder import Decoder
 from ktui._adapters.records.decoding.schemas import SchemaRegistry
 from ktui._adapters.records.filters.parser import parse_filter

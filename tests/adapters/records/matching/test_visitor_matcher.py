@@ -14,7 +14,7 @@ from ktui._adapters.common.decoded_text import RecordPart
 from ktui._adapters.common.errors import AdapterError
 from ktui._adapters.common.masking import MaskRule
 from ktui._adapters.common.schema_file import SchemaFile
-from ktui._adapters.dead_letters.visitor_masks import VisitorMasks
+from ktui._adapters.dlq.visitor_masks import VisitorMasks
 from ktui._adapters.records.decoding.decoder import Decoder
 from ktui._adapters.records.filters.parser import parse_filter
 from ktui._adapters.records.matching import matcher

@@ -19,7 +19,7 @@ from ktui._adapters.client.connections.blocking.policy import (
 from ktui._adapters.client.connections.codec import ApiKey
 from ktui._adapters.client.connections.lane import Lane
 from ktui._adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui._adapters.restarts.probes import StopProbes
+from ktui._adapters.safe_to_stop.probes import StopProbes
 from ktui._adapters.zookeeper.configs import access, reader
 from ktui._adapters.zookeeper.configs.discovery import discovered_ensemble
 from ktui._adapters.zookeeper.configs.stored import StoredDocument

@@ -28,10 +28,10 @@ from ktui._adapters.common.errors import (
     ConnectStep,
     NoResponseError,
 )
-from ktui._adapters.restarts import stop_check
+from ktui._adapters.safe_to_stop import stop_check
 from ktui._tui.cli.brokers import safe_to_stop as command
 from tests.adapters.client.requests.metadata.responses import P, T
-from tests.adapters.restarts.fake_brokers import FakeBrokers
+from tests.adapters.safe_to_stop.fake_brokers import FakeBrokers
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, topic
 
 AUDIT = T("audit", (P(0, 3, replicas=(3,), isr=(3,)),), id=None)

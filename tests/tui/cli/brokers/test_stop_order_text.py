@@ -7,7 +7,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from ktui._adapters.restarts.model import NodeRole, Precondition, StopVerdict
+from ktui._adapters.safe_to_stop.model import NodeRole, Precondition, StopVerdict
 from ktui._tui.cli.brokers import safe_to_stop_text
 
 

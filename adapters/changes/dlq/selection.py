@@ -1,0 +1,445 @@
+"""Selects the dead letters to send back, builds the records to produce, and explains why others are skipped."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections import Counter
+from collections.abc import AsyncIterable, Mapping, Set
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from threading import Event
+from typing import Final, NamedTuple
+
+from ktui._adapters.changes.admin import AdminClient
+from ktui._adapters.changes.change import Change
+from ktui._adapters.changes.dlq.comparison import Comparison
+from ktui._adapters.changes.dlq.targets import TargetTopic, inspect_target
+from ktui._adapters.cluster.topic_names import is_internal_name
+from ktui._adapters.common.decoded_text import RecordPart
+from ktui._adapters.common.errors import AuthorizationError
+from ktui._adapters.common.masking import Masks
+from ktui._adapters.dlq.causes import MAX_COUNTED_LETTERS
+from ktui._adapters.dlq.dead_letter import (
+    MAX_SEND_BACKS,
+    SENT_BACK_HEADER,
+    DeadLetter,
+    FailureCause,
+    LetterId,
+    application_headers,
+    parse_dead_letter,
+    times_sent_back,
+)
+from ktui._adapters.dlq.journal import BatchOutcome, JournalState
+from ktui._adapters.dlq.originals import OriginalFetcher, has_same_bytes
+from ktui._adapters.dlq.receipts import Receipt
+from ktui._adapters.records.partitioning.learner import PartitionGrowthDetector
+from ktui._adapters.records.record import Record
+from ktui._adapters.records.writing.new_records import NewRecord
+from ktui._adapters.records.writing.record_sizes import JAVA_LIMIT, batch_size, fits_compressed
+from ktui._frozen import frozen
+
+DEFAULT_SEND_RATE: Final = 100
+DEFAULT_TRIAL_WAIT_S: Final = 5
+CAME_BACK_TWICE: Final = "already sent back twice, and failed again both times"
+NO_ORIGIN: Final = "no header identifies the source topic. Choose a target topic with --to"
+_MAX_TOPIC_NAME_LENGTH: Final = 249
+_MAX_LISTED_TOPICS: Final = 3
+
+
+@dataclass
+class SendBackSelection:
+    """The dead letters that a plan selected, with the statistics that the plan reports.
+
+    Exactly these records are sent, regardless of what arrives in the topic later.
+    """
+
+    topic_id: bytes | None
+    journal: Path
+    firsts: Mapping[int, int]
+    """The log start offset of each partition of the dead-letter topic."""
+    masks: Masks
+    letters: set[LetterId] = field(default_factory=set)
+    causes: Counter[FailureCause] = field(default_factory=Counter)
+    by_target: Counter[str] = field(default_factory=Counter)
+    targets: dict[str, TargetTopic | None] = field(default_factory=dict)
+    """Every target topic that was looked up, mapped to None if it does not exist."""
+    failed_groups: set[str] = field(default_factory=set)
+    moved: Counter[str] = field(default_factory=Counter)
+    """The number of records that will go to a different partition than they came from, by target topic."""
+    left: Counter[str] = field(default_factory=Counter)
+    """The number of dead letters that cannot be sent, by reason."""
+    without_headers: int = 0
+    """The number of dead letters that lack the application's headers and cannot get them from the original."""
+    unread: tuple[str, ...] = ()
+    """The reasons why the topic may contain more matching dead letters than were read."""
+    sent_before: int = 0
+    met: set[str] = field(default_factory=set)
+    """The IDs of the requested causes that were found in the topic."""
+    broken_off: tuple[int, BatchOutcome] | None = None
+    """The size and state of an earlier run's last batch, if its outcome is unknown."""
+    in_transactions: bool = True
+    history: Mapping[str | None, Set[LetterId]] = field(default_factory=dict)
+    """The dead letters that earlier runs sent, by target topic. The key is None if the topic was not recorded."""
+    sent_before_to: Counter[str | None] = field(default_factory=Counter)
+    """The `sent_before` count, broken down by the topic that the records were sent to."""
+    sent_elsewhere: int = 0
+    """The number of already sent records that went to a different topic than this run would use."""
+    resent: dict[LetterId, str | None] = field(default_factory=dict)
+    """The dead letters that will be sent again, mapped to their target, or to None if the target already
+    received them.
+    """
+    resent_after: Counter[str | None] = field(default_factory=Counter)
+    """The number of resent dead letters, by the topic that they were sent to before."""
+    undescribable: set[str] = field(default_factory=set)
+    """The target topics on which the principal lacks Describe."""
+    skips_unwritable: bool = True
+    """Whether to skip letters whose target denies Write, so that they do not block the others."""
+    payloads_from: Counter[str] = field(default_factory=Counter)
+    """The number of incomplete dead letters whose key and value are copied from the original, by source topic."""
+    comparison: Comparison = field(default_factory=Comparison)
+    growth: dict[str, PartitionGrowthDetector | None] = field(default_factory=dict)
+    misplaced: Counter[str] = field(default_factory=Counter)
+    """The number of records whose key maps to a different partition than they came from, by target topic."""
+    guessed: Counter[str] = field(default_factory=Counter)
+    """The number of records whose partition is chosen by a guessed partitioner, by target topic."""
+    _lost: Mapping[tuple[str, LetterId], Receipt] = field(default_factory=dict)
+    """The earlier deliveries whose target has since been recreated or truncated."""
+
+    def unsent(self, sent: JournalState) -> set[LetterId]:
+        """Return the planned letters that no other run has sent since the plan was made."""
+        again = {
+            letter
+            for letter, target in self.resent.items()
+            if target is None
+            or letter not in sent.by_target.get(target, ())
+            or sent._receipt(target, letter).is_lost
+        }
+        return (self.letters - sent.letters) | again
+
+    @property
+    def written_to(self) -> list[TargetTopic]:
+        """Return the target topics that will receive records, starting with the one that gets the most."""
+        return [
+            target for name, _ in self.by_target.most_common() if (target := self.targets[name]) is not None
+        ]
+
+
+@dataclass
+class SendBackProgress:
+    """The progress of a send-back run, updated while records are sent."""
+
+    sent: int = 0
+    came_back: list[FailureCause] = field(default_factory=list)
+    """The causes whose trial record failed again. Their other dead letters are not sent."""
+    stop: Event = field(default_factory=Event)
+    """An event that any thread can set to stop the run after the current batch."""
+
+
+@frozen
+class SendBack(Change):
+    """A request to send back a topic's dead letters that have not been sent yet, oldest first."""
+
+    topic: str
+    causes: tuple[str, ...] = ()
+    """The IDs of the causes to send back. If empty, all causes are included."""
+    first: int | None = None
+    rate: int = DEFAULT_SEND_RATE
+    to: str | None = None
+    """The target topic, or None to send each record to its source topic."""
+    wait_s: int = DEFAULT_TRIAL_WAIT_S
+    """How long to wait for the first record of a cause to fail again before sending the rest."""
+    keeps_timestamp: bool = False
+    without_transactions: bool = False
+    only: tuple[int, int] | None = None
+    """The partition and offset of a single dead letter to send."""
+    choice: SendBackSelection | None = field(default=None, compare=False)
+    tally: SendBackProgress = field(default_factory=SendBackProgress, compare=False)
+    resends: bool = False
+    """Whether to include records that were already sent to another topic, or with `only`, even to the same topic."""
+    partitioner: str | None = None
+    """The partitioner to use instead of the one inferred from the target's records."""
+
+    @property
+    def transactional_id(self) -> str:
+        """Return the transactional ID, which all runs share so that each ends the previous open transaction."""
+        return f"ktui-send-back-{self.topic}"
+
+
+class OutgoingRecord(NamedTuple):
+    """A dead letter that is ready to be produced, with its target topic and partition."""
+
+    letter: DeadLetter
+    topic: str
+    partition: int
+    record: NewRecord
+    size: int
+    lacks_headers: bool
+
+
+async def select_dead_letters(
+    admin: AdminClient,
+    change: SendBack,
+    choice: SendBackSelection,
+    records: AsyncIterable[Record],
+    sent: Set[LetterId],
+) -> None:
+    """Scan the records and add the matching dead letters that can be sent to `choice`. Raises AdapterError."""
+    originals = OriginalFetcher(admin)
+    async for record in records:
+        letter = parse_dead_letter(record)
+        ids = {letter.cause.id, letter.cause.outer_id}
+        if change.causes and ids.isdisjoint(change.causes):
+            continue
+        choice.met |= ids
+        name = change.to or letter.cause.topic
+        if letter.id in sent and _skip_if_already_sent(change, choice, letter.id, name):
+            continue
+        if name is not None and name not in choice.targets:
+            await _add_target(admin, change, choice, name)
+        prepared = await prepare_outgoing(change, choice, letter, originals)
+        if isinstance(prepared, str):
+            choice.left[prepared] += 1
+            continue
+        _add_to_selection(choice, prepared, was_sent=letter.id in sent)
+        _count_partition_changes(choice, prepared)
+        if not letter.is_partial:
+            await choice.comparison.add(prepared.letter, originals)
+        if len(choice.letters) >= min(change.first or MAX_COUNTED_LETTERS, MAX_COUNTED_LETTERS):
+            break
+    _detect_added_partitions(choice)
+
+
+def _previous_target(choice: SendBackSelection, letter: LetterId, target: str | None) -> str | None:
+    """Return where a letter was sent before, preferring this target; None if it was not recorded."""
+    topics = [topic for topic, letters in choice.history.items() if topic and letter in letters]
+    return target if target in topics else next(reversed(topics), None)
+
+
+def _skip_if_already_sent(
+    change: SendBack, choice: SendBackSelection, letter: LetterId, target: str | None
+) -> bool:
+    """Return whether a letter that was sent before is skipped, and count it if so."""
+    previous = _previous_target(choice, letter, target)
+    if (target, letter) in choice._lost:
+        # Consumers may have processed the record before it was lost, so the user decides.
+        if not change.resends:
+            reason = (
+                f"{target} was recreated or truncated after the last send-back. Use --resend to send again"
+            )
+            choice.left[reason] += 1
+        return not change.resends
+    # Skipping what this target already has makes an interrupted --resend safe to repeat.
+    if change.resends and (previous is None or previous != target or change.only is not None):
+        return False
+    choice.sent_before += 1
+    choice.sent_before_to[previous] += 1
+    choice.sent_elsewhere += previous is not None and target not in (None, previous)
+    return True
+
+
+async def _add_target(admin: AdminClient, change: SendBack, choice: SendBackSelection, name: str) -> None:
+    """Look up a target topic and store it in the selection, as None if it is missing or cannot be described."""
+    try:
+        topic = await admin.topic(name)
+    except AuthorizationError:
+        choice.undescribable.add(name)
+        topic = None
+    if topic is None:
+        choice.targets[name] = None
+        return
+    target = await inspect_target(admin, topic)
+    choice.targets[name] = target = replace(target, partitioner=change.partitioner or target.partitioner)
+    choice.growth[name] = target.growth()
+
+
+def _add_to_selection(choice: SendBackSelection, prepared: OutgoingRecord, *, was_sent: bool) -> None:
+    """Add a record to the selection and update its counters."""
+    letter = prepared.letter
+    choice.letters.add(letter.id)
+    choice.causes[letter.cause] += 1
+    choice.by_target[prepared.topic] += 1
+    choice.without_headers += prepared.lacks_headers
+    if (group := letter.group) is not None:
+        choice.failed_groups.add(group)
+    if letter.is_partial and letter.origin is not None:
+        choice.payloads_from[letter.origin.topic] += 1
+    if was_sent:
+        previous = _previous_target(choice, letter.id, prepared.topic)
+        is_in_target = previous == prepared.topic and (previous, letter.id) not in choice._lost
+        choice.resent[letter.id] = None if is_in_target else prepared.topic
+        choice.resent_after[previous] += 1
+
+
+def _count_partition_changes(choice: SendBackSelection, prepared: OutgoingRecord) -> None:
+    """Update the selection's counts of records whose partition is guessed, has moved or does not match their key."""
+    target, growth = choice.targets[prepared.topic], choice.growth.get(prepared.topic)
+    assert target is not None
+    key, came_from = prepared.record.key, _source_partition(prepared.letter, prepared.topic)
+    choice.guessed[prepared.topic] += target.is_guess(key, came_from)
+    if came_from is not None and not target.has_partition(came_from):
+        choice.moved[prepared.topic] += 1
+    elif came_from is not None and key and growth is not None:
+        choice.misplaced[prepared.topic] += growth.observe(came_from, key)
+
+
+def _detect_added_partitions(choice: SendBackSelection) -> None:
+    """Mark the target topics that have gained partitions, so that their records are repartitioned by key.
+
+    This only happens if a single earlier partition count explains all of a target's records.
+    """
+    for target in choice.written_to:
+        name = target.topic.name
+        growth = choice.growth.get(name)
+        if growth is None or not choice.misplaced[name]:
+            continue
+        earlier = growth.confirmed(is_partitioner_certain=target.partitioner is not None)
+        if earlier is not None:
+            choice.targets[name] = replace(target, grown_from=earlier)
+            choice.moved[name] += choice.misplaced.pop(name)
+
+
+async def prepare_outgoing(
+    change: SendBack, choice: SendBackSelection, letter: DeadLetter, originals: OriginalFetcher
+) -> OutgoingRecord | str:
+    """Return the record to produce for a dead letter, or the reason why it cannot be sent. Raises AdapterError."""
+    target = _resolve_target(change, choice, letter)
+    if isinstance(target, str):
+        return target
+    name = target.topic.name
+    letter = letter.with_origin_in(name)
+    source = await _source_record(change, letter, originals)
+    if isinstance(source, str):
+        return source
+    if masked := await _find_lost_mask(choice.masks, letter, source, name, originals):
+        return (
+            f"{_truncate_topic_name(masked)} has a mask that {name} lacks. Add the same mask to {name} first"
+        )
+    returns = max(times_sent_back(source.headers), times_sent_back(letter.record.headers))
+    if returns >= MAX_SEND_BACKS:
+        return CAME_BACK_TWICE
+    if source.key is None and target.is_compacted:
+        return f"{name} is compacted and rejects records without a key"
+    headers = (*application_headers(source.headers), (SENT_BACK_HEADER, b"%d" % (returns + 1)))
+    timestamp = source.timestamp if change.keeps_timestamp and source.timestamp >= 0 else None
+    record = NewRecord(source.value, source.key, headers, timestamp_ms=timestamp)
+    size = batch_size(record)
+    if (reason := await _rejection_reason(target, record, size)) is not None:
+        return reason
+    partition = target.partition_for(source.key, _source_partition(letter, name), letter.record.offset)
+    if partition is None:
+        return f"no known partitioner matches the keys in {name}. Choose one with --partitioner"
+    lacks_headers = source.topic == letter.record.topic and not letter.keeps_headers and len(headers) == 1
+    return OutgoingRecord(letter, name, partition, record, size, lacks_headers)
+
+
+def _source_partition(letter: DeadLetter, target: str) -> int | None:
+    """Return the partition of `target` that the dead letter came from, or None if it came from another topic."""
+    return letter.origin.partition if letter.origin is not None and letter.origin.topic == target else None
+
+
+def _resolve_target(change: SendBack, choice: SendBackSelection, letter: DeadLetter) -> TargetTopic | str:
+    """Return the topic that the letter goes to, or why it cannot go there."""
+    name = change.to or letter.cause.topic
+    if name is None:
+        return NO_ORIGIN
+    if name == change.topic:
+        return f"the headers name {name} itself as the source topic. Choose a target topic with --to"
+    if name in choice.undescribable:
+        return f"not authorized: requires Describe on topic {name}"
+    target = choice.targets.get(name)
+    if target is None:
+        return f"topic {_truncate_topic_name(name)} does not exist"
+    # For Kafka's own topics, a guard refuses the whole plan.
+    if change.to is None and name.startswith("_") and not is_internal_name(name):
+        return f"{name} looks like an internal topic. To send records there anyway, specify it with --to"
+    if change.to is None and target.is_unwritable and choice.skips_unwritable:
+        return f"not authorized: requires Write on topic {name}"
+    return target
+
+
+def _truncate_topic_name(name: str) -> str:
+    """Return a topic name from a header, cut to the longest name that Kafka allows."""
+    return name if len(name) <= _MAX_TOPIC_NAME_LENGTH else f"{name[:_MAX_TOPIC_NAME_LENGTH]}…"
+
+
+async def _rejection_reason(target: TargetTopic, record: NewRecord, size: int) -> str | None:
+    """Return why the target would reject the record's timestamp or size, or None if it would accept both."""
+    name, limit = target.topic.name, target.largest_batch or JAVA_LIMIT
+    if record.timestamp_ms is not None and (
+        reason := target.timestamp_limits.violation(name, record.timestamp_ms, time.time_ns() // 1_000_000)
+    ):
+        return f"{reason}. Omit --keep-timestamp to use the current time"
+    if size <= limit or await asyncio.to_thread(fits_compressed, record, limit):
+        return None
+    too_large = f"the record exceeds {limit:,} bytes even when compressed"
+    if target.largest_batch is None:
+        return f"{too_large}, and ktui could not read max.message.bytes for {name}"
+    return f"{too_large} (max.message.bytes of {name})"
+
+
+async def _find_lost_mask(
+    masks: Masks, letter: DeadLetter, source: Record, target: str, originals: OriginalFetcher
+) -> str | None:
+    """Return a topic whose masked fields would become readable if the record were sent to the target, or None."""
+    if not masks.rules:
+        return None
+    # A copied original may itself be a dead letter, and it is sent without the headers that mask it.
+    topics = [*letter.source_topics, *parse_dead_letter(source).source_topics]
+    # The dead-letter topic's own masks do not matter for a record that returns to where it already was.
+    returns = target == letter.cause.topic
+    if returns and letter.may_inherit_origin:
+        original = await originals.fetch(letter)
+        returns = isinstance(original, Record) and _is_original(letter, original)
+    if not returns:
+        topics.append(letter.record.topic)
+    for part in RecordPart:
+        masked_fields = {rule.field for rule in masks.rules_for(target, part)}
+        for topic in topics:
+            if None not in masked_fields and any(
+                rule.field not in masked_fields for rule in masks.rules_for(topic, part)
+            ):
+                return topic
+    return None
+
+
+async def _source_record(change: SendBack, letter: DeadLetter, originals: OriginalFetcher) -> Record | str:
+    """Return the record to send, or the reason why there is none.
+
+    The record has the original's timestamp if that is wanted and known. The original replaces the dead letter
+    only if the dead letter lacks part of it.
+    """
+    record, timestamp = letter.record, letter.original_timestamp if change.keeps_timestamp else None
+    if timestamp is not None:
+        record = record._replace(timestamp=timestamp)
+    needs_proof = (change.to is None or letter.is_partial) and letter.may_inherit_origin
+    needs_timestamp = change.keeps_timestamp and timestamp is None
+    if letter.keeps_headers and not (letter.is_partial or needs_proof or needs_timestamp):
+        return record
+    original = await originals.fetch(letter)
+    is_same = isinstance(original, Record) and _is_original(letter, original)
+    if needs_proof and not is_same:
+        return _unverified_origin_reason(letter)
+    if isinstance(original, str):
+        return f"the key or value is missing, and {original}" if letter.is_partial else record
+    if letter.is_partial or (is_same and not letter.keeps_headers):
+        return original
+    return record._replace(timestamp=original.timestamp) if is_same and needs_timestamp else record
+
+
+def _is_original(letter: DeadLetter, original: Record) -> bool:
+    """Return whether the dead letter's bytes confirm that `original` is the record that it came from."""
+    if letter.is_partial:
+        return letter.record.value is not None and letter.record.value == original.value
+    return has_same_bytes(letter, original)
+
+
+def _unverified_origin_reason(letter: DeadLetter) -> str:
+    """Return the reason for skipping a dead letter whose source topic cannot be verified."""
+    topics = [_truncate_topic_name(topic) for topic in letter.source_topics]
+    names = ", ".join(topics[:_MAX_LISTED_TOPICS]) + (", …" if len(topics) > _MAX_LISTED_TOPICS else "")
+    doubt = f"the header that names {names} may be inherited from another record"
+    doubt = f"the headers name several source topics ({names})" if len(topics) > 1 else doubt
+    if letter.is_partial:
+        return f"the key or value is missing and cannot be copied safely, because {doubt}"
+    return f"{doubt}, and no identical original record was found. Choose the target topic with --to"

@@ -1,0 +1,90 @@
+"""Saves the groups' histories across restarts, to distinguish crashed consumers from abandoned groups."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable
+from math import inf
+from typing import Final
+
+from ktui._adapters.cluster.model import ClusterSnapshot
+from ktui._adapters.common.steps import Steps, run_steps, run_steps_sync
+from ktui._adapters.groups.activity.ledger import ActivityLedger
+from ktui._adapters.groups.activity.stored import decode_ledger, encode_ledger
+from ktui._adapters.groups.availability import Availability
+from ktui._adapters.groups.model import LastActive
+from ktui._adapters.groups.snapshot import GroupsSnapshot
+from ktui._adapters.live.state_publisher import ClusterState
+from ktui._adapters.watch.state_store import WatchStateStore
+
+FILE: Final = "groups"
+UPDATE_INTERVAL_S: Final = 5.0
+SAVE_INTERVAL_S: Final = 60.0
+"""The interval between writes of the file while no group starts or stops."""
+
+
+class ActiveGroups:
+    """The file that holds the ledger of group histories, which the group poller updates."""
+
+    def __init__(self, memory: WatchStateStore) -> None:
+        self._store = memory
+        self._ledger = (
+            memory.read(FILE, lambda stored: decode_ledger(stored, _clock_offset_s())) or ActivityLedger()
+        )
+        self._saved: object = None if self._ledger.records else {}
+        self._saved_at, self._saved_revision = -inf, self._ledger.revision
+
+    @property
+    def groups(self) -> dict[str, LastActive]:
+        """Return when each group last had members."""
+        return self._ledger.last_active()
+
+    @groups.setter
+    def groups(self, groups: dict[str, LastActive]) -> None:
+        self._ledger.records.clear()
+        self._ledger.remember(groups)
+
+    async def run(self, picture: Callable[[], ClusterState]) -> None:
+        """Save the ledger whenever that is due, until cancelled."""
+        while True:
+            newest, now = picture(), time.time()
+            if type(self).update is not ActiveGroups.update:  # A subclass may rely on being called.
+                self.update(newest.groups, newest.snapshot, now)
+            elif self._is_due(now):
+                self._follow(newest.groups, newest.snapshot, now)
+                await asyncio.to_thread(self._save, await run_steps(self._encode(now)))
+            await asyncio.sleep(UPDATE_INTERVAL_S)
+
+    def update(self, view: GroupsSnapshot, snapshot: ClusterSnapshot, now: float) -> None:
+        """Add the groups that have members, drop deleted ones, and save the result. This blocks on disk I/O."""
+        self._follow(view, snapshot, now)
+        if self._is_due(now):
+            self._save(run_steps_sync(self._encode(now)))
+
+    def _follow(self, view: GroupsSnapshot, snapshot: ClusterSnapshot, now: float) -> None:
+        """Update the ledger from a snapshot, for callers whose poller does not share it."""
+        live = (each for each in view.details.values() if each.seen is not None and each.seen.is_live)
+        self._ledger.remember(
+            {each.name: LastActive(each.manned_at, each.assigned_topics) for each in live if each.manned_at}
+        )
+        self._ledger.drop_deleted(view, Availability(snapshot).is_offline, now)
+
+    def _is_due(self, now: float) -> bool:
+        return (
+            self._ledger.revision != self._saved_revision or not 0 <= now - self._saved_at < SAVE_INTERVAL_S
+        )
+
+    def _encode(self, now: float) -> Steps[dict[str, object]]:
+        self._saved_at, self._saved_revision = now, self._ledger.revision
+        return encode_ledger(self._ledger, now, _clock_offset_s())
+
+    def _save(self, document: object) -> None:
+        if document == self._saved or self._store.write(FILE, document):
+            self._saved = document
+        else:
+            self._saved_at = -inf
+
+
+def _clock_offset_s() -> float:
+    return time.time() - time.monotonic()

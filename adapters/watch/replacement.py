@@ -1,0 +1,67 @@
+"""Detects that another cluster has taken over the watched addresses, as happens after all disks were wiped.
+
+The new cluster is usually healthy, so without this its appearance would pass for a recovery.
+"""
+
+from __future__ import annotations
+
+from typing import Any, Final, NamedTuple
+
+from ktui._adapters.alerts.model import Sighting
+from ktui._adapters.problems.model import ProblemKind, Severity
+from ktui._adapters.watch.state_store import WatchStateStore
+
+FILE: Final = "cluster-id"
+KEY: Final = f"{ProblemKind.CLUSTER_MISMATCH}:replaced"
+ALERT_S: Final = 3_600.0
+"""How long the alert fires. Nothing in the new cluster can show that the loss has been dealt with."""
+
+
+class _Identity(NamedTuple):
+    cluster_id: str
+    previous_id: str | None = None
+    changed_at: float = 0.0
+
+
+class ReplacementDetector:
+    """A detector of a changed cluster ID. It saves the ID, so that a restart of the watcher hides no change."""
+
+    def __init__(self, store: WatchStateStore) -> None:
+        self._store = store
+        self._identity = store.read(FILE, _parse)
+        self._is_saved = True
+
+    def update(self, cluster_id: str | None, now: float) -> str | None:
+        """Record the current cluster ID, and return a message if it has just changed."""
+        before, message = self._identity, None
+        if cluster_id is not None and (before is None or before.cluster_id != cluster_id):
+            self._identity = _Identity(cluster_id, None if before is None else before.cluster_id, now)
+            self._is_saved, message = False, None if before is None else _describe(self._identity)
+        if not self._is_saved and self._identity is not None:
+            self._is_saved = self._store.write(FILE, self._identity._asdict())
+        return message
+
+    def sighting(self, now: float) -> Sighting | None:
+        """Return the critical sighting for a recent change, or None if there was none."""
+        identity = self._identity
+        if identity is None or identity.previous_id is None or abs(now - identity.changed_at) >= ALERT_S:
+            return None
+        annotations = {
+            "summary": "the cluster was replaced",
+            "description": _describe(identity),
+            "next": "check whether the brokers lost their data directories, or the addresses lead to another cluster",
+        }
+        kind = str(ProblemKind.CLUSTER_MISMATCH)
+        return Sighting(KEY, KEY, kind, Severity.RED, 0.0, annotations, since=identity.changed_at)
+
+
+def _describe(identity: _Identity) -> str:
+    return (
+        f"the cluster ID changed from {identity.previous_id} to {identity.cluster_id}, so the topics and consumer "
+        "groups of the previous cluster are no longer at these addresses"
+    )
+
+
+def _parse(document: Any) -> _Identity:
+    previous = document["previous_id"]
+    return _Identity(str(document["cluster_id"]), previous and str(previous), float(document["changed_at"]))

@@ -1,0 +1,64 @@
+"""Which groups had members survives a restart of the watcher."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ktui._adapters.cluster.model import ClusterSnapshot
+from ktui._adapters.groups.activity.ledger import DELETED_AFTER_S
+from ktui._adapters.groups.health import ABANDONED_S
+from ktui._adapters.groups.model import GroupDescription
+from ktui._adapters.groups.reading import GroupReport
+from ktui._adapters.groups.snapshot import GroupsSnapshot
+from ktui._adapters.groups.store import GroupStore
+from ktui._adapters.watch.active_groups import ActiveGroups
+from ktui._adapters.watch.state_store import WatchStateStore
+from tests.adapters.groups.problem_builders import NOW, detail, view
+
+
+@pytest.fixture
+def memory(tmp_path: Path) -> WatchStateStore:
+    """Return the state of a watcher that saw `live` with members, and `abandoned` without."""
+    memory = WatchStateStore("prod", tmp_path)
+    memory.folder.mkdir(parents=True)
+    live = replace(detail("live"), assigned_topics=("orders",))
+    ActiveGroups(memory).update(view(live, detail("abandoned", members=())), ClusterSnapshot(), NOW)
+    return memory
+
+
+def test_a_restarted_watcher_knows_when_an_empty_group_last_had_members(memory: WatchStateStore) -> None:
+    store = GroupStore()
+    store.last_active = dict(ActiveGroups(memory).groups)
+    for at in (NOW + 900, NOW + 905):
+        empty = {
+            name: GroupReport(GroupDescription(name, "Empty", (), ""), {}) for name in ("live", "abandoned")
+        }
+        store.take_groups(empty, at)
+    assert {name: (one.manned_at, one.assigned_topics) for name, one in store.view.details.items()} == {
+        "live": (NOW, ("orders",)),
+        "abandoned": (None, None),
+    }
+
+
+@pytest.mark.parametrize(
+    ("groups", "later_s", "is_kept"),
+    [
+        (view(), DELETED_AFTER_S, False),
+        (view(), 5, True),
+        (GroupsSnapshot(), 3_600, True),
+        (view(stale_coordinators=frozenset({1})), 3_600, True),
+        (view(detail("live", members=())), 3_600, True),
+        (view(detail("live", members=())), ABANDONED_S, False),
+    ],
+    ids=["deleted", "moving", "not listed yet", "coordinator down", "empty", "abandoned"],
+)
+def test_watcher_remembers_an_active_group_until_the_group_is_deleted_or_abandoned(
+    memory: WatchStateStore, groups: GroupsSnapshot, later_s: float, is_kept: bool
+) -> None:
+    active = ActiveGroups(memory)
+    for now in (NOW, NOW + later_s):
+        active.update(groups, ClusterSnapshot(), now)
+    assert ("live" in ActiveGroups(memory).groups) is is_kept

@@ -1,0 +1,18 @@
+"""Damaged state never keeps a watcher from starting."""
+
+import pytest
+
+from ktui._adapters.watch.state_store import WatchStateStore
+
+
+@pytest.mark.parametrize("damaged", ['{"index": 1e999}', '{"index": null}', "{}", '{"ind'])
+def test_damaged_file_is_ignored_and_a_damaged_journal_row_is_skipped(damaged, tmp_path) -> None:
+    def parse(document):
+        return int(document["index"])
+
+    store = WatchStateStore("prod", tmp_path)
+    store.folder.mkdir(parents=True)
+    (store.folder / "groups.json").write_text(damaged)
+    (store.folder / "receipts.jsonl").write_text(f'{{"index": 1}}\n{damaged}\n{{"index": 2}}')
+
+    assert (store.read("groups", parse), store.read_journal("receipts", parse)) == (None, [1, 2])

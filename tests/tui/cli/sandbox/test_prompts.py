@@ -1,0 +1,19 @@
+from __future__ import annotations
+
+from unittest.mock import Mock
+
+import pytest
+
+from ktui._adapters.sandbox import traffic
+from ktui._tui.cli.sandbox.prompts import write_traffic
+
+
+def test_sandbox_explains_how_to_get_continuous_traffic_when_it_writes_sample_records(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(traffic, "write_burst", lambda *_: 500)
+    write_traffic(Mock())
+    assert (
+        "500 records. For continuous traffic, run `ktui sandbox` and keep its console"
+        in capsys.readouterr().err
+    )

@@ -1,0 +1,40 @@
+"""Stub brokers and quorums for the safe-to-stop screen."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Collection
+from types import SimpleNamespace
+
+from ktui._adapters.cluster.model import ClusterSnapshot, Quorum
+from ktui._adapters.common.errors import NoResponseError
+from ktui._adapters.safe_to_stop.judge import assess_stop
+from ktui._adapters.safe_to_stop.model import StopAssessment
+
+
+class Brokers:
+    """Stub brokers that respond only when the test allows it."""
+
+    def __init__(self) -> None:
+        self.is_held = False
+        self.error: NoResponseError | None = None
+
+    def check(
+        self,
+        pool: object,
+        snapshot: Callable[[], ClusterSnapshot],
+        nodes: Collection[int] | None,
+        **_: object,
+    ) -> SimpleNamespace:
+        async def assess() -> StopAssessment:
+            while self.is_held:  # noqa: ASYNC110 - the test runs on another loop
+                await asyncio.sleep(0.01)
+            if self.error is not None:
+                raise self.error
+            return assess_stop(snapshot(), nodes)
+
+        return SimpleNamespace(check=assess)
+
+
+async def quorum_of(_: object, snapshot: ClusterSnapshot) -> Quorum | None:
+    return snapshot.quorum

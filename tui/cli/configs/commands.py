@@ -1,0 +1,104 @@
+"""The `ktui config` commands, which get, set and delete topic, broker and group configs."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import click
+
+from ktui._adapters.changes.topics.configs import config_owners_from_field
+from ktui._adapters.client.connections.config import ConnectionConfig
+from ktui._tui.cli.changes.change_command import ChangeCommand, is_given
+from ktui._tui.cli.csv_output import csv_option
+from ktui._tui.cli.exits import run_command
+from ktui._tui.cli.help_pages import CommandGroup
+from ktui._tui.cli.options import connection_options, require_address
+
+
+@click.group(cls=CommandGroup)
+def config() -> None:
+    """Get, set and delete topic, broker and group configs."""
+
+
+@config.command("get")
+@click.argument("keys", metavar="[KEY]...", nargs=-1)
+@click.option("--all", "is_all", is_flag=True, help="Also show configs that have their default value.")
+@click.option(
+    "--documentation", "is_documented", is_flag=True, help="Show the broker's documentation for each config."
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
+@click.option("--topic", metavar="TOPIC", help="Show the configs of this topic.")
+@click.option("--broker", type=click.IntRange(min=0), metavar="ID", help="Show the configs of this broker.")
+@click.option("--broker-defaults", is_flag=True, help="Show the cluster-wide broker defaults.")
+@click.option("--group", metavar="GROUP", help="Show the configs of this group (Kafka 4.0 or later).")
+@connection_options
+def show_configs(
+    target: ConnectionConfig,
+    keys: tuple[str, ...],
+    *,
+    is_all: bool,
+    is_documented: bool,
+    as_json: bool,
+    as_csv: bool,
+    **whose: Any,
+) -> None:
+    """Show configs and the source of each value.
+
+    Without --topic, --broker, --broker-defaults or --group, the first argument is a topic. Sensitive values are never
+    shown.
+    """
+    from ktui._tui.cli.configs.reading import show_configs
+
+    selectors = [
+        (option, (value,) if option == "topic" else value)
+        for option, value in whose.items()
+        if is_given(value)
+    ]
+    may_be_key = False
+    if keys and not selectors:
+        if keys[1:] and (kind := keys[0].removesuffix("s")) in ("topic", "broker", "group"):
+            raise click.UsageError(
+                f"Did you mean --{kind} {keys[1]}? For a topic named {keys[0]}, use --topic."
+            )
+        may_be_key = "." in keys[0]
+        selectors, keys = [("topic", keys[:1])], keys[1:]
+    if len(selectors) != 1:
+        raise click.UsageError("Specify exactly one of --topic, --broker, --broker-defaults or --group.")
+    if selectors[0] == ("group", ""):
+        raise click.UsageError("Specify a group name.")
+    (owner,) = config_owners_from_field(*selectors[0])
+    require_address(target)
+    run_command(
+        lambda: show_configs(
+            target,
+            owner,
+            keys,
+            is_all=is_all,
+            is_documented=is_documented,
+            as_json=as_json,
+            as_csv=as_csv,
+            _may_be_key=may_be_key,
+        )
+    )
+
+
+set_ = ChangeCommand(
+    "set",
+    "alter-configs",
+    """Set topic, broker or group configs.
+
+    Configs that you omit are unchanged.
+    """,
+)
+config.add_command(set_)
+delete = ChangeCommand(
+    "delete",
+    "alter-configs",
+    "Remove overrides and revert to the inherited values.",
+    in_place_of={
+        "sets": (),
+        "deletes": (click.Argument(["deletes"], metavar="KEY...", nargs=-1, required=True),),
+    },
+)
+config.add_command(delete)
