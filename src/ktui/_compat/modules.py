@@ -17,6 +17,7 @@ from typing import Any, Final, cast
 
 from ktui import old_names_of
 from ktui._compat.aliases import method_aliases
+from ktui._compat.keywords import with_old_keywords
 from ktui._compat.pickles import set_state
 
 
@@ -152,8 +153,9 @@ def _restore_from_now_on() -> None:
 
 
 @cache
-def _members() -> dict[str, dict[str, dict[str, str]]]:
-    return tomllib.loads(read_table("members.toml"))
+def table(file_name: str) -> dict[str, dict[str, dict[str, str]]]:
+    """Return a table of `old = "current"` names, by internal module and by class or function."""
+    return tomllib.loads(read_table(file_name))
 
 
 def _restore(module: ModuleType) -> None:
@@ -166,8 +168,10 @@ def _restore(module: ModuleType) -> None:
         if (released := RELEASED_NAMES.get(name)) is not None:
             look_up = _submodules_of(released) if "__path__" in namespace else old_names_of(released)
             namespace.setdefault("__getattr__", look_up)
-        for class_name, members in _members().get(name.removeprefix("ktui."), {}).items():
+        for class_name, members in table("members.toml").get(name.removeprefix("ktui."), {}).items():
             method_aliases(**members)(namespace[class_name])
+        for function, parameters in table("parameters.toml").get(name.removeprefix("ktui."), {}).items():
+            namespace[function] = with_old_keywords(namespace[function], parameters)
         for cls in list(namespace.values()):
             if isinstance(cls, type) and cls.__module__ == name:
                 _restore_fields(cls)
