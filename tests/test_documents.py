@@ -26,7 +26,7 @@ CODE: Final = sorted(
 )
 MIN_FRAGMENT_LENGTH: Final = 5
 """The minimum length of a message fragment that is searched for."""
-BASE_DIRECTORIES: Final = ("", "adapters", "tui", "widgets", "src/ktui/_compat")
+BASE_DIRECTORIES: Final = ("", "adapters", "tui", "tui/cli", "tui/views", "widgets", "src/ktui/_compat")
 """The directories to which a path in a document may be relative."""
 PATH: Final = re.compile(r"`([a-z_.]+(?:/[a-z_.]+)*(?:/|\.py|\.tcss))`")
 

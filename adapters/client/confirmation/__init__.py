@@ -11,4 +11,7 @@ too large to compare, `read_confirmed` runs a check beside it, and repeats the r
 
 A tail that follows asks one other broker in turn every 5 s. A broker is stale if, for a second, it reports lower
 leader epochs or fewer partitions than another, or still lists itself after the others have dropped it.
+
+`MetadataCheck` returns the newest view, with a `Doubt` unless it is confirmed. `describe_topics` always uses it.
+`run_command` prints the doubts about the snapshots of a report (`adapters/live/metadata_notes.py`).
 """

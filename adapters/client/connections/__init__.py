@@ -5,7 +5,9 @@ can be slow have lanes of their own, each with its own connection. `identity.py`
 connection before the pool uses it.
 
 Some requests block a ZooKeeper-mode broker's request handler until ZooKeeper is back. `lane_connection.py` passes
-all of them through the guard in `blocking/`.
+all of them through the guard in `blocking/`, whose `policy.py` denies them unless their `Purpose` and ZooKeeper's
+state allow them. Reads of topic configs avoid them through one reader (`adapters/zookeeper/configs/`), whose
+`route.py` tells an outage from a lack of access.
 
 aiokafka's connection class is the transport, and only `aiokafka_imports.py` imports it. `frame_reader.py`
 assembles each response in one buffer, because allocation was most of the cost of large responses. API versions
