@@ -434,7 +434,7 @@ def _controller_pool(target: ConnectionConfig, brokers: BrokerPool) -> BrokerPoo
         connect_timeout_s=target.timeout_s,
         network=brokers.network,
     )
-    controllers._gate = brokers._gate
+    controllers.gate = brokers.gate
     return controllers
 
 

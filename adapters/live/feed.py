@@ -128,7 +128,7 @@ class Feed:
 
     def refresh(self) -> None:
         """Poll everything immediately, including what was denied."""
-        self._call_on_loop(self.cluster.pool._gate.forget_refusals)
+        self._call_on_loop(self.cluster.pool.gate.forget_refusals)
         for source in self.cluster.sources:
             self._call_on_loop(source.refresh)
         self._call_on_loop(self.cluster.groups.refresh)

@@ -93,12 +93,12 @@ class FieldComparison:
     _typed: str = field(default="", kw_only=True)
     """The literal as it was typed without quotes, because `1.10` and `TRUE` can also be strings."""
     _zone: tzinfo | None = field(default=UTC, kw_only=True)
-    _comparator: Comparator = field(init=False, compare=False, repr=False)
+    comparator: Comparator = field(init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
         text = self.literal if isinstance(self.literal, str) else self._typed or json.dumps(self.literal)
         compare = COMPARISONS["==" if self.sign == "!=" else self.sign]
-        object.__setattr__(self, "_comparator", Comparator(compare, self.literal, text, self._zone))
+        object.__setattr__(self, "comparator", Comparator(compare, self.literal, text, self._zone))
 
     def holds(self, value: object) -> bool:
         """Return whether the JSON value satisfies the condition."""
@@ -106,9 +106,7 @@ class FieldComparison:
 
     def _find(self, value: object) -> bool | None:
         """Return the result of `_test_any`, before `!=` negates it. An array that contains null is not null."""
-        return _test_any(
-            self._comparator.test, self.path.select(value), opens_arrays=self.literal is not None
-        )
+        return _test_any(self.comparator.test, self.path.select(value), opens_arrays=self.literal is not None)
 
 
 @frozen

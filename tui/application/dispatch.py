@@ -123,7 +123,7 @@ class CommandDispatcher:
             "command": lambda: self._open_command_bar(""),
             "help": host.show_help,
             "clusters": host._switch_cluster,
-            "repaint": lambda: getattr(host, "_repaint", host.show_all)(),
+            "repaint": lambda: getattr(host, "repaint", host.show_all)(),
             "suspend": host.action_suspend_process,
             "pause": self._toggle_pause,
             "utc": self._toggle_utc,

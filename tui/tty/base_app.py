@@ -50,7 +50,7 @@ class BaseApp(OrderedKeysApp[Result], FlowControlledApp[Result]):
         if isinstance(event, events.Key) and not event.is_forwarded:
             event = as_main_key(event)
             if event.key == "ctrl+l":
-                self._repaint()
+                self.repaint()
         await super().on_event(event)
 
     async def _dispatch_input(self, event: InputEvent | AimedEvent) -> None:
@@ -66,9 +66,9 @@ class BaseApp(OrderedKeysApp[Result], FlowControlledApp[Result]):
         if not (self.is_headless or self.is_web):
             copy_through_tmux(text)
 
-    def _repaint(self) -> None:
+    def repaint(self) -> None:
         """Send the whole screen again, to erase what another program has written to the terminal."""
-        getattr(self, "_redraw_screen", self.refresh)()
+        getattr(self, "redraw_screen", self.refresh)()
 
     def run(self, **options: Any) -> Result | None:
         """Run the application on an event loop that takes priority over long computations on other threads."""

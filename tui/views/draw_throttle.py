@@ -8,7 +8,7 @@ from typing import Final
 from textual.timer import Timer
 from textual.widget import Widget
 
-from ktui._widgets.output.ordered_keys import SETTLE_DELAY_S
+from ktui._widgets.output.ordered_keys import SETTLE_DELAY_S, OrderedKeysApp
 
 MIN_DRAW_INTERVAL_S: Final = 0.1
 FAST_SCROLL_INTERVAL_S: Final = 0.25
@@ -46,7 +46,8 @@ class DrawThrottle:
 
     def _draw_unless_busy(self) -> None:
         """Let the response to a key go first. A redraw waits only once, so that a held key cannot starve it."""
-        if getattr(self._owner.app, "_is_handling_input", False):
+        app = self._owner.app
+        if isinstance(app, OrderedKeysApp) and app.is_handling_input:
             self._due += SETTLE_DELAY_S
             self._timer = self._owner.set_timer(SETTLE_DELAY_S, self._draw_when_due)
         else:

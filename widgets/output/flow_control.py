@@ -222,7 +222,7 @@ class FlowControlledApp(App[Result]):
 
     @on(Driver.SignalResume)
     @on(events.Resize)
-    def _redraw_screen(self) -> None:
+    def redraw_screen(self) -> None:
         """Resend the whole screen after a resize or resume, when the terminal's contents are lost."""
         if self._screen_buffer is not None:
             self._screen_buffer.invalidate()

@@ -65,7 +65,7 @@ class OrderedKeysApp(App[Result]):
         return bool(self._keys) and isinstance(self._keys[0], events.Key) and self._keys[0].is_printable
 
     @property
-    def _is_handling_input(self) -> bool:
+    def is_handling_input(self) -> bool:
         """Return whether the effect of the last key or click may not be on the screen yet."""
         return self._drain_task is not None
 

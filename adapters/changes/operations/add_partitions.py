@@ -56,7 +56,7 @@ _KEY_MAPPING_WARNING = (
     "that rely on co-partitioned topics."
 )
 _IGNORE_REASSIGNMENT = Field(
-    "_ignores_reassignment",
+    "ignores_reassignment",
     "Ignore a reassignment",
     "Add partitions during a reassignment, although they may get too many replicas.",
     option="--ignore-reassignment",
@@ -85,7 +85,7 @@ class AddPartitions(Change):
     """The ID of the topic that the plan was made for."""
     ignores_tiered_storage: bool = False
     """Whether the topic may be the index of tiered storage."""
-    _ignores_reassignment: bool = False
+    ignores_reassignment: bool = False
     """Whether partitions may be added during a reassignment, although they may get too many replicas."""
 
 
@@ -140,7 +140,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
     def command_args(self, change: AddPartitions) -> tuple[str, ...]:
         flags = (
             (OVERRIDE, change.ignores_tiered_storage),
-            (_IGNORE_REASSIGNMENT, change._ignores_reassignment),
+            (_IGNORE_REASSIGNMENT, change.ignores_reassignment),
         )
         override = (flag.option for flag, is_set in flags if is_set)
         return ("topic", "alter", Positional(change.topic), *_partition_args(change), *override)
@@ -194,7 +194,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
     def parameters(self, plan: ChangePlan, change: AddPartitions) -> Mapping[str, object]:
         before = None if plan.impact is None else plan.impact.partitions
         assignment = None if change.assignment is None else format_assignment(change.assignment)
-        override = {"ignore_reassignment": True} if change._ignores_reassignment else {}
+        override = {"ignore_reassignment": True} if change.ignores_reassignment else {}
         return {"partitions": change.count, "before": before, "assignment": assignment, **override}
 
     def _preconditions(self, change: AddPartitions) -> Preconditions:
@@ -248,7 +248,7 @@ def _copies_replica_count(context: PlanContext, change: AddPartitions) -> bool:
 
 def _not_moving(context: PlanContext, change: AddPartitions, *, is_moving: bool) -> Preconditions:
     """Require that no reassignment inflates the replica count."""
-    if not _copies_replica_count(context, change) or change._ignores_reassignment:
+    if not _copies_replica_count(context, change) or change.ignores_reassignment:
         return ()
 
     async def read(admin: AdminClient) -> bool:

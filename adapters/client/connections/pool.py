@@ -86,7 +86,7 @@ class BrokerPool:
         self._opened: WeakSet[Connection] = WeakSet()
         """Includes connections that no lane holds yet, because their callers have not resumed."""
         self._is_closed = False
-        self._gate = RequestGate()
+        self.gate = RequestGate()
         self.guard = BlockingGuard()
         self._config_reader: Callable[[], object] | None = None
         """Returns the `ConfigReader` for ZooKeeper-mode brokers."""
@@ -171,7 +171,7 @@ class BrokerPool:
         )
         other.shares_connections = self.shares_connections
         other._policy.borrow = partial(self._hand_over, other)
-        other._gate = self._gate
+        other.gate = self.gate
         other.learn(self._known)
         other.choice._stale = self.choice._stale
         other.guard._join(self.guard)
@@ -267,7 +267,7 @@ class BrokerPool:
         self._known = MappingProxyType({})
         self._last_addresses.clear()
         self._tried.clear()
-        self._gate.forget_refusals()
+        self.gate.forget_refusals()
         self.choice._stale = StaleBrokers()
 
     def opener_for(self, security: Security) -> ConnectionOpener:
@@ -325,7 +325,7 @@ class BrokerPool:
         """End the reconnect backoff of one node. Without a node, end it for all, even after a refusal."""
         if node is None:
             self._connector.retry_now()
-            self._gate.forget_refusals()
+            self.gate.forget_refusals()
             for endpoint in self._endpoints.values():
                 endpoint.back_off.reset()
         elif (address := self.address_of(node)) is not None and address in self._endpoints:
@@ -457,10 +457,10 @@ class BrokerPool:
         """Open a verified connection, unless it leads to a discovered controller that speaks another protocol."""
         connect = partial(self._connect_and_verify, address, timeout_s)
         was_reached = address in self._endpoints and self._endpoints[address].was_reached
-        if was_reached or self._is_broker(address) or address in self._gate.named_controllers:
+        if was_reached or self._is_broker(address) or address in self.gate.named_controllers:
             return await connect()
         return await unless_mismatched(
-            self._gate.mismatches, address, connect, lambda: self._connector._check_port(address, timeout_s)
+            self.gate.mismatches, address, connect, lambda: self._connector._check_port(address, timeout_s)
         )
 
     async def _connect_and_verify(self, address: Address, timeout_s: float) -> Connection:
@@ -496,7 +496,7 @@ class NodeLink:
         self, pool: BrokerPool, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool
     ) -> None:
         self._pool = pool
-        self._gate = pool._gate
+        self.gate = pool.gate
         self._node = node
         self._lane = lane
         self._timeout_s = timeout_s
@@ -508,7 +508,7 @@ class NodeLink:
         return self._pool.address_of(self._node)
 
     @property
-    def _controller_address(self) -> Address | None:
+    def controller_address(self) -> Address | None:
         """The node's address, or None if it is a broker."""
         node = self._node
         return node if isinstance(node, Address) and not self._pool._is_broker(node) else None
@@ -536,7 +536,7 @@ class NodeLink:
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         send = partial(self._send, api_key, version, body, is_flexible=is_flexible)
-        return await self._gate.send(self._lane, len(body), send)
+        return await self.gate.send(self._lane, len(body), send)
 
     async def _send(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         call = LaneRequest(
@@ -571,7 +571,7 @@ class AnyLink:
 
     def __init__(self, pool: BrokerPool, lane: Lane, *, timeout_s: float, is_urgent: bool) -> None:
         self._pool = pool
-        self._gate = pool._gate
+        self.gate = pool.gate
         self._choice = pool.choice
         self._lane = lane
         self._timeout_s = timeout_s
@@ -591,7 +591,7 @@ class AnyLink:
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         send = partial(self._send, api_key, version, body, is_flexible=is_flexible)
-        return await self._gate.send(self._lane, len(body), send)
+        return await self.gate.send(self._lane, len(body), send)
 
     async def _send(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         deadline = _deadline(self._timeout_s)

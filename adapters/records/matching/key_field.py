@@ -20,7 +20,7 @@ class KeyFieldTest(FieldTest):
         self.required_value: str | None = None
         """A number that every matching key has, if there is one."""
         if isinstance(expression, FieldComparison) and expression.sign in ("==", "!=") and self._wants_number:
-            comparator = expression._comparator
+            comparator = expression.comparator
             if comparator._epoch is None and comparator._instant is None:
                 self._find = replace(expression, literal=comparator._text)._find
                 is_plain = as_number(comparator._text) is not None

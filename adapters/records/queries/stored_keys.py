@@ -22,7 +22,7 @@ class StoredKey(str):
         return key
 
     def __eq__(self, other: object) -> bool:
-        return self.data == getattr(other, "data", None) and str.__eq__(self, other) is True
+        return self.data == _stored_data(other) and str.__eq__(self, other) is True
 
     def __ne__(self, other: object) -> bool:
         return not self == other
@@ -45,6 +45,11 @@ class ReadableKey(str):
         return key
 
 
+def _stored_data(value: object) -> bytes | None:
+    """Return the identity of a `StoredKey`, or None for any other value."""
+    return value.data if isinstance(value, StoredKey) else None
+
+
 def lookalikes(keys: Iterable[FieldValue]) -> set[str]:
     """Return the values that stand for several stored keys."""
     return {value for value, count in Counter(map(str, set(keys))).items() if count > 1}
@@ -56,7 +61,7 @@ def row_value(key: FieldValue, ambiguous: set[str]) -> FieldValue:
         return key
     if (value := str(key)) not in ambiguous:
         return value
-    if (data := getattr(key, "data", None)) is not None:
+    if (data := _stored_data(key)) is not None:
         stored = data.decode("utf-8", "backslashreplace") if is_text(data) else f"{value} (0x{data.hex()})"
         value = encode_basestring(stored)
     return StoredKey(value, data)
@@ -66,4 +71,4 @@ def is_in_row(value: FieldValue, row: FieldValue) -> bool:
     """Return whether a record with this value was counted in the row with that `row_value`."""
     if not isinstance(row, StoredKey):
         return row == (str(value) if isinstance(value, str) else value)
-    return row == value if row.data is None else row.data == getattr(value, "data", None)
+    return row == value if row.data is None else row.data == _stored_data(value)

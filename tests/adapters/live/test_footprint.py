@@ -138,7 +138,7 @@ def test_exhausted_limit_pauses_all_other_polls_without_any_failure(monkeypatch:
     async def scenario() -> None:
         before = console.states[-1]
         console.states.clear()
-        budget = console.cluster.pool._gate.budget = TrafficBudget(10_000, clock=time.monotonic)
+        budget = console.cluster.pool.gate.budget = TrafficBudget(10_000, clock=time.monotonic)
         budget.spend(int(10_000 * (BURST_WINDOW_S + 150)))
         await asyncio.sleep(65)  # Each poller uses up the turn that it already has.
         assert (await console.requests_in(70)).keys() == {"ApiVersions", "DescribeCluster", "DescribeQuorum"}

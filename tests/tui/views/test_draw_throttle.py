@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 from ktui._tui.views.draw_throttle import MAX_DRAW_INTERVAL_S, DrawThrottle
+from ktui._widgets.output.ordered_keys import OrderedKeysApp
 from tests.tui.scripted_feed import Clocks
 
 
@@ -23,7 +25,7 @@ def test_redraw_interval_doubles_up_to_the_maximum_while_timers_fire_late() -> N
 
 
 def test_redraw_waits_once_for_a_key_that_is_being_handled() -> None:
-    timers, draws, app = [], [], SimpleNamespace(_is_handling_input=True)
+    timers, draws, app = [], [], Mock(OrderedKeysApp, is_handling_input=True)
     owner = SimpleNamespace(app=app, set_timer=lambda _, fire: timers.append(fire) or fire)
     throttle = DrawThrottle(owner, lambda: draws.append(1), Clocks().monotonic)
     throttle.request_draw()

@@ -74,7 +74,8 @@ class RecordList:
 
     def update_record_pane(self) -> None:
         """Show the record under the cursor in the record pane. While following, that is the newest record."""
-        record, window = self.cursor_record, getattr(self._lines.shown, "window", EMPTY_WINDOW)
+        record, shown = self.cursor_record, self._lines.shown
+        window = shown.window if isinstance(shown, RecordLines) else EMPTY_WINDOW
         self.in_full, self._pane_number, state = record, self._lines.cursor, self._state
         position = format_position((self._lines.cursor or 0) - window.first + 1, len(window))
         # The list grows faster than the position is redrawn.

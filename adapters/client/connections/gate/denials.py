@@ -21,7 +21,7 @@ class Denials:
         """Look up the resources for a link, or for all brokers of a pool."""
         self._memory = gate_of(link).denials
         # All brokers share their ACLs, but a controller's listener may see another principal.
-        self._request = getattr(link, "_controller_address", None), api, kind
+        self._request = getattr(link, "controller_address", None), api, kind
         recalled = ((name, self._memory.recall((self._request, name))) for name in names)
         self.remembered = {name: error for name, error in recalled if error} if self._memory else {}
         self.to_request = [name for name in names if name not in self.remembered]

@@ -97,5 +97,5 @@ class RequestGate:
 
 def gate_of(owner: object) -> RequestGate:
     """Return the gate of a pool or link. Other implementations of their protocols get one without a limit."""
-    gate = getattr(owner, "_gate", None)
+    gate = getattr(owner, "gate", None)
     return gate if isinstance(gate, RequestGate) else RequestGate()

@@ -127,7 +127,7 @@ async def test_reassignment_refuses_new_partitions_without_the_override(
     stage.set_partitions(partition(0, (1, 2), (1,)))
     moving = {("orders", 0): ((2,), (1,))}
     cluster = InMemoryCluster(stage.admin, moving={} if starts_late else moving)
-    plan = await stage.plan(AddPartitions("orders", 3, _ignores_reassignment=is_ignored))
+    plan = await stage.plan(AddPartitions("orders", 3, ignores_reassignment=is_ignored))
     cluster.moving = moving
     with nullcontext() if is_ignored else pytest.raises(GuardError, match="--ignore-reassignment"):
         await stage.operator.apply(as_reviewed(plan) if starts_late else plan, typed="yes")

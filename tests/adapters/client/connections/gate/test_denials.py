@@ -92,7 +92,7 @@ async def test_only_the_user_repeats_a_denied_resource(
     api: ApiKey, version: int, send: Callable[[Link], Awaitable[object]]
 ) -> None:
     link = scripted(api, version, answer(*NAMES), answer("public"), answer(*NAMES))
-    vars(link)["_gate"] = RequestGate()
+    vars(link)["gate"] = RequestGate()
     with automatic():
         assert comparable(await send(link)) == comparable(await send(link))
     await send(link)
@@ -121,7 +121,7 @@ async def test_empty_list_of_log_dirs_for_no_replicas_does_not_block_a_full_list
     version, first, second, is_denied
 ) -> None:
     link = scripted(ApiKey.DESCRIBE_LOG_DIRS, version, {}, {"results": [{"log_dir": "/a"}]})
-    link._gate = RequestGate()
+    link.gate = RequestGate()
     with automatic():
         with pytest.raises(AuthorizationError):
             await describe_log_dirs(link, first)

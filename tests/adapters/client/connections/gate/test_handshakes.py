@@ -33,7 +33,7 @@ async def test_only_a_discovered_controller_is_spared_and_its_death_is_still_not
     listener = socket.create_server(("127.0.0.1", 0))
     address = Address(*listener.getsockname())
     pool = BrokerPool([address] if node == "broker" else [], Security(SecurityProtocol.SSL))
-    pool._gate.named_controllers = frozenset([address] if node == "named" else [])
+    pool.gate.named_controllers = frozenset([address] if node == "named" else [])
     with LocalServer(reject, listener):
         assert await attempt() == (FailureKind.CLOSED, True)
         assert await attempt() == (FailureKind.CLOSED, node != "discovered")
