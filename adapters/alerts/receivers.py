@@ -54,6 +54,10 @@ class AlertDeliveryError(AdapterError):
     _retry_after_s: float | None = None
     """The wait that a receiver with a rate limit requested, or None for any other failure."""
 
+    def __init__(self, *args: object, retry_after_s: float | None = None) -> None:
+        super().__init__(*args)
+        self._retry_after_s = retry_after_s
+
 
 class AlertRejectedError(AlertDeliveryError):
     """Raised when the receiver responds but rejects the alert."""
@@ -163,10 +167,9 @@ def _delivery_error(error: urllib.error.HTTPError) -> AlertDeliveryError:
     """Return the exception for an error response. An alert is resent after any of them: a duplicate beats a loss."""
     meaning = classify_failure(error.code)
     is_outage = meaning is HttpFailure.OUTCOME_UNKNOWN or error.code >= HTTPStatus.INTERNAL_SERVER_ERROR
-    failure = (AlertDeliveryError if is_outage else AlertRejectedError)(_describe_status(error.code))
-    if meaning is HttpFailure.THROTTLED:
-        failure._retry_after_s = retry_after_s(error)
-    return failure
+    error_class = AlertDeliveryError if is_outage else AlertRejectedError
+    wait_s = retry_after_s(error) if meaning is HttpFailure.THROTTLED else None
+    return error_class(_describe_status(error.code), retry_after_s=wait_s)
 
 
 def _describe_status(code: int) -> str:

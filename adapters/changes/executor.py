@@ -122,13 +122,15 @@ class ChangeExecutor:
         around_send: Callable[
             [ChangePlan], contextlib.AbstractAsyncContextManager[object]
         ] = contextlib.nullcontext,
+        can_read_zookeeper: Callable[[], Awaitable[bool]] | None = None,
     ) -> None:
         """Create the executor.
 
         `principal` is the authenticated principal, for the audit log. `lock` is shared with the code that
         unlocks it. `on_done` is called for each change that the cluster accepted. `verify_cluster` raises
         `WrongClusterError` if one of the cluster's addresses leads to another cluster. `around_send` returns a
-        context manager that is active while a change that has passed the guards is sent.
+        context manager that is active while a change that has passed the guards is sent. `can_read_zookeeper`
+        returns whether ZooKeeper is known to work.
         """
         self._around_send = around_send
         self._verify_cluster = verify_cluster
@@ -146,7 +148,7 @@ class ChangeExecutor:
         self._audit = AuditLog(self._paths.audit)
         self._wait_policy = patience or WaitPolicy()
         self._is_interruptible = self._obeys_lock = True
-        self._can_read_zookeeper: Callable[[], Awaitable[bool]] | None = None
+        self._can_read_zookeeper = can_read_zookeeper
 
     async def defaults(self) -> TopicDefaults:
         """Read the brokers' defaults for new topics."""

@@ -90,6 +90,8 @@ class GroupPoller:
         snapshot: Callable[[], ClusterSnapshot],
         on_view: Callable[[GroupsSnapshot], None] = lambda view: None,
         read_habits: ReadCommitPatterns | None = None,
+        *,
+        is_topic_idle: Callable[[str], bool] = lambda topic: False,
     ) -> None:
         self.snapshot = snapshot
         self.pace, self.idle_step_s = 1.0, IDLE_STEP_S
@@ -118,7 +120,7 @@ class GroupPoller:
         self._priority_schedule = GroupPollSchedule(PRIORITY_CYCLE_S)
         self._priority_groups: set[str] = set()
         """Off-screen groups that are new or may be stuck. Their members and first unread records are read too."""
-        self._resting = RestingGroups()
+        self._resting = RestingGroups(is_topic_idle=is_topic_idle)
         self._consumer_search: TopicConsumerSearch | None = None
         self._on_view = on_view
         self._read_patterns = read_habits

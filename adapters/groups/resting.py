@@ -17,8 +17,8 @@ _REST_S: Final = MAX_CYCLE_S + 5
 class RestingGroups:
     """The groups that have no members, did not commit between two polls, and consume only idle topics."""
 
-    def __init__(self) -> None:
-        self.is_topic_idle: Callable[[str], bool] = lambda topic: False
+    def __init__(self, *, is_topic_idle: Callable[[str], bool] = lambda topic: False) -> None:
+        self.is_topic_idle = is_topic_idle
         """A function that returns whether a topic is known to have no traffic. By default, no group rests."""
         self._rests: dict[str, tuple[float, frozenset[str]]] = {}
         """The end of each group's rest, and its topics."""

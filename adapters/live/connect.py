@@ -10,6 +10,7 @@ from functools import cached_property, partial
 from typing import TYPE_CHECKING, Final, Generic, TypeVar, cast
 
 from ktui._adapters.changes.lock import WriteLock
+from ktui._adapters.client.connections.blocking.policy import Role
 from ktui._adapters.client.connections.config import ConnectionConfig
 from ktui._adapters.client.connections.pool import BrokerPool
 from ktui._adapters.client.connections.timeouts import network_timeout
@@ -100,7 +101,7 @@ class LiveCluster(Generic[Maker]):
         )
         if self.target._is_timeout_typed:
             admin.client._limit_failover(self.target.timeout_s)
-        executor = ChangeExecutor(
+        return ChangeExecutor(
             admin,
             self.target,
             principal=self.pool.security.principal,
@@ -109,9 +110,8 @@ class LiveCluster(Generic[Maker]):
             on_done=self._on_change_applied,
             verify_cluster=self._verify_addresses,
             around_send=self._track_change,
+            can_read_zookeeper=self._can_read_zookeeper,
         )
-        executor._can_read_zookeeper = self._can_read_zookeeper
-        return executor
 
     async def _can_read_zookeeper(self) -> bool:
         source = self.poll._config_source
@@ -169,13 +169,14 @@ class LiveCluster(Generic[Maker]):
         from ktui._adapters.groups.history.commit_patterns import CommitPatternReader
         from ktui._adapters.groups.poller import GroupPoller
 
-        snapshot = self.pictures.snapshot
-        poller = GroupPoller(
-            self.pool, snapshot, self.pictures.take_groups, CommitPatternReader(self.pool, snapshot)
+        snapshot, poll = self.pictures.snapshot, self.poll
+        return GroupPoller(
+            self.pool,
+            snapshot,
+            self.pictures.take_groups,
+            CommitPatternReader(self.pool, snapshot),
+            is_topic_idle=lambda topic: poll.state.may_rest and poll.rates._is_topic_idle(topic),
         )
-        poll = self.poll
-        poller._resting.is_topic_idle = lambda topic: poll.state.may_rest and poll.rates._is_topic_idle(topic)
-        return poller
 
     @cached_property
     def transactions(self) -> TransactionPoller:
@@ -374,17 +375,19 @@ def make_cluster(
     ahead: HeadStart | None = None,
     follows_replacement: bool = False,
     scope: Scope = LIVE,
+    role: Role = Role.COMMAND,
 ) -> LiveCluster[Maker]:
     """Create a cluster's connection pools and metadata sources, without connecting.
 
     With `follows_replacement`, it switches to another cluster that takes over the bootstrap address. That is
-    only for unattended callers that change nothing. See `PollSource` for the other options. Raises ConfigError
-    if a file or value is invalid.
+    only for unattended callers that change nothing. `role` selects the rules for requests that can block on ZooKeeper.
+    See `PollSource` for the other options. Raises ConfigError if a file or value is invalid.
     """
     pictures = pictures or cast("Maker", _create_state_publisher())
     pictures.set_limits(target.limits)
     brokers = create_broker_lookup(target, ahead.pool if ahead else None)
     pool, zookeeper_access = brokers.pool, brokers.zookeeper
+    pool.guard._policy.role = role  # The pool of a head start is older than the cluster.
     controllers = _controller_pool(target, pool)
     poll = PollSource(
         target,
@@ -399,13 +402,13 @@ def make_cluster(
         counts_hidden=counts_hidden,
         ahead=ahead,
         scope=scope,
+        config_readers=brokers._config_readers,
     )
     poll.state.follows_replacement = follows_replacement
     zookeeper = (
         None if zookeeper_access is None else zookeeper_access.source(lambda: poll.state.expected_cluster_id)
     )
     brokers._config_readers.source = zookeeper
-    poll._use_config_readers(brokers._config_readers)
     if zookeeper is not None:
         poll._add_zookeeper_checks(zookeeper)
     log = _create_metadata_log_source(poll) if target.live_log else None
@@ -427,15 +430,14 @@ def _controller_pool(target: ConnectionConfig, brokers: BrokerPool) -> BrokerPoo
     security = target.security_for_controllers()
     if security is None:
         return brokers
-    controllers = BrokerPool(
+    return BrokerPool(
         (),
         connector=brokers.opener_for(security),
         identity=brokers.identity,
         connect_timeout_s=target.timeout_s,
         network=brokers.network,
+        gate=brokers.gate,
     )
-    controllers.gate = brokers.gate
-    return controllers
 
 
 def _create_state_publisher() -> StatePublisher:

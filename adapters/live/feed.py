@@ -37,9 +37,8 @@ class Feed:
         self.screen = ScreenPriority()
         pictures = StatePublisher(self._publish, screen=self.screen, is_beside=True)
         pictures.problems.unclean.keep_s = inf  # in the console, the user dismisses it
-        self.cluster: LiveCluster = make_cluster(target, pictures)
+        self.cluster: LiveCluster = make_cluster(target, pictures, role=Role.CONSOLE)
         self.cluster.poll.state.rests = True
-        self.cluster.pool.guard._policy.role = Role.CONSOLE
         self._on_state: StateCallback = lambda picture: None
         self.witness: StateCallback = lambda picture: None
         """A callback that receives every cluster state on the feed's thread, regardless of who displays it."""

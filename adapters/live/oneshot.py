@@ -598,8 +598,8 @@ async def open_cluster(
         ahead=ahead,
         follows_replacement=follows_replacement,
         scope=LIVE if target.live_log else scope,
+        role=_role,
     )
-    live_cluster.pool.guard._policy.role = _role
     live_cluster.pool.shares_connections = not scope.follows_changes
     live_cluster.poll.topics.hidden.counts_at_any_size = at_any_size
     live_cluster.poll.internal_topics.is_on_demand = True

@@ -86,8 +86,12 @@ class PollSource:
         counts_hidden: bool = False,
         ahead: HeadStart | None = None,
         scope: Scope = LIVE,
+        config_readers: ConfigReaders | None = None,
     ) -> None:
-        """Without `with_settings`, read only the configs needed for severity. `TopicsPoller` takes `counts_hidden`."""
+        """Without `with_settings`, read only the configs needed for severity. `TopicsPoller` takes `counts_hidden`.
+
+        `config_readers` is the pool's source of ZooKeeper-mode topic configs.
+        """
         self._find_brokers = find_brokers
         self._find_error: AdapterError | None = None
         log = LogCoverage(is_wanted=target.live_log, on_change=self._on_log_change)
@@ -98,13 +102,15 @@ class PollSource:
             ahead, with_settings=with_settings, counts_hidden=counts_hidden
         )
         self.each_controller, self.cut_off = EachControllerPoller(self.state), CutOffPoller(self.state)
-        self.controller = ControllerPoller(self.state, self._on_quorum)
-        self.kind = ModePoller(self.state, self.settings.on_releases)
-        self.brokers = BrokersPoller(self.state, self._on_brokers, snapshot)
+        self.kind = ModePoller(self.state, self.settings.on_releases, snapshot=snapshot)
+        self.controller = self._create_controller_poller(config_readers)
+        self.brokers = self._create_brokers_poller(snapshot)
         self.liveness = LivenessPoller(self.state, self.brokers.hurry)
         self.advertised = AdvertisedPoller(self.state, self.kind, self.last_error)
         self.mismatches = MismatchPoller(self.state)
-        self.moving = ReassignmentsPoller(self.state, snapshot)
+        self.moving = ReassignmentsPoller(
+            self.state, snapshot, is_resting=lambda: scope.follows_changes and self.topics._is_resting
+        )
         self._snapshot, self._on_rates = snapshot, on_rates
         self.log_dirs = LogDirsPoller(self.state, self.rates.record_log_sizes if with_rates else None)
         self.visible = VisibleTopicsPoller(self.state, self.topics)
@@ -119,6 +125,29 @@ class PollSource:
             self._add_rate_pollers()
         if not scope.has_health:
             self._drop_health_pollers()
+        if config_readers is not None:
+            self._add_config_source(config_readers)
+
+    def _create_controller_poller(self, readers: ConfigReaders | None) -> ControllerPoller:
+        if readers is None:
+            return ControllerPoller(self.state, self._on_quorum)
+        return ControllerPoller(
+            self.state,
+            self._on_quorum,
+            read_znode=lambda: readers.get().controller_znode(self.state.any_broker()),
+            modes_read=self.kind.first_round,
+        )
+
+    def _create_brokers_poller(self, snapshot: Callable[[], ClusterSnapshot]) -> BrokersPoller:
+        if not self.state.scope.follows_changes:
+            return BrokersPoller(self.state, self._on_brokers, snapshot)
+        return BrokersPoller(
+            self.state,
+            self._on_brokers,
+            snapshot,
+            before_report=TopicsFirst(self.state, self.topics).wait,
+            next_header=self.topics._next_header,
+        )
 
     def _create_topics_poller(
         self, ahead: HeadStart | None, *, with_settings: bool, counts_hidden: bool
@@ -165,11 +194,7 @@ class PollSource:
         )
         if self.state.scope.follows_changes:
             self._pollers += [self.cut_off, self._stale_views, self.controller.roles]
-            self.brokers._before_report = TopicsFirst(self.state, self.topics).wait
-            self.brokers._next_header = self.topics._next_header
-            self.moving._is_resting = lambda: self.topics._is_resting
         self._pollers += [DefaultsPoller(self.state)] if self.state.target.live_log else []
-        self.kind._snapshot = self._snapshot
         self._cross_checks: list[Poller] = []
         self._zookeeper_witness = ZooKeeperWitnessPoller(self.state, self._snapshot)
         self._add_cross_check(SharedAddressPoller(self.state))
@@ -195,11 +220,9 @@ class PollSource:
         if self.state.scope.follows_changes and self.state.scope.has_health:
             self._pollers.append(poller)
 
-    def _use_config_readers(self, readers: ConfigReaders) -> None:
-        """Follow the pool's source of ZooKeeper-mode topic configs. Call this before `run`."""
+    def _add_config_source(self, readers: ConfigReaders) -> None:
+        """Follow the pool's source of ZooKeeper-mode topic configs."""
         self._zookeeper_witness.policy = readers.policy
-        self.controller._read_znode = lambda: readers.get().controller_znode(self.state.any_broker())
-        self.controller._modes_read = self.kind.first_round
         self._config_source = ConfigSourcePoller(self.state, readers, self.settings, self.topics)
         if self.state.scope.follows_changes and self.state.scope.has_health:
             self._pollers.append(self._config_source)

@@ -73,10 +73,14 @@ class BrokersPoller(Poller):
         state: PollState,
         on_change: Callable[[bool], None],
         snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot,
+        *,
+        before_report: Callable[[Collection[int]], Awaitable[None]] | None = None,
+        next_header: Callable[[], Awaitable[MetadataHeader | None]] | None = None,
     ) -> None:
         """Create the poller. `on_change` is called when the brokers change or become reachable again.
 
-        Its argument is whether any brokers were known before.
+        Its argument is whether any brokers were known before. `before_report` is awaited with the unfenced brokers
+        of each response. `next_header` waits for a Metadata response that may save the poller its own request.
         """
         super().__init__(state)
         self._on_change = on_change
@@ -89,8 +93,8 @@ class BrokersPoller(Poller):
         """Whether the last broker that was queried failed to respond."""
         self._racing: set[asyncio.Task[ClusterDescription]] = set()
         self.last_error: AdapterError | None = None
-        self._before_report: Callable[[Collection[int]], Awaitable[None]] | None = None
-        self._next_header: Callable[[], Awaitable[MetadataHeader | None]] | None = None
+        self._before_report = before_report
+        self._next_header = next_header
         self._last_response: ClusterDescription | None = None
         self._described_at = 0.0
         self._fenced_backoffs: defaultdict[int, Backoff] = defaultdict(partial(Backoff, time.monotonic))

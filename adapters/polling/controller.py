@@ -95,10 +95,18 @@ class ControllerPoller(Poller):
     is_vital = True
 
     def __init__(
-        self, state: PollState, on_quorum: Callable[[QuorumResponse | None], None] = lambda response: None
+        self,
+        state: PollState,
+        on_quorum: Callable[[QuorumResponse | None], None] = lambda response: None,
+        *,
+        read_znode: Callable[[], Awaitable[ControllerNode | None]] | None = None,
+        modes_read: asyncio.Event | None = None,
     ) -> None:
         """Create the poller. `on_quorum` is called with each response from the leader, or None while there is
         no leader.
+
+        During a migration, `read_znode` reads the controller's znode, and `modes_read` is set once the brokers'
+        modes have been polled.
         """
         super().__init__(state)
         self._on_quorum = on_quorum
@@ -127,8 +135,8 @@ class ControllerPoller(Poller):
         self._direct_tried_at: dict[Address, float] = {}
         self._direct_after_s = 0.0
         """How long to rely on forwarding while that works. A controller with other security logs each attempt."""
-        self._read_znode: Callable[[], Awaitable[ControllerNode | None]] | None = None
-        self._modes_read: asyncio.Event | None = None
+        self._read_znode = read_znode
+        self._modes_read = modes_read
 
     def period_s(self) -> float:
         is_searching = self.state.mode is Mode.KRAFT and self._preferred_node is None

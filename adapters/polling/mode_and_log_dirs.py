@@ -61,11 +61,17 @@ class ReassignmentsPoller(Poller):
 
     what = REASSIGNMENTS
 
-    def __init__(self, state: PollState, snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot) -> None:
+    def __init__(
+        self,
+        state: PollState,
+        snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot,
+        *,
+        is_resting: Callable[[], bool] = lambda: False,
+    ) -> None:
         """Create the poller. `snapshot` returns the cluster state, which is used while the metadata log is live."""
         super().__init__(state)
         self._snapshot = snapshot
-        self._is_resting: Callable[[], bool] = lambda: False
+        self._is_resting = is_resting
 
     def period_s(self) -> float:
         is_idle = self._is_resting() and not self.state.is_moving
@@ -184,7 +190,11 @@ class ModePoller(EachBrokerPoller):
     what = VERSIONS
 
     def __init__(
-        self, state: PollState, on_releases: Callable[[Collection[str]], None] = lambda releases: None
+        self,
+        state: PollState,
+        on_releases: Callable[[Collection[str]], None] = lambda releases: None,
+        *,
+        snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot,
     ) -> None:
         super().__init__(state)
         if not state.scope.follows_changes:
@@ -195,7 +205,7 @@ class ModePoller(EachBrokerPoller):
         self._is_migrating: dict[int, bool] = {}
         self._refusing: set[int] = set()
         self._first_versions: ApiVersions | None = None
-        self._snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot
+        self._snapshot = snapshot
 
     def full_period_s(self) -> float:
         """Return the interval between polls of all brokers, which is short while the mode is still being detected."""

@@ -195,9 +195,9 @@ class ClusterSupervisor:
         target, publisher = self._open_target(), StatePublisher(is_beside=True)
         files = (target.command_config, target.controller_command_config, target.server_config)
         self._file_versions = {file: _file_version(file) for file in files if file}
-        cluster = make_cluster(target, publisher, with_rates=self._with_rates, follows_replacement=True)
-        cluster.pool.guard._policy.role = Role.WATCH
-        return cluster
+        return make_cluster(
+            target, publisher, with_rates=self._with_rates, follows_replacement=True, role=Role.WATCH
+        )
 
     async def _run_cluster(self, cluster: LiveCluster) -> None:
         """Run the cluster's sources, and return if authentication fails before the brokers have ever responded.

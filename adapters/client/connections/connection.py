@@ -348,8 +348,8 @@ class ConnectionOpener:
                 sock = await opening(progress)
             except OSError as error:  # every address failed, so no other attempt can get further
                 raise self._connect_error(address, error, ConnectStep.CONNECT, None) from None
-            transport = Transport(address, self)
-            transport._early_request = early = self._early_request_for(address)
+            early = self._early_request_for(address)
+            transport = Transport(address, self, early_request=early)
             try:
                 await transport.handshake(sock, progress)
             except BaseException:

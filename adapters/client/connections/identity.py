@@ -33,9 +33,11 @@ class ClusterIdentity:
     Unless the user expects an ID, the first broker that reports one decides it.
     """
 
-    def __init__(self, read_id: ReadClusterId, expected: str | None = None) -> None:
+    def __init__(
+        self, read_id: ReadClusterId, expected: str | None = None, *, early_request: RawRequest | None = None
+    ) -> None:
         self._read_id = read_id
-        self._early_request: RawRequest | None = None
+        self._early_request = early_request
         """The request of `read_id` in a version that nearly all brokers support, so that it needs no negotiation."""
         self._last_metadata: tuple[int, bytes] | None = None
         """The version and body of the last response that verified a broker. It also lists the other brokers."""
@@ -66,8 +68,7 @@ class ClusterIdentity:
 
         Pools that keep the old identity, as running tails do, stay with the old cluster.
         """
-        successor = ClusterIdentity(self._read_id)
-        successor._early_request = self._early_request
+        successor = ClusterIdentity(self._read_id, early_request=self._early_request)
         successor.pin(cluster_id)
         return successor
 

@@ -69,6 +69,8 @@ class BrokerPool:
         identity: ClusterIdentity | None = None,
         connect_timeout_s: float = 0.0,
         network: NetworkMeter | None = None,
+        gate: RequestGate | None = None,
+        config_reader: Callable[[], object] | None = None,
     ) -> None:
         """`connect_timeout_s` is the least time for each stage of connecting, even if the caller gives up sooner."""
         self.network = network or NetworkMeter()
@@ -86,9 +88,10 @@ class BrokerPool:
         self._opened: WeakSet[Connection] = WeakSet()
         """Includes connections that no lane holds yet, because their callers have not resumed."""
         self._is_closed = False
-        self.gate = RequestGate()
+        self.gate = gate or RequestGate()
+        """The traffic limit and the remembered refusals, which all pools of a cluster share."""
         self.guard = BlockingGuard()
-        self._config_reader: Callable[[], object] | None = None
+        self._config_reader = config_reader
         """Returns the `ConfigReader` for ZooKeeper-mode brokers."""
         self._on_close: Callable[[], Awaitable[None]] | None = None
         self.choice = PreferredEndpoints(
@@ -168,14 +171,14 @@ class BrokerPool:
             identity=self.identity,
             connect_timeout_s=self._policy.timeout_s,
             network=self.network,
+            gate=self.gate,
+            config_reader=self._config_reader,
         )
         other.shares_connections = self.shares_connections
         other._policy.borrow = partial(self._hand_over, other)
-        other.gate = self.gate
         other.learn(self._known)
         other.choice._stale = self.choice._stale
         other.guard._join(self.guard)
-        other._config_reader = self._config_reader
         return other
 
     def _hand_over(self, sibling: BrokerPool, address: Address) -> Connection | None:

@@ -86,7 +86,9 @@ class ClusterAccess(Protocol):
 class Transport(AIOKafkaConnection):  # type: ignore[misc]
     """An aiokafka connection that takes an already connected socket and reads with a `FrameReader`."""
 
-    def __init__(self, address: Address, connector: ClusterAccess) -> None:
+    def __init__(
+        self, address: Address, connector: ClusterAccess, *, early_request: RawRequest | None = None
+    ) -> None:
         super().__init__(
             address.host,
             address.port,
@@ -108,7 +110,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self._on_lost: Callable[[float], None] | None = None
         self._max_response_bytes = _MAX_HANDSHAKE_BYTES
         self._response_count = 0
-        self._early_request: RawRequest | None = None
+        self._early_request = early_request
         """A request to send right behind ApiVersions, until its response is taken."""
         self._early_response: asyncio.Future[bytes] | None = None
         self._early_sent_at = 0.0

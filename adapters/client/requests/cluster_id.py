@@ -51,9 +51,9 @@ def _decode_header(version: int, response: bytes) -> MetadataHeader:
 
 def verified_pool(target: ConnectionConfig) -> BrokerPool:
     """Return a pool for the target's brokers that verifies the cluster id of every connection. Raises ConfigError."""
-    identity = ClusterIdentity(read_cluster_id, target.expect_cluster_id)
     body = encode_metadata(_COMMON_VERSION, [])
-    identity._early_request = RawRequest(ApiKey.METADATA, _COMMON_VERSION, body, is_flexible=False)
+    early_request = RawRequest(ApiKey.METADATA, _COMMON_VERSION, body, is_flexible=False)
+    identity = ClusterIdentity(read_cluster_id, target.expect_cluster_id, early_request=early_request)
     return BrokerPool(
         target.bootstrap_servers,
         target.security_for_brokers(),

@@ -61,6 +61,8 @@ class Decoder:
         on_change: Callable[[], object] = lambda: None,
         formats: RecordFormats = TEXT_FORMATS,
         commands: Sequence[DecoderCommand] = (),
+        *,
+        samples: Samples | None = None,
     ) -> None:
         """Create a decoder. `on_change` is called when a pending schema has loaded or failed to load."""
         self.on_change = on_change
@@ -72,7 +74,7 @@ class Decoder:
         """The failure of a decoder command during the last `prepare`, if any."""
         self._commands = CommandReader(commands, has_masks=bool(masks.rules))
         self.max_bytes = MAX_DECODE_BYTES
-        self._samples: Samples = {}
+        self._samples: Samples = {} if samples is None else samples
         """The samples of the read whose records are decoded."""
         self._failures: dict[tuple[str, RecordPart, tuple[bytes, ...]], int] = {}
         self._is_for_filter = False

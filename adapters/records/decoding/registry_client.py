@@ -96,6 +96,12 @@ class RegistryResponseLostError(RegistryError):
     _status: int | None = None
     """The HTTP status with which the registry or a gateway gave up on a change, if there was a response."""
 
+    def __init__(
+        self, reason: str, said: str = "", *, is_silent: bool = False, status: int | None = None
+    ) -> None:
+        super().__init__(reason, said, is_silent=is_silent)
+        self._status = status
+
 
 class RegistryRejectedError(RegistryError):
     """The registry responded with an error status."""
@@ -282,9 +288,9 @@ def _convert_http_error(what: str, error: urllib.error.HTTPError, *, is_change: 
     except (ValueError, RecursionError, AttributeError):
         code, message = None, ""
     if is_change and classify_failure(error.code, body) is HttpFailure.OUTCOME_UNKNOWN:
-        lost = RegistryResponseLostError(f"the registry returned HTTP {error.code}", message)
-        lost._status = error.code
-        return lost
+        return RegistryResponseLostError(
+            f"the registry returned HTTP {error.code}", message, status=error.code
+        )
     if error.code != _NOT_FOUND:
         error_class = RegistryForbiddenError if error.code == _FORBIDDEN else RegistryRejectedError
         return error_class(f"the registry returned HTTP {error.code}{describe_wait(error)}", message)

@@ -52,7 +52,9 @@ class TailContext:
     It is used only on the feed's event loop, and implements `ScanFilter`.
     """
 
-    def __init__(self, spec: TailSpec, receiver: RecordReceiver) -> None:
+    def __init__(
+        self, spec: TailSpec, receiver: RecordReceiver, *, sampler: FormatSampler | None = None
+    ) -> None:
         self.spec = spec
         self.receiver = receiver
         self.order = TimestampMerger()
@@ -66,7 +68,7 @@ class TailContext:
         self.cursors: dict[int, PartitionCursor] = {}
         self.beginning: TailBeginning | None = None
         self.learner: PartitionerLearner | None = None
-        self._sampler = FormatSampler(spec.topic)
+        self._sampler = sampler or FormatSampler(spec.topic)
         self.why_distrusted: str | None = None
         """The reason why partition prediction was abandoned, or None."""
         self.confirms_absence = False

@@ -496,7 +496,7 @@ class BrokerReader:
             cursor._is_start_compacted = account_for_offsets(fetched, fetched.offset + 1).compacted > 0
         if fetched.batches and fetched.batches[0].has_no_time and context.filter.has_time_range:
             context._note_for_filter(NO_TIME)
-        job = ScanJob(
+        return ScanJob(
             topic=spec.topic,
             partition=cursor.partition,
             data=fetched.data,
@@ -505,10 +505,9 @@ class BrokerReader:
             stop=cursor.stop,
             aborted=None,
             is_verified=True,
+            counts_only=spec.delivery is Delivery.COUNT_ONLY and context.filter.matches_all,
+            sampler=context._sampler,
         )
-        job.counts_only = spec.delivery is Delivery.COUNT_ONLY and context.filter.matches_all
-        job._sampler = context._sampler
-        return job
 
     def _end_scan(self, cursor: PartitionCursor, fetched: RecordSet) -> None:
         """Mark a record set as scanned, and wake the tasks that wait for its partition."""

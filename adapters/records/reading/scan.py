@@ -78,9 +78,9 @@ class ScanJob:
     is_verified: bool = field(default=False, kw_only=True)
     """Whether the batches come from a `RecordSet`. Otherwise the scan verifies their checksums first."""
     _searches: dict[tuple[bytes, ...], _NeedleSearch] = field(default_factory=dict, init=False)
-    counts_only: bool = field(default=False, init=False)
+    counts_only: bool = field(default=False, kw_only=True)
     """Whether every record matches and only their number is needed, so that whole batches are not parsed."""
-    _sampler: FormatSampler | None = field(default=None, init=False)
+    sampler: FormatSampler | None = field(default=None, kw_only=True)
 
     def is_whole(self, batch: RecordBatch) -> bool:
         """Return whether a batch lies entirely within the offset range and has a known record count."""
@@ -172,8 +172,8 @@ def _scan_batch(job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter) -> It
     timestamp_type = _timestamp_type(batch)
     for chunk in iter_record_chunks(job.data, batch, body):
         inside = chunk if is_whole else [raw for raw in chunk if _is_in_offset_range(job, raw)]
-        if job._sampler is not None:
-            job._sampler.observe(chunk)
+        if job.sampler is not None:
+            job.sampler.observe(chunk)
         matching = yield from _filter_records(scan_filter, inside)
         is_known = len(matching) == batch.records and (body is not None or not batch.codec)
         max_size = _batch_size(batch, body) if is_known else None

@@ -329,8 +329,9 @@ def make_filter_adapter(
 
         masks, matcher = target._visitor_masks(target.mask_rules), VisitorMatcher
     # An example key is shown in the format that it has, even if the user stated another.
-    decoder = Decoder(registry, masks, formats=AUTO_FORMATS, commands=target.decoder_commands)
-    decoder._samples = run._sampler.samples
+    decoder = Decoder(
+        registry, masks, formats=AUTO_FORMATS, commands=target.decoder_commands, samples=run._sampler.samples
+    )
     read_json = CachingJsonReader(None, report_undecoded)
     return lambda wanted: (
         matcher(

@@ -35,11 +35,14 @@ class SearchContext(TailContext):
     def add(self, names: Sequence[str]) -> None:
         """Create a tail context for each named topic, sharing the search's rate limit."""
         for name in names:
-            topic = TailContext(replace(self.spec, topic=name, max_records=None), RecordBuffer(0, None))
+            topic = TailContext(
+                replace(self.spec, topic=name, max_records=None),
+                RecordBuffer(0, None),
+                sampler=FormatSampler(name, self._sampler.samples),
+            )
             if self.spec.delivery is not Delivery.BY_TIME:
                 topic.receiver = self.receiver
             topic.found, topic.budget = self.found, self.budget
-            topic._sampler = FormatSampler(name, self._sampler.samples)
             topic.confirms_absence = True
             topic.order = TimestampMerger(min(MAX_HELD_BYTES, _MAX_HELD_TOTAL // len(names)))
             self.topics[name] = topic
