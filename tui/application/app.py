@@ -148,9 +148,12 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self.pages = Pages(self.state, self.page_stack.here)
         self._pinned_tail = PinnedTail()
         self._subject_line = SubjectLine()
-        self.filter_bar = FilterBar()
         self._filtered_view = self.pages.view
         """The view that the filter bar applies to. The bar's messages can arrive after another view is shown."""
+        self.filter_bar = FilterBar(
+            accepts=lambda text: self._filtered_view._check_filter(text),
+            complete=lambda text: self._filtered_view._filter_completions(text),
+        )
         self.command_bar = CommandBar(self._complete)
         self._screen_menu = LinesPanel(id="screen-menu")
         self.key_bar = KeyBar()
@@ -613,8 +616,6 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def open_filter(self) -> None:
         """Open the filter bar with the current view's filter text."""
         self._filtered_view = self.pages.view
-        self.filter_bar._accepts = self._filtered_view._check_filter
-        self.filter_bar._complete = self._filtered_view._filter_completions
         self.filter_bar.open(self._filtered_view.filter_prompt())
         self.show_keys()
 

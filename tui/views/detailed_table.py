@@ -51,7 +51,6 @@ class DetailedTableView(TableView):
         super().__init__(state)
         self.detail_panel = DetailPanel(self._refresh_details)
         self.detail_panel.display = False
-        self.table._divert_paging = self._page_details
         self._detailed: tuple[object, Hashable] = (None, None)
         """The cluster state and the row that the details were last built for."""
         self._detail_rebuilder: IncrementalRebuilder[Sequence[Line]] = IncrementalRebuilder(

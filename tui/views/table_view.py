@@ -56,7 +56,7 @@ class TableView(TableScreen):
         """The column of `SORTS` that `build` sorts by, and whether its default direction is reversed."""
         self._has_user_sort = False
         """Whether the user has chosen `sort`."""
-        self.table = BigTable(self.COLUMNS)
+        self.table = BigTable(self.COLUMNS, divert_paging=self._page_details)
         self.table.can_mark = self.CAN_MARK
         self.rebuild: IncrementalRebuilder[RowModel] = IncrementalRebuilder(
             self, self._build_arranged, self.show_model
@@ -66,6 +66,10 @@ class TableView(TableScreen):
         self._has_new_filter = False
         self._displayed_filter = ""
         """The filter that the displayed rows reflect. It lags behind `name_filter` while they are being rebuilt."""
+
+    def _page_details(self, pages: int) -> bool:
+        """Page a detail panel instead of the table, and return whether that happened. This view has no panel."""
+        return False
 
     @property
     def active_table(self) -> BigTable:

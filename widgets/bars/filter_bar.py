@@ -23,10 +23,6 @@ class FilterBar(PromptBar):
         Binding("tab", "complete", "Complete", show=False, priority=True),
     ]
     _opened_with = ""
-    _accepts: Callable[[str], bool] | None = None
-    """A check of the submitted text. The bar stays open if it fails."""
-    _complete: Callable[[str], Sequence[tuple[str, str]]] | None = None
-    """Returns the words that can end a text, each with the completed text."""
     _cycled: Sequence[tuple[str, str]] = ()
     """The completions that tab cycles through. The one that it has filled in is last."""
 
@@ -54,6 +50,20 @@ class FilterBar(PromptBar):
         def __init__(self, bar: FilterBar, *, kept: bool) -> None:
             super().__init__(bar)
             self.kept = kept
+
+    def __init__(
+        self,
+        *,
+        accepts: Callable[[str], bool] | None = None,
+        complete: Callable[[str], Sequence[tuple[str, str]]] | None = None,
+        id: str | None = None,
+        classes: str | None = None,
+    ) -> None:
+        super().__init__(id=id, classes=classes)
+        self._accepts = accepts
+        """A check of the submitted text. The bar stays open if it fails."""
+        self._complete = complete
+        """Returns the words that can end a text, each with the completed text."""
 
     def open(self, text: str = "") -> None:
         """Show the bar with the previous filter selected, so that typing replaces it."""

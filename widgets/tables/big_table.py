@@ -71,9 +71,6 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         Binding("space", "mark", "Mark", show=False, id="table.mark"),
     ]
 
-    _divert_paging: Callable[[int], bool] | None = None
-    """A function that may page something else instead of the table, and returns whether it did."""
-
     class TableMessage(Message):
         """The base class of messages posted by a `BigTable`."""
 
@@ -122,10 +119,13 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         empty_text: str = "",
         sort: tuple[str, bool] | None = None,
         follow_top: bool = False,
+        divert_paging: Callable[[int], bool] | None = None,
         id: str | None = None,
         classes: str | None = None,
     ) -> None:
         super().__init__(id=id, classes=classes)
+        self._divert_paging = divert_paging
+        """A function that may page something else instead of the table, and returns whether it did."""
         self._tones = ToneStyles(self)
         self._painter = TablePainter(tuple(columns), self._tones)
         self._empty_text = empty_text

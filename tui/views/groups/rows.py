@@ -83,12 +83,14 @@ class GroupRows(NamedRows):
         view: GroupsSnapshot,
         spark_width: int = SPARKS.narrow,
         topics: TopicMap | None = None,
+        *,
+        problems: ProblemsSnapshot | None = None,
     ) -> None:
         self.groups = groups
         self._snapshot = view
         self._topics = topics
         self._spark_width = spark_width
-        self._problems: ProblemsSnapshot | None = None
+        self._problems = problems
         self._index_by_name: dict[str, int] | None = None
         self._names: list[str] | None = None
 
@@ -125,8 +127,7 @@ class GroupRows(NamedRows):
         problems: ProblemsSnapshot | None = None,
     ) -> GroupRows:
         """Return a model with the same groups in the same order, but with details from a newer snapshot."""
-        rows = GroupRows(self.groups, view, spark_width, topics)
-        rows._problems = problems
+        rows = GroupRows(self.groups, view, spark_width, topics, problems=problems)
         rows._index_by_name, rows._names = self._index_by_name, self._names
         return rows
 

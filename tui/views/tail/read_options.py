@@ -13,6 +13,7 @@ from ktui._adapters.common.data_formats import (
 from ktui._adapters.dlq.masks import DeadLetterMasks
 from ktui._adapters.parsing.sizes import parse_size_bytes
 from ktui._adapters.records.decoding.decoder import Decoder
+from ktui._adapters.records.decoding.format_sample import Samples
 from ktui._adapters.records.decoding.schemas import create_schema_registry
 from ktui._adapters.records.filters.filter import Filter
 from ktui._adapters.records.search.topics import is_multi_topic
@@ -33,7 +34,11 @@ MAX_RATE_LIMIT: Final = 1_000_000_000
 
 
 def create_decoder(
-    settings: ConsoleSettings, schema_came: Callable[[], None], formats: RecordFormats = TEXT_FORMATS
+    settings: ConsoleSettings,
+    schema_came: Callable[[], None],
+    formats: RecordFormats = TEXT_FORMATS,
+    *,
+    samples: Samples | None = None,
 ) -> Decoder:
     """Create a record decoder with the schema sources and masking rules in the settings.
 
@@ -47,7 +52,7 @@ def create_decoder(
         from ktui._adapters.dlq.visitor_masks import VisitorMasks
 
         masks = VisitorMasks(settings.mask_rules)
-    return Decoder(registry, masks, schema_came, formats, settings.decoder_commands)
+    return Decoder(registry, masks, schema_came, formats, settings.decoder_commands, samples=samples)
 
 
 def scale_rate_limit(now: int, factor: float) -> int:
