@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from ktui._widgets.tables.rows import Row
+from ktui._widgets.tables.rows import Row, cells_in_order
 from ktui._widgets.text.cells import Cell, ColumnSpec
 
 
@@ -33,7 +33,7 @@ def exported_in_order(keys: str, *columns: ColumnSpec) -> tuple[ColumnSpec, ...]
 
 def with_cells(row: Row, columns: Sequence[ColumnSpec], cells: dict[str, Cell]) -> Row:
     """Return the row with the cell for each column's key."""
-    return Row(row.key, tuple(cells[column.key] for column in columns), row.tone, sign=row.sign)
+    return Row(row.key, cells_in_order(columns, cells), row.tone, sign=row.sign)
 
 
 def with_value(cell: Cell, value: object) -> Cell:

@@ -6,7 +6,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from typing import Protocol
 
 from ktui._frozen import frozen
-from ktui._widgets.text.cells import Cell, TextRun, Tone
+from ktui._widgets.text.cells import Cell, ColumnSpec, TextRun, Tone
 
 
 @frozen
@@ -21,6 +21,18 @@ class Row:
     tone: Tone = Tone.NORMAL
     marked: bool = False
     sign: str | TextRun = ""
+
+
+def cells_in_order(
+    columns: Sequence[ColumnSpec], cells: Mapping[str, Cell], *, default: Cell | None = None
+) -> tuple[Cell, ...]:
+    """Return the cell for each column's key. Raises KeyError if one is missing and there is no `default`."""
+    if default is None:
+        return tuple([cells[column.key] for column in columns])
+    # The default would hide a misspelt or outdated key.
+    if unknown := cells.keys() - {column.key for column in columns}:
+        raise KeyError(min(unknown))
+    return tuple([cells.get(column.key, default) for column in columns])
 
 
 class RowModel(Protocol):

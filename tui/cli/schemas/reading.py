@@ -115,21 +115,23 @@ async def _print_rows(
     names: Sequence[str], subjects: AsyncIterator[tuple[str, SchemaSubject | None]]
 ) -> None:
     """Print the table of subjects, one row as each arrives. A closed pipe ends the output early."""
-    titles = ("SUBJECT", "TYPE", "VERSIONS", "COMPATIBILITY", "TOPIC")
     longest = max(map(text_width, ("SUBJECT", *map(safe, names))))
-    widths = [longest, 8, 8, 19, longest]
-    if (width := output_width()) is not None and sum(widths) + len(GAP) * (len(widths) - 1) > width:
-        widths.pop()  # The subject repeats the topic's name.
+    columns = {"SUBJECT": longest, "TYPE": 8, "VERSIONS": 8, "COMPATIBILITY": 19, "TOPIC": longest}
+    table_width = sum(columns.values()) + len(GAP) * (len(columns) - 1)
+    if (width := output_width()) is not None and table_width > width:
+        del columns["TOPIC"]  # The subject repeats the topic's name.
+    titles, widths = list(columns), list(columns.values())
     output = AsyncStdout()
-    await output.write(
-        (colourise(row_line(titles[: len(widths)], widths), Tone.TITLE, is_coloured=supports_colour()),)
-    )
+    await output.write((colourise(row_line(titles, widths), Tone.TITLE, is_coloured=supports_colour()),))
     async for name, subject in subjects:
-        details = ("?",) * 3
+        cells = {"SUBJECT": safe(name), "TOPIC": subject_topic(name) or ""}
         if subject is not None:
-            details = (subject.newest.kind, format_ranges(subject.versions), subject.rule or "?")
-        cells = (safe(name), *map(safe, details), subject_topic(name) or "")
-        await output.write((row_line(cells[: len(widths)], widths),))
+            cells |= {
+                "TYPE": safe(subject.newest.kind),
+                "VERSIONS": safe(format_ranges(subject.versions)),
+                "COMPATIBILITY": safe(subject.rule or "?"),
+            }
+        await output.write((row_line([cells.get(title, "?") for title in titles], widths),))
 
 
 async def show(registry: SubjectRegistry, subject: str, number: int | None, *, as_json: bool) -> int:

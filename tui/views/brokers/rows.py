@@ -39,7 +39,7 @@ from ktui._tui.text.sanitise import safe
 from ktui._tui.text.stale_figures import marked_if_stale
 from ktui._tui.text.times import TimeFormatter
 from ktui._widgets.charts.share_bar import share_bar
-from ktui._widgets.tables.rows import Row
+from ktui._widgets.tables.rows import Row, cells_in_order
 from ktui._widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, line
 
 _PERCENT_WIDTH: Final = 5
@@ -103,6 +103,7 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
 
 SPARKS: Final = SparkWidths(0, 10, 14)
 COLUMNS: Final = columns(SPARKS.narrow)
+_COLUMNS_WITH_COUNTERS: Final = columns(SPARKS.narrow, has_counters=True)
 
 LOG_DIRECTORIES: Final = LOG_DIRS
 """The name of the read failure that is reported when a broker's log directories cannot be read."""
@@ -220,21 +221,22 @@ def _broker_row(
     problems: Sequence[Problem],
 ) -> Row:
     health = broker_health(snapshot, broker, problems)
-    cells = (
-        TextRun(str(broker.id)),
-        TextRun(broker_address(broker)),
-        TextRun(safe(broker.rack) if broker.rack else "-", Tone.MUTED),
-        _state_cell(broker, health, now, is_cordoned=is_broker_cordoned(snapshot, broker.id)),
-        _since_cell(broker, times, now),
-        *_partition_count_cells(snapshot, broker, leaders, leaders_bar_width(renderer.spark_width)),
-        marked_if_stale(
+    cells: dict[str, Cell] = {
+        "id": TextRun(str(broker.id)),
+        "host": TextRun(broker_address(broker)),
+        "rack": TextRun(safe(broker.rack) if broker.rack else "-", Tone.MUTED),
+        "state": _state_cell(broker, health, now, is_cordoned=is_broker_cordoned(snapshot, broker.id)),
+        "since": _since_cell(broker, times, now),
+        **_partition_count_cells(snapshot, broker, leaders, leaders_bar_width(renderer.spark_width)),
+        "size": marked_if_stale(
             size_cell(total_replica_bytes(snapshot, broker)), broker.id in brokers_with_stale_sizes(snapshot)
         ),
-        *_disk_cells(snapshot, broker, disk_bar_width(renderer.spark_width)),
-        *_rate_cells(broker.id, renderer),
-        TextRun(safe(broker.release or UNKNOWN), Tone.MUTED),
-    )
-    return Row(broker.id, cells, sign=_broker_symbol(snapshot, broker, health))
+        **_disk_cells(snapshot, broker, disk_bar_width(renderer.spark_width)),
+        **_rate_cells(broker.id, renderer),
+        "version": TextRun(safe(broker.release or UNKNOWN), Tone.MUTED),
+    }
+    shown = _COLUMNS_WITH_COUNTERS if renderer.rates.exact else COLUMNS
+    return Row(broker.id, cells_in_order(shown, cells), sign=_broker_symbol(snapshot, broker, health))
 
 
 def broker_address(broker: Broker) -> str:
@@ -303,35 +305,41 @@ def _since_cell(broker: Broker, times: TimeFormatter, now: float) -> TextRun:
 
 def _partition_count_cells(
     snapshot: ClusterSnapshot, broker: Broker, leaders: _LeaderTotals, bar_width: int
-) -> tuple[Cell, ...]:
+) -> dict[str, Cell]:
     """Return a broker's LEADERS, REPLICAS, OUT OF SYNC and SKEW cells."""
     if not snapshot.knows_topics:
-        return _gauge(TextRun(UNKNOWN), None, bar_width), *(TextRun(UNKNOWN),) * 3
+        unknown = TextRun(UNKNOWN)
+        return {
+            "leaders": _gauge(unknown, None, bar_width),
+            "replicas": unknown,
+            "out": unknown,
+            "skew": unknown,
+        }
     share = snapshot.shares.get(broker.id, BrokerShare())
     out_of_sync = share.replicas - share.in_sync
     is_up = broker.state is BrokerState.UP
     skew = leaders.skew(share.leaders) if is_up else TextRun("-", Tone.MUTED)
     leader_share = share.leaders / leaders.most if leaders.most else 0.0
     led = None if may_lead_unseen(snapshot, broker.id) else share.leaders
-    return (
-        _gauge(TextRun(number(led), value=led), leader_share, bar_width),
-        TextRun(number(share.replicas) if snapshot.knows_replicas else UNKNOWN),
-        TextRun(
+    return {
+        "leaders": _gauge(TextRun(number(led), value=led), leader_share, bar_width),
+        "replicas": TextRun(number(share.replicas) if snapshot.knows_replicas else UNKNOWN),
+        "out": TextRun(
             number(out_of_sync) if snapshot.knows_replicas else UNKNOWN,
             Tone.WARN if out_of_sync else Tone.MUTED,
         ),
-        skew,
-    )
+        "skew": skew,
+    }
 
 
-def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> tuple[Cell, TextRun]:
+def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> dict[str, Cell]:
     """Return a broker's disk usage and free space cells."""
     directories: Mapping[int, Sequence[LogDirUsage]] = snapshot.sizes.directories
     disk = total_disk_space(directories.get(broker.id)) if broker.state is BrokerState.UP else None
     if disk is None:
         mark = missing_value_text(snapshot, LOG_DIRECTORIES, broker_location(broker.id))
         text = mark.rjust(_PERCENT_WIDTH).ljust(_PERCENT_WIDTH + bar_width) if bar_width else mark
-        return TextRun(text, Tone.MUTED), TextRun(UNKNOWN, Tone.MUTED)
+        return {"disk": TextRun(text, Tone.MUTED), "free": TextRun(UNKNOWN, Tone.MUTED)}
     used = 1 - disk.usable / disk.total if disk.total else 0.0
     tone = (
         Tone.BAD
@@ -342,25 +350,25 @@ def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> tu
     )
     is_stale = broker.id in brokers_with_stale_sizes(snapshot)
     cell = _gauge(marked_if_stale(TextRun(disk.used_percent, value=used), is_stale), used, bar_width, tone)
-    return cell, marked_if_stale(size_cell(disk.usable, Tone.MUTED), is_stale)
+    return {"disk": cell, "free": marked_if_stale(size_cell(disk.usable, Tone.MUTED), is_stale)}
 
 
-def _rate_cells(broker: int, renderer: RateRenderer) -> tuple[Cell, ...]:
+def _rate_cells(broker: int, renderer: RateRenderer) -> dict[str, Cell]:
     """Return a broker's message and byte rate cells, plus outgoing rate and idle ratio if broker metrics exist."""
-    cells = (
-        renderer.cell(broker),
-        bytes_cell(
+    cells: dict[str, Cell] = {
+        rates.RATE: renderer.cell(broker),
+        "bytes": bytes_cell(
             renderer.rates.with_lower_bounds.bytes_per_s(broker), marks_estimate=bool(renderer.rates.exact)
         ),
-    )
+    }
     if not renderer.rates.exact:
         return cells
     out, idle = renderer.rates.bytes_out_per_s(broker), renderer.rates.handler_idle(broker)
-    return (
-        *cells,
-        TextRun(rate(out), Tone.MUTED, value=None if out is None else round(out)),
-        TextRun(UNKNOWN if idle is None else f"{100 * idle:.0f}%", Tone.MUTED, value=idle),
-    )
+    return {
+        **cells,
+        "bytes-out": TextRun(rate(out), Tone.MUTED, value=None if out is None else round(out)),
+        "idle": TextRun(UNKNOWN if idle is None else f"{100 * idle:.0f}%", Tone.MUTED, value=idle),
+    }
 
 
 def title(snapshot: ClusterSnapshot, problems: Sequence[Problem] = ()) -> Line:

@@ -42,8 +42,8 @@ from ktui._tui.cells.rates import SparkWidths
 from ktui._tui.text.formats import UNKNOWN
 from ktui._tui.text.sanitise import safe
 from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, TextRun, Tone
+from ktui._widgets.tables.rows import Row, cells_in_order
+from ktui._widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
 
 
 def columns(spark_width: int) -> tuple[ColumnSpec, ...]:
@@ -150,20 +150,24 @@ def group_row(
     catch_up = catch_up_cell(detail if detail is not None and is_late(detail) else None)
     if status.tone is Tone.MUTED:  # Lag also grows between commits, and in every abandoned group.
         trend, catch_up = replace(trend, tone=Tone.MUTED), replace(catch_up, tone=Tone.MUTED)
-    cells = (
-        TextRun(safe(quote_if_padded(group.name)), Tone.MUTED if is_stale else Tone.NORMAL, value=group.name),
-        TextRun("unknown", Tone.WARN) if is_stale else status,
-        time_lag_cell(detail),
-        total_lag_cell(detail, offline),
-        trend,
-        lag_history_cell(() if detail is None else detail.past, spark_width),
-        *pace_cells(detail),
-        catch_up,
-        members_cell(detail),
-        TextRun(group_type_label(group), Tone.MUTED),
-        TextRun(str(group.coordinator), Tone.WARN if is_stale else Tone.MUTED),
-    )
-    return Row(group.name, cells, sign=OFFLINE_SYMBOL if offline else STALE_SYMBOL if is_stale else "")
+    consumed, produced = pace_cells(detail)
+    name = safe(quote_if_padded(group.name))
+    cells: dict[str, Cell] = {
+        "name": TextRun(name, Tone.MUTED if is_stale else Tone.NORMAL, value=group.name),
+        "state": TextRun("unknown", Tone.WARN) if is_stale else status,
+        "behind": time_lag_cell(detail),
+        "lag": total_lag_cell(detail, offline),
+        "trend": trend,
+        "past": lag_history_cell(() if detail is None else detail.past, spark_width),
+        "reads": consumed,
+        "written": produced,
+        "left": catch_up,
+        "members": members_cell(detail),
+        "type": TextRun(group_type_label(group), Tone.MUTED),
+        "coordinator": TextRun(str(group.coordinator), Tone.WARN if is_stale else Tone.MUTED),
+    }
+    symbol = OFFLINE_SYMBOL if offline else STALE_SYMBOL if is_stale else ""
+    return Row(group.name, cells_in_order(COLUMNS, cells), sign=symbol)
 
 
 def group_status_cell(group: GroupListing, detail: GroupDetail | None) -> TextRun:

@@ -10,7 +10,7 @@ from ktui._adapters.mirror.model import Flow, MirroredTopic, MirrorReport, Stand
 from ktui._tui.cells.values import text_cell
 from ktui._tui.text import mirror as words
 from ktui._tui.text.sanitise import safe
-from ktui._widgets.tables.rows import Row
+from ktui._widgets.tables.rows import Row, cells_in_order
 from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 from ktui._widgets.text.fitting import wrap_line
 
@@ -68,21 +68,28 @@ def entries(report: MirrorReport) -> list[Entry]:
 def entry_row(entry: Entry) -> Row:
     flow, item = entry
     if isinstance(item, MirroredTopic):
-        values = item.lag, item.lag_s, item.lost
-        own = [
-            TextRun(text, value=value) for text, value in zip(words.topic_figures(item), values, strict=True)
-        ]
-        figures, state = (*own, _BLANK, _BLANK), words.topic_state(item)
+        lag, lag_s, lost = words.topic_figures(item)
+        state = words.topic_state(item)
+        figures = {
+            "lag": TextRun(lag, value=item.lag),
+            "time-lag": TextRun(lag_s, value=item.lag_s),
+            "lost": TextRun(lost, value=item.lost),
+        }
     else:
-        texts = zip(words.group_figures(flow, item), (item.duplicates, item.missed), strict=True)
-        counts = (TextRun(text, value=count) for text, count in texts)
-        figures, state = (_BLANK, _BLANK, _BLANK, *counts), words.group_state(item)
-    names = (
-        text_cell(item.name),
-        TextRun(entry.kind, Tone.MUTED),
-        text_cell(f"{flow.source} → {flow.target}", Tone.MUTED),
-    )
-    return Row(entry.key, (*names, *figures, text_cell(state, entry.tone)))
+        duplicates, missed = words.group_figures(flow, item)
+        state = words.group_state(item)
+        figures = {
+            "duplicates": TextRun(duplicates, value=item.duplicates),
+            "missed": TextRun(missed, value=item.missed),
+        }
+    cells = {
+        "name": text_cell(item.name),
+        "type": TextRun(entry.kind, Tone.MUTED),
+        "flow": text_cell(f"{flow.source} → {flow.target}", Tone.MUTED),
+        **figures,
+        "state": text_cell(state, entry.tone),
+    }
+    return Row(entry.key, cells_in_order(COLUMNS, cells, default=_BLANK))
 
 
 def detail_lines(entry: Entry, width: int) -> Iterator[Line]:

@@ -30,7 +30,7 @@ from ktui._tui.text.sanitise import safe
 from ktui._tui.text.stale_figures import marked_if_stale
 from ktui._widgets.tables.names import NamedRows, NameParts
 from ktui._widgets.tables.reused_rows import ReusableRows
-from ktui._widgets.tables.rows import Row
+from ktui._widgets.tables.rows import Row, cells_in_order
 from ktui._widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone, as_line
 
 SIZE: Final = "size"
@@ -66,6 +66,7 @@ def single_topic_columns(spark_width: int) -> tuple[ColumnSpec, ...]:
 
 
 COLUMNS: Final = columns(rates.OF_PARTITIONS.narrow)
+_SINGLE_TOPIC_COLUMNS: Final = single_topic_columns(rates.OF_PARTITIONS.narrow)
 CHANGED_SIGN: Final = "~"
 
 
@@ -128,23 +129,25 @@ def partition_row(topic: Topic, partition: Partition, look: PartitionRowContext)
     broker_id = partition.leader if look.broker is None else look.broker
     size_bytes = look.sizes.of_replica(broker_id, topic.name, partition.index)
     state = partition_state_text(topic, partition, look.states.stalls)
-    cells: tuple[Cell, ...] = (
-        TextRun(str(partition.index)),
-        leader_column_cell(partition, changed),
-        replicas_cell(partition, look.states, topic),
-        isr_cell(partition, changed, topic, look.states),
-        min_isr_cell(topic),
-        epoch_cell(partition),
-        look.rates.cell((topic.name, partition.index)),
-        marked_if_stale(
+    cells: dict[str, Cell] = {
+        "partition": TextRun(str(partition.index)),
+        "leader": leader_column_cell(partition, changed),
+        "replicas": replicas_cell(partition, look.states, topic),
+        "isr": isr_cell(partition, changed, topic, look.states),
+        "min": min_isr_cell(topic),
+        "epoch": epoch_cell(partition),
+        rates.RATE: look.rates.cell((topic.name, partition.index)),
+        SIZE: marked_if_stale(
             size_cell(size_bytes, Tone.NORMAL if size_bytes else Tone.MUTED), broker_id in look._stale_brokers
         ),
-        state,
-    )
+        "health": state,
+    }
     if look.mutes_risks and state.tone is Tone.WARN and not topic.is_deleting:
-        cells = tuple(tuple(map(muted, as_line(cell))) for cell in cells)
+        cells = {column: tuple(map(muted, as_line(cell))) for column, cell in cells.items()}
     symbol = CHANGED_SIGN if changed else ""
     if not look.with_topic:
-        return Row(partition.index, cells, sign=symbol, marked=partition.index in look.marks)
+        ordered = cells_in_order(_SINGLE_TOPIC_COLUMNS, cells)
+        return Row(partition.index, ordered, sign=symbol, marked=partition.index in look.marks)
     key = (topic.name, partition.index)
-    return Row(key, (TextRun(safe(topic.name)), *cells), sign=symbol, marked=key in look.marks)
+    cells["topic"] = TextRun(safe(topic.name))
+    return Row(key, cells_in_order(COLUMNS, cells), sign=symbol, marked=key in look.marks)

@@ -43,7 +43,7 @@ from ktui._tui.text.quorum_lag import MAX_VOTER_LAG_S, has_current_log, majority
 from ktui._tui.text.sanitise import safe
 from ktui._tui.text.times import TimeFormatter
 from ktui._tui.text.unsupported import CONTROLLER_UNSUPPORTED
-from ktui._widgets.tables.rows import Row
+from ktui._widgets.tables.rows import Row, cells_in_order
 from ktui._widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
 if TYPE_CHECKING:
@@ -197,18 +197,16 @@ def _leaderless_observer_rows(snapshot: ClusterSnapshot) -> Iterator[Row]:
             health = broker_health(snapshot, broker)
             state = TextRun("waiting", Tone.MUTED) if health.is_up else node_label(health)
             address = f"{broker.host}:{broker.port}" if broker.host else UNKNOWN
-            cells = (
-                TextRun(str(broker.id)),
-                TextRun("observer", Tone.MUTED),
-                state,
-                unknown,
-                unknown,
-                TextRun("now", Tone.MUTED, value=0) if health.is_up else unknown,
-                TextRun(safe(address), Tone.MUTED),
-                TextRun(""),
-                TextRun(""),
-            )
-            yield Row(broker.id, cells)
+            cells = {
+                "id": TextRun(str(broker.id)),
+                "role": TextRun("observer", Tone.MUTED),
+                "state": state,
+                "offset": unknown,
+                "lag": unknown,
+                "age": TextRun("now", Tone.MUTED, value=0) if health.is_up else unknown,
+                "endpoint": TextRun(safe(address), Tone.MUTED),
+            }
+            yield Row(broker.id, cells_in_order(COLUMNS, cells, default=TextRun("")))
 
 
 def _replica_row(

@@ -20,7 +20,7 @@ from ktui._tui.text.sanitise import safe
 from ktui._tui.text.stop_reasons import describe_stop_reason, format_affected_partitions
 from ktui._tui.text.stop_warnings import outage_label
 from ktui._tui.views.safe_to_stop.poller import StopPollResult
-from ktui._widgets.tables.rows import Row
+from ktui._widgets.tables.rows import Row, cells_in_order
 from ktui._widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
@@ -51,7 +51,6 @@ _SHORT_REASONS: Final = {
     ReasonKind.MOVING: "{} being reassigned to it",
     ReasonKind.NO_MAJORITY: "too few controllers would remain",
 }
-_NO_COUNTS: Final = (TextRun(""),) * 4
 _VERDICT_SYMBOLS: Final = {
     "yes": "●",
     "causes outage": "▲",
@@ -102,32 +101,41 @@ def _node_row(
 ) -> Row:
     """Return a node's row with its verdict, the impact of stopping it and its restart stage."""
     broker, tone = result.snapshot.broker(verdict.id), VERDICT_TONES[label]
-    cells = (
-        TextRun(f"{verdict.id} {CONTROLLER_SYMBOL if verdict.is_active else ''}".rstrip(), value=verdict.id),
-        TextRun(safe(broker.rack) if broker is not None and broker.rack else "-", Tone.MUTED),
-        TextRun(label, tone),
-        TextRun(summarize_stop_impact(verdict), tone if verdict.blocks else Tone.NORMAL),
-        *(_NO_COUNTS if verdict.role is NodeRole.CONTROLLER else _impact_cells(verdict)),
-        TextRun(f" {stage.text}", stage.tone),
+    cells = {
+        "node": TextRun(
+            f"{verdict.id} {CONTROLLER_SYMBOL if verdict.is_active else ''}".rstrip(), value=verdict.id
+        ),
+        "rack": TextRun(safe(broker.rack) if broker is not None and broker.rack else "-", Tone.MUTED),
+        "answer": TextRun(label, tone),
+        "why": TextRun(summarize_stop_impact(verdict), tone if verdict.blocks else Tone.NORMAL),
+        "round": TextRun(f" {stage.text}", stage.tone),
+    }
+    if verdict.role is not NodeRole.CONTROLLER:
+        cells |= _impact_cells(verdict)
+    return Row(
+        verdict.id,
+        cells_in_order(COLUMNS, cells, default=TextRun("")),
+        marked=is_marked,
+        sign=TextRun(_VERDICT_SYMBOLS[label], tone),
     )
-    return Row(verdict.id, cells, marked=is_marked, sign=TextRun(_VERDICT_SYMBOLS[label], tone))
 
 
-def _impact_cells(verdict: StopVerdict) -> tuple[TextRun, ...]:
+def _impact_cells(verdict: StopVerdict) -> dict[str, TextRun]:
     """Return the OFFLINE, UNDER MIN ISR, AT MIN ISR and LEADERS cells, with `?` for counts that are unknown."""
+    unknown, leaders = TextRun("?", Tone.WARN), _count_cell(verdict.leaders, Tone.NORMAL)
     if any(reason.unseen in (MissingEvidence.TOPICS, MissingEvidence.REPLICAS) for reason in verdict.blocks):
-        return (*(TextRun("?", Tone.WARN),) * 3, _count_cell(verdict.leaders, Tone.NORMAL))
+        return {"down": unknown, "refuses": unknown, "edge": unknown, "leaders": leaders}
     is_known = all(
         reason.unseen is not MissingEvidence.MINIMUM for reason in (*verdict.blocks, *verdict.warnings)
     )
-    return (
-        _count_cell(count_affected_partitions(verdict, ReasonKind.OFFLINE), Tone.BAD),
-        _count_cell(count_affected_partitions(verdict, ReasonKind.REFUSES_WRITES), Tone.BAD)
+    return {
+        "down": _count_cell(count_affected_partitions(verdict, ReasonKind.OFFLINE), Tone.BAD),
+        "refuses": _count_cell(count_affected_partitions(verdict, ReasonKind.REFUSES_WRITES), Tone.BAD)
         if is_known
-        else TextRun("?", Tone.WARN),
-        _count_cell(verdict.one_from_refusing + verdict.one_from_offline, Tone.NORMAL),
-        _count_cell(verdict.leaders, Tone.NORMAL),
-    )
+        else unknown,
+        "edge": _count_cell(verdict.one_from_refusing + verdict.one_from_offline, Tone.NORMAL),
+        "leaders": leaders,
+    }
 
 
 def _count_cell(value: int, tone: Tone) -> TextRun:

@@ -15,7 +15,7 @@ from ktui._tui.text.sanitise import safe
 from ktui._tui.views.detailed_table import heading
 from ktui._tui.views.tail.json_colours import highlight_json
 from ktui._widgets.tables.names import NamedRows, NameParts
-from ktui._widgets.tables.rows import Row
+from ktui._widgets.tables.rows import Row, cells_in_order
 from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
@@ -58,8 +58,12 @@ class SubjectRows(NamedRows):
 
     def row(self, index: int) -> Row:
         name = self.names[index]
-        facts = _subject_cells(self._known[name]) if name in self._known else (_WAITING,) * 3
-        return Row(name, (text_cell(name), *facts, TextRun(", ".join(self._topics_of(name)))))
+        cells = {"subject": text_cell(name), "topic": TextRun(", ".join(self._topics_of(name)))}
+        if (subject := self._known.get(name)) is not None:
+            cells |= _subject_cells(subject)
+        return Row(
+            name, cells_in_order(COLUMNS, cells, default=_UNKNOWN if name in self._known else _WAITING)
+        )
 
     def column_names(self, key: str) -> NameParts:
         # A subject is usually named after its topic, so topics differ where their subjects do.
@@ -71,15 +75,13 @@ class SubjectRows(NamedRows):
         return self._index.get(str(key))
 
 
-def _subject_cells(subject: SchemaSubject | None) -> tuple[TextRun, TextRun, TextRun]:
-    """Return a subject's type, versions and compatibility cells, or question marks if it could not be loaded."""
-    if subject is None:
-        return (_UNKNOWN,) * 3
-    return (
-        TextRun(safe(subject.newest.kind), Tone.MUTED),
-        TextRun(format_ranges(subject.versions)),
-        _UNKNOWN if subject.rule is None else TextRun(safe(subject.rule)),
-    )
+def _subject_cells(subject: SchemaSubject) -> dict[str, TextRun]:
+    """Return a subject's type, versions and compatibility cells."""
+    return {
+        "type": TextRun(safe(subject.newest.kind), Tone.MUTED),
+        "versions": TextRun(format_ranges(subject.versions)),
+        "rule": _UNKNOWN if subject.rule is None else TextRun(safe(subject.rule)),
+    }
 
 
 def placeholder_lines(name: str, problem: str | None, width: int) -> Sequence[Line]:

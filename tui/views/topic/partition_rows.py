@@ -12,21 +12,22 @@ from ktui._tui.cells import rates
 from ktui._tui.text.formats import UNKNOWN, ids
 from ktui._tui.views.partitions import rows as partitions
 from ktui._tui.views.partitions.rows import PartitionRowContext, partition_row
-from ktui._widgets.tables.rows import Row
-from ktui._widgets.text.cells import Align, ColumnSpec, TextRun, Tone
+from ktui._widgets.tables.rows import Row, cells_in_order
+from ktui._widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
 
 if TYPE_CHECKING:
     from ktui._adapters.polling.topic_details import TopicDetails
 
+_DETAIL_COLUMNS: Final = (
+    ColumnSpec("end", "END", 14, Align.RIGHT, min_width=9, rank=2),
+    ColumnSpec("start", "START", 14, Align.RIGHT, min_width=9, rank=3),
+    ColumnSpec("eligible", "ELIGIBLE", 12, rank=4),
+)
+
 
 def columns(spark_width: int) -> tuple[ColumnSpec, ...]:
     """Return the partition columns, followed by the end offset, start offset and eligible leader replicas."""
-    return (
-        *partitions.single_topic_columns(spark_width),
-        ColumnSpec("end", "END", 14, Align.RIGHT, min_width=9, rank=2),
-        ColumnSpec("start", "START", 14, Align.RIGHT, min_width=9, rank=3),
-        ColumnSpec("eligible", "ELIGIBLE", 12, rank=4),
-    )
+    return (*partitions.single_topic_columns(spark_width), *_DETAIL_COLUMNS)
 
 
 COLUMNS: Final = columns(rates.OF_PARTITIONS.narrow)
@@ -48,16 +49,17 @@ class TopicPartitionRows:
         row = partition_row(self.topic, partition_at(self.topic.table, index), self._context)
         return replace(row, cells=(*row.cells, *self._detail_cells(index)))
 
-    def _detail_cells(self, index: int) -> tuple[TextRun, TextRun, TextRun]:
+    def _detail_cells(self, index: int) -> tuple[Cell, ...]:
         """Return the cells for a partition's end offset, start offset and eligible leader replicas."""
         details = self._details
         if details is None:
-            return (TextRun(UNKNOWN, Tone.MUTED),) * 3
-        return (
-            _offset_cell(details.latest.get(index)),
-            _offset_cell(details.earliest.get(index)),
-            _eligible_leaders_cell(details, index),
-        )
+            return cells_in_order(_DETAIL_COLUMNS, {}, default=TextRun(UNKNOWN, Tone.MUTED))
+        cells = {
+            "end": _offset_cell(details.latest.get(index)),
+            "start": _offset_cell(details.earliest.get(index)),
+            "eligible": _eligible_leaders_cell(details, index),
+        }
+        return cells_in_order(_DETAIL_COLUMNS, cells)
 
     def index_of(self, key: Hashable) -> int | None:
         return key if isinstance(key, int) and 0 <= key < self.count else None

@@ -40,7 +40,7 @@ from ktui._widgets.charts.area_chart import AreaData, area_chart
 from ktui._widgets.charts.chart_axes import short_number
 from ktui._widgets.charts.sparklines import Glyphs
 from ktui._widgets.tables.columns import lay_out
-from ktui._widgets.tables.rows import Row
+from ktui._widgets.tables.rows import Row, cells_in_order
 from ktui._widgets.tables.table_lines import GUTTER, clip_lookalikes, header_line, row_runs
 from ktui._widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 from ktui._widgets.text.fitting import fit_line
@@ -192,9 +192,10 @@ def _consumer_row(consumer: TopicConsumer, topic: Topic, groups: GroupsSnapshot)
     if not consumer.is_connector:
         row = group_rows.row(consumer.name, topic.name, groups, TopicMap.of([topic]))
         return row if row.sign == OFFLINE_SYMBOL else replace(row, sign=consumer.sign)
-    blank = (TextRun(""),) * (len(group_rows.COLUMNS) - 2)
-    cells = (TextRun(safe(consumer.name)), TextRun("connector failed", consumer.sign.tone), *blank)
-    return Row(consumer.name, cells, sign=consumer.sign)
+    cells = {"name": TextRun(safe(consumer.name)), "status": TextRun("connector failed", consumer.sign.tone)}
+    return Row(
+        consumer.name, cells_in_order(group_rows.COLUMNS, cells, default=TextRun("")), sign=consumer.sign
+    )
 
 
 def _rate_chart_lines(topic: Topic, context: TopicDetailContext, width: int) -> Sequence[Line]:

@@ -43,7 +43,7 @@ from ktui._tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui._widgets.tables.names import NamedRows, NameParts
 from ktui._widgets.tables.reused_rows import ReusableRows
 from ktui._widgets.tables.row_cells import NotedCell
-from ktui._widgets.tables.rows import Row
+from ktui._widgets.tables.rows import Row, cells_in_order
 from ktui._widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, as_line, line
 
 MIN_NAME_WIDTH: Final = 18
@@ -257,23 +257,26 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
         label = SINGLE_REPLICA_LABEL if topic.replication_factor == 1 else _NO_SPARE
         warning = TextRun(" ▲", Tone.WARN) if look.has_single_replica_warning(topic.name) else warning
         health = TextRun(label) if health == _OK else health
-    cells = (
-        line(TextRun(safe(topic.name), value=topic.name), *_name_suffixes(topic, look)),
-        partitions,
-        (replication_factor, warning),
-        min_isr,
-        TextRun(f" {health.text}", health.tone),  # The space separates it from the previous column's number.
-        _rate_cell(topic, look),
-        bytes_cell(bytes_in, marks_estimate=bool(look.rates.rates.exact)),
-        TextRun(look.size_unknown, value=None)
+    cells: dict[str, Cell] = {
+        "name": line(TextRun(safe(topic.name), value=topic.name), *_name_suffixes(topic, look)),
+        "partitions": partitions,
+        "rf": (replication_factor, warning),
+        "min": min_isr,
+        # The space separates it from the previous column's number.
+        "health": TextRun(f" {health.text}", health.tone),
+        rates.RATE: _rate_cell(topic, look),
+        "bytes": bytes_cell(bytes_in, marks_estimate=bool(look.rates.rates.exact)),
+        "size": TextRun(look.size_unknown, value=None)
         if bytes_on_disk is None
         else marked_if_stale(size_cell(bytes_on_disk), has_stale_size(topic, look._stale_brokers)),
-        _daily_growth_cell(bytes_per_day(shown_rates, topic.name)),
-        retention_cell,
-        look.written.cell(topic.name, look.rates.rates.with_lower_bounds.per_s(topic.name)),
-        look.readers.cell(topic),
-    )
-    return Row(topic.name, cells, marked=topic.name in look.marks)
+        "day": _daily_growth_cell(bytes_per_day(shown_rates, topic.name)),
+        "kept": retention_cell,
+        LAST_WRITE_COLUMN: look.written.cell(
+            topic.name, look.rates.rates.with_lower_bounds.per_s(topic.name)
+        ),
+        "readers": look.readers.cell(topic),
+    }
+    return Row(topic.name, cells_in_order(COLUMNS, cells), marked=topic.name in look.marks)
 
 
 def _rate_cell(topic: Topic, context: TopicRowContext) -> Cell:
@@ -340,10 +343,8 @@ def retention_label(topic: Topic) -> str:
 
 def deleted_topic_row(name: str) -> Row:
     """Build the placeholder row for a topic that has been deleted."""
-    blank = TextRun("", Tone.MUTED)
-    gone = TextRun(" deleted", Tone.MUTED)
-    cells = (TextRun(safe(name), Tone.MUTED), blank, blank, blank, gone, *(blank,) * 7)
-    return Row(name, cells, Tone.MUTED)
+    cells = {"name": TextRun(safe(name), Tone.MUTED), "health": TextRun(" deleted", Tone.MUTED)}
+    return Row(name, cells_in_order(COLUMNS, cells, default=TextRun("", Tone.MUTED)), Tone.MUTED)
 
 
 def _name_suffixes(topic: Topic, context: TopicRowContext) -> Iterable[TextRun]:

@@ -13,7 +13,7 @@ from ktui._tui.lists.slices import run_steps_sync
 from ktui._tui.lists.topic_order import sort_topics
 from ktui._tui.views.topics import rows
 from ktui._widgets.tables.columns import lay_out
-from ktui._widgets.text.cells import plain
+from ktui._widgets.text.cells import ColumnSpec, plain
 from tests.tui.builders import DAY_MS, NOW, SETTINGS, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.rate_builders import busy
 
@@ -175,3 +175,11 @@ def test_topic_row_is_drawn_as_selected_if_its_name_is_in_the_marks_argument() -
     context = rows.TopicRowContext(marks={"orders"})
 
     assert [rows.topic_row(topic(name), context).marked for name in ("orders", "other")] == [True, False]
+
+
+@pytest.mark.parametrize("position", [0, 1, len(rows.COLUMNS)])
+def test_deleted_row_follows_a_new_column(monkeypatch: pytest.MonkeyPatch, position: int) -> None:
+    columns = [*rows.COLUMNS[:position], ColumnSpec("owner", "OWNER", 10), *rows.COLUMNS[position:]]
+    monkeypatch.setattr(rows, "COLUMNS", columns)
+    cells = zip(columns, map(plain, rows.deleted_topic_row("orders").cells), strict=True)
+    assert {column.key: text for column, text in cells if text} == {"name": "orders", "health": " deleted"}
