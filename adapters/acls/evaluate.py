@@ -101,7 +101,7 @@ class AccessVerdict:
     """The ACLs that deny, or else those that allow. If the outcome is unknown, the ACLs that may decide it."""
     elsewhere: tuple[AclEntry, ...] = ()
     """The ACLs that would change the outcome for clients on certain hosts, if no host was given."""
-    _note: str = ""
+    note: str = ""
     """How another resource affects the outcome."""
 
     @property
@@ -123,7 +123,7 @@ class AccessVerdict:
                 message = f"Depends on: {deciding}."
                 if any(entry.host != ANY_HOST for entry in self.decided_by):
                     message += f" {_UNCONFIRMED_HOST}"
-        message = f"{message} {self._note}".rstrip()
+        message = f"{message} {self.note}".rstrip()
         hosts = "; ".join(entry.text for entry in self.elsewhere)
         return f"{message} The result differs for some hosts: {hosts}." if hosts else message
 
@@ -137,7 +137,7 @@ def evaluate_access(
     *,
     host: str | None = None,
     has_cidr: bool | None = None,
-    _grants: IndirectGrants = UNKNOWN_GRANTS,
+    grants: IndirectGrants = UNKNOWN_GRANTS,
 ) -> AccessVerdict:
     """Evaluate whether the ACLs allow a principal such as `User:alice` to perform an operation on a resource.
 
@@ -153,7 +153,7 @@ def evaluate_access(
 
     verdict = evaluate(acls, operation, kind, name)
     if kind == ResourceKind.TOPIC and operation in (AclOperation.CREATE, AclOperation.DELETE):
-        applies = operation == AclOperation.CREATE or _grants.topic_deletion
+        applies = operation == AclOperation.CREATE or grants.topic_deletion
         on_cluster = evaluate(acls, operation, ResourceKind.CLUSTER, CLUSTER_NAME)
         if (
             applies
@@ -161,7 +161,7 @@ def evaluate_access(
             and on_cluster.answer is AccessDecision.NO_RULE
         ):
             note = "Cluster has no ACLs, so allow.everyone.if.no.acl.found=true would override this Deny."
-            return replace(verdict, _note=note)
+            return replace(verdict, note=note)
         return _either(verdict, on_cluster, operation, applies)
     if kind == ResourceKind.CLUSTER and operation == AclOperation.IDEMPOTENT_WRITE:
         own = [entry for entry in acls if entry.kind == ResourceKind.TOPIC and entry.concerns(principal)]
@@ -170,7 +170,7 @@ def evaluate_access(
             # No topic has a space in its name, so only a Deny for the whole prefix covers this one.
             topic = f"{entry.name} " if entry.pattern == AclPatternType.PREFIXED else entry.name
             on_topic = evaluate((entry, *denying), AclOperation.WRITE, ResourceKind.TOPIC, topic)
-            verdict = _either(verdict, on_topic, operation, _grants.idempotent_write)
+            verdict = _either(verdict, on_topic, operation, grants.idempotent_write)
     return verdict
 
 
@@ -183,14 +183,14 @@ def _either(
     note = _INDIRECT_RULES[operation]
     if direct.answer is AccessDecision.ALLOWED:
         is_wider = direct.elsewhere and other.answer is AccessDecision.ALLOWED and not other.elsewhere
-        return replace(other, _note=note) if applies and is_wider else direct
+        return replace(other, note=note) if applies and is_wider else direct
     if other.answer in (AccessDecision.ALLOWED, AccessDecision.UNKNOWN):
         if applies:
-            return replace(other, _note=note)
+            return replace(other, note=note)
         note += " ktui could not determine whether that applies to this cluster."
-        return replace(other, answer=AccessDecision.UNKNOWN, _note=note)
+        return replace(other, answer=AccessDecision.UNKNOWN, note=note)
     if other.elsewhere:
-        return replace(direct, elsewhere=direct.elsewhere + other.elsewhere, _note=note)
+        return replace(direct, elsewhere=direct.elsewhere + other.elsewhere, note=note)
     return direct
 
 
@@ -233,12 +233,12 @@ def evaluate_all_operations(
     *,
     host: str | None = None,
     has_cidr: bool | None = None,
-    _grants: IndirectGrants = UNKNOWN_GRANTS,
+    grants: IndirectGrants = UNKNOWN_GRANTS,
 ) -> dict[AclOperation, AccessVerdict]:
     """Evaluate a principal's access to a resource for every operation that its type supports."""
     return {
         operation: evaluate_access(
-            entries, principal, operation, kind, name, host=host, has_cidr=has_cidr, _grants=_grants
+            entries, principal, operation, kind, name, host=host, has_cidr=has_cidr, grants=grants
         )
         for operation in OPERATIONS[kind]
     }

@@ -22,7 +22,7 @@ def on_cluster(operation: str, **changes: str) -> AclEntry:
 
 
 def check(operation: str, *acls: AclEntry, grants: IndirectGrants = KRAFT) -> AccessVerdict:
-    return evaluate_access(acls, ALICE, AclOperation(operation), ResourceKind.TOPIC, "orders", _grants=grants)
+    return evaluate_access(acls, ALICE, AclOperation(operation), ResourceKind.TOPIC, "orders", grants=grants)
 
 
 @pytest.mark.parametrize(
@@ -83,7 +83,7 @@ def test_write_on_any_topic_allows_idempotent_writes(
     entries = [*acls, on_cluster("IdempotentWrite", permission=Permission.DENY)]
     grants = IndirectGrants(idempotent_write=applies)
     verdict = evaluate_access(
-        entries, ALICE, AclOperation.IDEMPOTENT_WRITE, ResourceKind.CLUSTER, _grants=grants
+        entries, ALICE, AclOperation.IDEMPOTENT_WRITE, ResourceKind.CLUSTER, grants=grants
     )
     assert verdict.answer is expected
 
@@ -105,7 +105,7 @@ def test_grants_follow_the_mode_and_release(mode: Mode, release: str, expected: 
 
 def test_access_tab_lists_a_principal_that_has_only_a_cluster_acl() -> None:
     acls = [on_cluster("Delete"), on_cluster("Describe", principal=BOB)]
-    (row,) = topic_rows(acls, "orders", lambda _: True, _grants=KRAFT)
+    (row,) = topic_rows(acls, "orders", lambda _: True, grants=KRAFT)
     assert (row.key, "".join(cell.text for cell in row.cells[1:])) == (ALICE, "????✓???")
 
 

@@ -69,7 +69,7 @@ async def check_access(
         name,
         host=host,
         has_cidr=cluster_supports_cidr(snapshot),
-        _grants=indirect_grants(snapshot),
+        grants=indirect_grants(snapshot),
     )
     if as_json:
         operations = [verdict_document(operation, verdict) for operation, verdict in by_operation.items()]

@@ -113,7 +113,7 @@ def topic_rows(
     matches: Callable[[str], bool],
     *,
     has_cidr: bool | None = None,
-    _grants: IndirectGrants = UNKNOWN_GRANTS,
+    grants: IndirectGrants = UNKNOWN_GRANTS,
 ) -> list[Row]:
     """Return a row for each matching principal with ACLs on a topic, showing its access for each operation.
 
@@ -122,7 +122,7 @@ def topic_rows(
     return [
         Row(
             principal,
-            (_principal_cell(principal), *_access_cells(entries, principal, topic, has_cidr, _grants)),
+            (_principal_cell(principal), *_access_cells(entries, principal, topic, has_cidr, grants)),
         )
         for principal in principals_for_topic(entries, topic)
         if matches(principal)
@@ -144,7 +144,7 @@ def _access_cells(
     An asterisk means that the decision differs for some hosts.
     """
     by_operation = evaluate_all_operations(
-        entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr, _grants=grants
+        entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr, grants=grants
     )
     for verdict in by_operation.values():
         symbol = _DECISION_SYMBOLS[verdict.answer]
@@ -160,12 +160,12 @@ def access_explanation_lines(
     topic: str,
     *,
     has_cidr: bool | None = None,
-    _grants: IndirectGrants = UNKNOWN_GRANTS,
+    grants: IndirectGrants = UNKNOWN_GRANTS,
 ) -> tuple[Line, ...]:
     """Return lines that explain, for each topic operation, whether a principal is allowed and which ACL decides."""
     lines: list[Line] = []
     for operation, verdict in evaluate_all_operations(
-        entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr, _grants=_grants
+        entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr, grants=grants
     ).items():
         lines.append(
             line(

@@ -47,7 +47,7 @@ class AccessTab(TopicTab):
         entries = self._reader.value or ()
         has_cidr, grants = cluster_supports_cidr(self.state.snapshot), indirect_grants(self.state.snapshot)
         rows = acl_rows.topic_rows(
-            entries, topic.name, self.name_filter.matches, has_cidr=has_cidr, _grants=grants
+            entries, topic.name, self.name_filter.matches, has_cidr=has_cidr, grants=grants
         )
         self.table.empty_text = self._empty_text()
         self.table.show(TupleModel(rows))
@@ -79,7 +79,7 @@ class AccessTab(TopicTab):
         principal = str(self.table.cursor_key)
         has_cidr, grants = cluster_supports_cidr(self.state.snapshot), indirect_grants(self.state.snapshot)
         lines = acl_rows.access_explanation_lines(
-            self._reader.value or (), principal, self.topic_name, has_cidr=has_cidr, _grants=grants
+            self._reader.value or (), principal, self.topic_name, has_cidr=has_cidr, grants=grants
         )
         title = f"Permissions of {safe(principal)} on {safe(self.topic_name)}"
         self.table.app.push_screen(Notice(title, "From any host, according to the current ACLs:", lines))
