@@ -154,25 +154,25 @@ _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
 """How long a watcher that has just started needs to detect each of these kinds again."""
 
 
-def problem_sightings(picture: ClusterState, annotate: Annotate) -> Iterator[Sighting]:
+def problem_sightings(state: ClusterState, annotate: Annotate) -> Iterator[Sighting]:
     """Yield a sighting for each problem that can raise an alert.
 
     Problems that another problem explains are included: they fire no alert, but they have not recovered either.
     """
     leaving = {
         event_group.broker
-        for event_group in picture.timeline
+        for event_group in state.timeline
         if event_group.is_open
         and event_group.head is not None
         and event_group.head.kind is Step.BROKER_SHUTTING_DOWN
     }
     sink_groups = {
         connector.key: connector.group
-        for connector in picture.connectors.unhealthy
+        for connector in state.connectors.unhealthy
         if connector.group is not None
     }
-    flapping = {problem.about.broker for problem in picture.problems.of(ProblemKind.BROKER_FLAPPING)}
-    for problem in picture.problems.problems:
+    flapping = {problem.about.broker for problem in state.problems.of(ProblemKind.BROKER_FLAPPING)}
+    for problem in state.problems.problems:
         if problem.affects_health and problem.kind in PENDING_PERIODS_S:
             about, is_broker_down = problem.about, problem.kind in _BROKER_KINDS
             sink_group = sink_groups.get(about.connector or "")
@@ -185,13 +185,13 @@ def problem_sightings(picture: ClusterState, annotate: Annotate) -> Iterator[Sig
                 annotations=annotate(problem) if problem.counts else {},
                 subject=_alert_subject(problem),
                 since=problem.since,
-                held_from=_pending_from(problem, picture.groups),
+                held_from=_pending_from(problem, state.groups),
                 is_explained=not problem.counts,
                 is_planned=is_broker_down and about.broker in leaving,
                 is_capped=about.group is not None or about.connector is not None,
                 related=() if sink_group is None else ((ProblemKind.GROUP_STUCK, sink_group),),
                 critical_hold_s=_critical_pending_period_s(problem, flapping),
-                _state=_group_state(problem),
+                state=_group_state(problem),
             )
 
 
@@ -236,29 +236,29 @@ def blind_sighting(reason: str) -> Sighting:
     return Sighting(BLIND, BLIND, BLIND, Severity.RED, BLIND_PENDING_S, annotations)
 
 
-def unsupported_gaps(picture: ClusterState) -> set[str]:
+def unsupported_gaps(state: ClusterState) -> set[str]:
     """Return the gaps in `not_known` for data that the server does not offer. An alert about them could never end."""
-    gaps = {"groups"} if picture.groups.is_unsupported else set()
-    if all(fault.is_unsupported for fault in picture.snapshot.faults if fault.what == MIN_ISR):
+    gaps = {"groups"} if state.groups.is_unsupported else set()
+    if all(fault.is_unsupported for fault in state.snapshot.faults if fault.what == MIN_ISR):
         gaps.add(MIN_ISR)
-    return gaps.intersection(picture.problems.not_known)
+    return gaps.intersection(state.problems.not_known)
 
 
-def partly_blind_sightings(picture: ClusterState) -> Iterator[Sighting]:
+def partly_blind_sightings(state: ClusterState) -> Iterator[Sighting]:
     """Yield a sighting for each part of the cluster that cannot be checked completely."""
-    unknown = set(picture.problems.not_known) - unsupported_gaps(picture)
+    unknown = set(state.problems.not_known) - unsupported_gaps(state)
     for part, gaps in PARTS.items():
         if not unknown.isdisjoint(gaps):
             is_explained = bool(
-                picture.problems.of(ProblemKind.CLUSTER_UNREACHABLE, *_EXPLAINS_GAP.get(part, ()))
+                state.problems.of(ProblemKind.CLUSTER_UNREACHABLE, *_EXPLAINS_GAP.get(part, ()))
             )
             key = f"{BLIND}:{part}"
-            is_outage = part == "zookeeper" and picture.snapshot._discovered_outage is not None
+            is_outage = part == "zookeeper" and state.snapshot._discovered_outage is not None
             annotations = {
                 "summary": "ZooKeeper seems down"
                 if is_outage
                 else f"ktui watch has incomplete data for {part}",
-                "description": _missing_data_reason(part, picture),
+                "description": _missing_data_reason(part, state),
             }
             yield Sighting(
                 key,
@@ -293,14 +293,14 @@ def _missing_data_reason(part: str, state: ClusterState) -> str:
 
 
 def is_confirmed_recovered(
-    kind: str, subject: str | None, picture: ClusterState, watched_s: float, hidden: Container[str] = ()
+    kind: str, subject: str | None, state: ClusterState, watched_s: float, hidden: Container[str] = ()
 ) -> bool:
     """Return whether a problem that is no longer listed has really ended, rather than become unobservable.
 
     `watched_s` is how long the cluster has been responding. `hidden` names the topics that exist but may not be
     described.
     """
-    snapshot, not_known = picture.snapshot, picture.problems.not_known
+    snapshot, unknown = state.snapshot, state.problems.not_known
     if kind == BLIND:
         return True
     if watched_s < _FOUND_WITHIN_S.get(kind, 0.0) or not snapshot.brokers_loaded:
@@ -308,20 +308,20 @@ def is_confirmed_recovered(
     if kind in _GROUP_KINDS:
         name = subject or ""
         return not Availability(snapshot).is_offline(name) and _has_group_recovered(
-            name, picture.groups, watched_s
+            name, state.groups, watched_s
         )
     if kind in _CONNECTOR_KINDS:
-        return "connectors" not in not_known
+        return "connectors" not in unknown
     if kind in TRANSACTION_KINDS:
-        return subject not in hidden and picture.transactions.is_clear(subject)
+        return subject not in hidden and state.transactions.is_clear(subject)
     if kind == ProblemKind.SLOW_BROKER:
         return all(
-            picture.latency.has_recovered(each.id) for each in snapshot.brokers if str(each.id) == subject
+            state.latency.has_recovered(each.id) for each in snapshot.brokers if str(each.id) == subject
         )
     if kind in (ProblemKind.MIRROR_STOPPED, ProblemKind.MIRROR_TASK_FAILED):
         log = MirrorLog.HEARTBEATS if kind == ProblemKind.MIRROR_STOPPED else MirrorLog.STATUS
         is_hidden = MirrorTopic(log, subject or "").name in hidden
-        return "topics" not in not_known and not is_hidden and picture.flows.is_judged(subject, log)
+        return "topics" not in unknown and not is_hidden and state.flows.is_judged(subject, log)
     if kind == ProblemKind.NO_CONTROLLER:
         return snapshot.controller is not None
     if kind == ProblemKind.CONTROLLER_MISSING:
@@ -330,7 +330,7 @@ def is_confirmed_recovered(
         return True
     if kind in _PARTITION_KINDS and subject in hidden:
         return False
-    return "topics" not in not_known and _has_subject_recovered(kind, subject, snapshot)
+    return "topics" not in unknown and _has_subject_recovered(kind, subject, snapshot)
 
 
 def _has_subject_recovered(kind: str, subject: str | None, snapshot: ClusterSnapshot) -> bool:

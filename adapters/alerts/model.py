@@ -39,7 +39,7 @@ class Sighting:
     """The kind and subject of problems that would make this one red. A downgrade waits until they are ruled out."""
     critical_hold_s: float | None = None
     """A separate pending period for the time in which the problem is critical."""
-    _state: str = ""
+    state: str = ""
     """Which of several states with the same key the problem is in. Each has a pending period of its own."""
 
 

@@ -51,12 +51,12 @@ class AlertDeliveryError(AdapterError):
 
     response: str = ""
     """The start of the receiver's response. It is not part of the message, so it never reaches a log."""
-    _retry_after_s: float | None = None
+    retry_after_s: float | None = None
     """The wait that a receiver with a rate limit requested, or None for any other failure."""
 
     def __init__(self, *args: object, retry_after_s: float | None = None) -> None:
         super().__init__(*args)
-        self._retry_after_s = retry_after_s
+        self.retry_after_s = retry_after_s
 
 
 class AlertRejectedError(AlertDeliveryError):

@@ -36,7 +36,7 @@ SHUTDOWN_WAIT_S: Final = 3.0
 
 
 def _max_backoff_s(error: AlertDeliveryError) -> float:
-    is_rejection = isinstance(error, AlertRejectedError) and error._retry_after_s is None
+    is_rejection = isinstance(error, AlertRejectedError) and error.retry_after_s is None
     return MAX_REJECTED_BACKOFF_S if is_rejection else MAX_BACKOFF_S
 
 
@@ -83,8 +83,8 @@ class AlertSender:
                 self._log_status_change(str(error))
                 wait_s = INITIAL_BACKOFF_S if any(self._accepted) else min(backoff_s, _max_backoff_s(error))
                 backoff_s = 2 * wait_s
-                if error._retry_after_s is not None:  # New alerts must wait for a rate limit, too.
-                    await asyncio.sleep(max(wait_s, error._retry_after_s))
+                if error.retry_after_s is not None:  # New alerts must wait for a rate limit, too.
+                    await asyncio.sleep(max(wait_s, error.retry_after_s))
                     continue
             else:
                 self._log_status_change(None)
@@ -154,7 +154,7 @@ class AlertSender:
         try:
             await self._send([(entry, alert)])
         except AlertDeliveryError as error:
-            is_throttled = error._retry_after_s is not None
+            is_throttled = error.retry_after_s is not None
             # If waiting did not help, the rate limit may apply to this alert alone.
             if not is_throttled or len(self._accepted) == 1:
                 self._refusals[alert.key] += 1

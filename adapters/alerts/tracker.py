@@ -362,7 +362,7 @@ class AlertTracker:
             cause.since, held_from = min(since, cause.since), min(held_from, observation.held_from or now)
         cause.held_from = None if observation.is_explained else held_from
         cause.well_from = cause.absent_from = None
-        cause.state = observation._state
+        cause.state = observation.state
         cause.is_planned |= observation.is_planned
         self.is_changed |= before != (cause.held_from, cause.absent_from, cause.is_planned)
         return cause
@@ -441,10 +441,10 @@ def parse_receipt(row: Any) -> Receipt:
 
 def _is_another_state(cause: _Cause, observation: Sighting) -> bool:
     """Return whether a group has changed its state, or has left it and entered it again since the last sighting."""
-    if cause.state not in (None, observation._state):
+    if cause.state not in (None, observation.state):
         return True
     has_begun_again = (observation.since or 0.0) >= cause.since + observation.hold_s
-    return bool(observation._state) and cause.absent_from is not None and has_begun_again
+    return bool(observation.state) and cause.absent_from is not None and has_begun_again
 
 
 def _pending_period_s(cause: _Cause, observation: Sighting) -> float:

@@ -26,7 +26,7 @@ def alerts(seconds: int, snapshot_at: Callable[[int], ClusterSnapshot]) -> list[
     for second in range(seconds):
         snapshot = snapshot_at(second)
         state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second))
-        is_recovered = partial(is_confirmed_recovered, picture=state, watched_s=3_600)
+        is_recovered = partial(is_confirmed_recovered, state=state, watched_s=3_600)
         changed = tracker.update(problem_sightings(state, lambda _: {}), is_recovered, NOW + second)
         changes += [
             (second, f"{'resolved' if each.ends_at else each.severity} {each.key}") for each in changed

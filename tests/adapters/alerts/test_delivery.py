@@ -331,7 +331,7 @@ class RateLimitedReceiver(Receiver):
         (alert,) = alerts
         if time.monotonic() < self._free_at:
             error = AlertRejectedError("429")
-            error._retry_after_s = self._interval_s
+            error.retry_after_s = self._interval_s
             raise error
         self._free_at = time.monotonic() + self._interval_s
         if alert.key.startswith("bad"):
@@ -351,7 +351,7 @@ def test_webhook_reports_the_wait_of_a_rate_limit(hook, header, wait_s):
     hook.status, hook.headers = 429, header
     with pytest.raises(AlertDeliveryError) as raised:
         web(hook.url).send([ALERT])
-    assert raised.value._retry_after_s == wait_s
+    assert raised.value.retry_after_s == wait_s
 
 
 async def test_rate_limited_webhook_gets_alerts_at_its_rate_and_a_new_critical_alert_next(monkeypatch):

@@ -83,7 +83,7 @@ def test_alert_for_a_stopped_mirror_flow_resolves_only_if_heartbeats_resume_or_a
     for second in range(0, 400, 10):
         flows = detector._flows = IncomingFlows((after(-600, -600),) if second < 200 else tuple(later))
         state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second), flows=flows)
-        is_recovered = partial(is_confirmed_recovered, picture=state, watched_s=3_600, hidden=hidden)
+        is_recovered = partial(is_confirmed_recovered, state=state, watched_s=3_600, hidden=hidden)
         alerts = tracker.update(problem_sightings(state, lambda _: {}), is_recovered, NOW + second)
         changes += [bool(alert.ends_at) for alert in alerts if alert.key == "mirror-stopped:eu"]
     assert changes == ([False, True] if is_resolved else [False])
@@ -98,7 +98,7 @@ def test_alert_for_a_failed_mirror_task_resolves_only_if_the_task_states_show_it
     for second in range(0, 400, 10):
         flows = detector._flows = IncomingFlows(failures={"eu": (failure,)} if second < 200 else later)
         state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second), flows=flows)
-        is_recovered = partial(is_confirmed_recovered, picture=state, watched_s=3_600, hidden=())
+        is_recovered = partial(is_confirmed_recovered, state=state, watched_s=3_600, hidden=())
         alerts = tracker.update(problem_sightings(state, lambda _: {}), is_recovered, NOW + second)
         changes += [bool(alert.ends_at) for alert in alerts if alert.key == "mirror-task-failed:eu"]
     assert changes == ([False, True] if is_resolved else [False])
