@@ -52,7 +52,7 @@ class ClientFile:
                 return parse_addresses(text, self._properties.where(key))
         raise ConfigError(f"no cluster specified: {self._path} has no bootstrap.servers. Add -b HOST:PORT")
 
-    def _property_uses(self) -> tuple[PropertyUse, ...]:
+    def property_uses(self) -> tuple[PropertyUse, ...]:
         """Return the use of each property, or nothing for a file in another format, which has its own note."""
         return () if self._misread else account_for(self._written)
 

@@ -209,10 +209,10 @@ def _reject_incomplete_librdkafka_login(properties: PropertyValues, mechanism: M
     is_oauth = mechanism is Mechanism.OAUTHBEARER
     for key, (pattern, feature) in _LIBRDKAFKA_ONLY.items() if is_oauth else ():
         if re.fullmatch(pattern, properties.text(key) or "", re.IGNORECASE):
-            raise properties._advised_error(
+            raise properties.advised_error(
                 key, f"librdkafka supports {feature}, but ktui does not", "; use an OIDC client ID and secret"
             )
-    if properties._written_name(_MECHANISM) != _MECHANISM and mechanism is not Mechanism.GSSAPI:
+    if properties.written_name(_MECHANISM) != _MECHANISM and mechanism is not Mechanism.GSSAPI:
         needed = (
             "sasl.oauthbearer.client.id and its secret" if is_oauth else "sasl.username and sasl.password"
         )
@@ -285,7 +285,7 @@ def _parse_aws_login(properties: PropertyValues, key: str, options: Mapping[str,
     if find_spec(_AWS_PACKAGE) is None:
         raise properties.error(key, f"AWS IAM authentication {requires_extra('msk-iam')}")
     if "awsRoleExternalId" in options or "awsRoleAccessKeyId" in options:
-        raise properties._advised_error(
+        raise properties.advised_error(
             _JAAS,
             "awsRoleExternalId and awsRoleAccessKeyId are not supported",
             "; use an AWS profile instead",
@@ -302,7 +302,7 @@ def _parse_oauth_login(properties: PropertyValues, options: Mapping[str, str]) -
     url = properties.text(_TOKEN_URL)
     if url is None:
         _reject_unsupported_oauth(properties, options)
-        raise properties._advised_error(
+        raise properties.advised_error(
             _TOKEN_URL, "required for OAUTHBEARER", "; set it to the URL of the token endpoint"
         )
     scheme = urllib.parse.urlsplit(url).scheme
@@ -314,7 +314,7 @@ def _parse_oauth_login(properties: PropertyValues, options: Mapping[str, str]) -
     if scheme != "file" and not assertion and not (client_id and secret):
         _reject_unsupported_oauth(properties, options)
         for given, missing in permutations(("sasl.oauthbearer.client.id", "sasl.oauthbearer.client.secret")):
-            if properties._written_name(JAVA_NAMES[given]) == given and properties.text(JAVA_NAMES[given]):
+            if properties.written_name(JAVA_NAMES[given]) == given and properties.text(JAVA_NAMES[given]):
                 raise properties.error(missing, f"required when {given} is set")
         raise properties.error(_JAAS, "the options clientId and clientSecret are missing")
     extensions = [
@@ -344,11 +344,11 @@ def _reject_unsupported_oauth(properties: PropertyValues, options: Mapping[str, 
     for key, known in ((_HANDLER, (_DEFAULT_HANDLER,)), (_RETRIEVER, _RETRIEVERS)):
         name = _simple_class_name(properties.text(key))
         if name and name not in known:
-            raise properties._advised_error(
+            raise properties.advised_error(
                 key, f"{name} is not supported", f"; use {known[-1]} or remove the property"
             )
     if properties.text(_SIGNING_KEY) and not properties.text(_ASSERTION):
-        raise properties._advised_error(
+        raise properties.advised_error(
             _SIGNING_KEY, "ktui cannot sign assertions", f"; provide a signed assertion with {_ASSERTION}"
         )
     if any(name.startswith("unsecuredLogin") for name in options):

@@ -25,7 +25,7 @@ USUAL_ALIASES: Final = {"file": _FILE, "dir": _DIRECTORY, "directory": _DIRECTOR
 _MAX_SECRET_BYTES: Final = 1 << 20
 
 
-class _UnsupportedProviderError(ConfigError):
+class UnsupportedProviderError(ConfigError):
     """Raised for a provider class that only Java can run. The advice suits only a client's own file."""
 
     def __init__(self, problem: str, advice: str) -> None:
@@ -69,7 +69,7 @@ class ConfigProviders:
             raise ConfigError(f"the config provider {alias} is not listed in {PROVIDERS}")
         name = self._setting(alias, "class").rpartition(".")[2] or USUAL_ALIASES.get(alias, "")
         if name not in USUAL_ALIASES.values():
-            raise _UnsupportedProviderError(
+            raise UnsupportedProviderError(
                 f"the config provider {name or alias} is not supported",
                 f". Set {PROVIDERS}.{alias}.class to Kafka's {_FILE}, {_DIRECTORY} or {_ENVIRONMENT}",
             )

@@ -8,7 +8,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import TypeVar
 
-from ktui._adapters.authentication.config_providers import ConfigProviders, _UnsupportedProviderError
+from ktui._adapters.authentication.config_providers import ConfigProviders, UnsupportedProviderError
 from ktui._adapters.common.errors import ConfigError
 from ktui._adapters.common.java_properties import PropertyEntry, java_trim, normalize_key, normalize_value
 from ktui._adapters.common.text_files import read_text
@@ -44,8 +44,8 @@ class PropertyValues:
         value = normalize_value(entry, self.where(key))
         try:
             return java_trim(self._providers.resolve(value)) or None
-        except _UnsupportedProviderError as error:
-            raise self._advised_error(key, error.problem, error.advice) from None
+        except UnsupportedProviderError as error:
+            raise self.advised_error(key, error.problem, error.advice) from None
         except ConfigError as error:
             raise self.error(key, str(error)) from None
 
@@ -75,10 +75,10 @@ class PropertyValues:
 
     def where(self, key: str) -> str:
         """Return `FILE: line 3: key` as a prefix for error messages, without the line if it is unknown."""
-        entry, name = self._entries.get(key), self._written_name(key)
+        entry, name = self._entries.get(key), self.written_name(key)
         return f"{self.what}: line {entry.line}: {name}" if entry and entry.line else f"{self.what}: {name}"
 
-    def _written_name(self, key: str) -> str:
+    def written_name(self, key: str) -> str:
         """Return the name under which the user set a property."""
         entry = self._entries.get(key)
         return (entry._name if entry else "") or key
@@ -87,6 +87,6 @@ class PropertyValues:
         """Build a ConfigError that names the file, line and key."""
         return ConfigError(f"{self.where(key)}: {reason}")
 
-    def _advised_error(self, key: str, problem: str, advice: str) -> ConfigError:
+    def advised_error(self, key: str, problem: str, advice: str) -> ConfigError:
         """Build an `error` whose `advice`, which starts with punctuation, is to edit the file."""
         return self.error(key, problem + advice)

@@ -123,7 +123,7 @@ class TlsSettings:
     """
     key_choice: str = ""
     """A phrase that says which key was chosen from a keystore that has several, or an empty string."""
-    _restrictions: TlsRestrictions | None = field(default=None, kw_only=True, repr=False)
+    restrictions: TlsRestrictions | None = field(default=None, kw_only=True, repr=False)
 
 
 @frozen
@@ -143,7 +143,7 @@ class Security:
     """A function that reloads these settings from their file, or None if their source is unknown."""
     reread_starts_program: bool = field(default=False, repr=False, compare=False)
     """True if reloading runs a command to get the secret, which may prompt the user."""
-    _properties: tuple[PropertyUse, ...] = field(default=(), kw_only=True, repr=False, compare=False)
+    properties: tuple[PropertyUse, ...] = field(default=(), kw_only=True, repr=False, compare=False)
     """The use of each property, if the settings came from a profile's table."""
 
     @property

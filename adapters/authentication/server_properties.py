@@ -103,7 +103,7 @@ class _BrokerValues(PropertyValues):
     def error(self, key: str, reason: str) -> ConfigError:
         return super().error(key, f"{reason}. {_USE_CLIENT_FILE}")
 
-    def _advised_error(self, key: str, problem: str, advice: str) -> ConfigError:
+    def advised_error(self, key: str, problem: str, advice: str) -> ConfigError:
         return self.error(key, problem)
 
     def security(self) -> Security:

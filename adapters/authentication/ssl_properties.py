@@ -47,7 +47,7 @@ def parse_tls_settings(properties: PropertyValues) -> TlsSettings:
         checks_host_name=_should_verify_host_name(properties),
         source=properties.what,
         reread=partial(reload_tls_settings, properties),
-        _restrictions=parse_restrictions(properties.text),
+        restrictions=parse_restrictions(properties.text),
     )
 
 
@@ -71,7 +71,7 @@ def _load_trusted_certificates(properties: PropertyValues) -> str | None:
     inline = properties.text("ssl.truststore.certificates")
     if inline is not None:
         return validate_pem(inline, properties.where("ssl.truststore.certificates"), StorePurpose.TRUST)
-    if (properties._written_name(_TRUSTSTORE), properties.text(_TRUSTSTORE)) == SYSTEM_CAS:
+    if (properties.written_name(_TRUSTSTORE), properties.text(_TRUSTSTORE)) == SYSTEM_CAS:
         return None
     options = StoreOptions("ssl.truststore", partial(_password, properties, "ssl.truststore.password"))
     store = _read_store(properties, StorePurpose.TRUST, options)
@@ -91,7 +91,7 @@ def _load_client_identity(properties: PropertyValues, trusted: str | None) -> Lo
         )
         return _read_store(properties, StorePurpose.IDENTITY, options)
     if chain is None or key is None:
-        given = properties._written_name(_KEY if chain is None else _CHAIN)
+        given = properties.written_name(_KEY if chain is None else _CHAIN)
         missing = next(name for pair in _PAIRS if given in pair for name in pair if name != given)
         raise properties.error(missing, f"required when {given} is set")
     key_pem = normalize_pem(key, properties.where(_KEY))

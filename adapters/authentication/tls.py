@@ -38,8 +38,8 @@ def create_ssl_context(settings: TlsSettings) -> ssl.SSLContext:
             raise ConfigError(f"{settings.source}: cannot read the CA certificates: {error}") from None
     if settings.identity is not None:
         _load_identity(context, settings, settings.identity)
-    if settings._restrictions is not None:
-        settings._restrictions.apply(context, settings.source)
+    if settings.restrictions is not None:
+        settings.restrictions.apply(context, settings.source)
     return context
 
 

@@ -61,15 +61,15 @@ def _sources(target: ConnectionConfig) -> dict[str, tuple[PropertyUse, ...]]:
         ("client", target.security, target.command_config),
         ("controller_client", target.controller_security, target.controller_command_config),
     ):
-        if security is not None and security._properties:
+        if security is not None and security.properties:
             sources[f"profiles.{target.name}.{table}" if target.name else security.tls.source] = (
-                security._properties
+                security.properties
             )
-        elif security is not None and security.tls._restrictions:
-            sources[security.tls.source] = _unenforced(security.tls._restrictions)
+        elif security is not None and security.tls.restrictions:
+            sources[security.tls.source] = _unenforced(security.tls.restrictions)
         elif path:
             with contextlib.suppress(ConfigError):
-                sources[path] = ClientFile(path)._property_uses()
+                sources[path] = ClientFile(path).property_uses()
     if (
         target.zookeeper
         and (path := target.zk_config or target.server_config)
@@ -78,8 +78,8 @@ def _sources(target: ConnectionConfig) -> dict[str, tuple[PropertyUse, ...]]:
         from ktui._adapters.zookeeper.connection.zk_config import load_target_zk_config
 
         with contextlib.suppress(ConfigError):
-            if (tls := load_target_zk_config(target).tls) and tls._restrictions:
-                sources[path] = (*sources.get(path, ()), *_unenforced(tls._restrictions, "zookeeper."))
+            if (tls := load_target_zk_config(target).tls) and tls.restrictions:
+                sources[path] = (*sources.get(path, ()), *_unenforced(tls.restrictions, "zookeeper."))
     return {source: uses for source, uses in sources.items() if uses}
 
 

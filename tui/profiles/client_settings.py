@@ -62,7 +62,7 @@ def parse_client_security(
             entries["ssl.truststore.type"] = PropertyEntry("PEM", entries[java_name].line)
     merge_sasl_credentials(entries, table.error)
     security = security_from_properties(PropertyValues(entries, table.file))
-    return replace(security, _properties=account_for(as_written, supplies_brokers=False))
+    return replace(security, properties=account_for(as_written, supplies_brokers=False))
 
 
 def secret_sources(table: ConfigTable) -> set[str]:

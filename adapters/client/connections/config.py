@@ -172,7 +172,7 @@ class ConnectionConfig:
             return None
         tls = security_for(self.security, self.command_config).tls
         # The brokers' cipher suites and revocation list say nothing about other servers.
-        return replace(tls if tls.reread is None else tls.reread(), _restrictions=None)
+        return replace(tls if tls.reread is None else tls.reread(), restrictions=None)
 
     def _with_tunnel(self, security: Security) -> Security:
         """Return the security settings with this cluster's tunnel and address overrides added."""

@@ -247,7 +247,7 @@ def _describe_tls_error(error: ssl.SSLError, security: Security) -> str:
         return f"the port does not use TLS, but security.protocol is {security.protocol}"
     if _is_alert(error, "_PROTOCOL_VERSION"):
         return "the server accepts no TLS version or cipher suite that is enabled"
-    restrictions = security.tls._restrictions
+    restrictions = security.tls.restrictions
     if _is_alert(error, "_HANDSHAKE_FAILURE") and restrictions is not None and restrictions.ciphers:
         return (
             "the server accepts no TLS version or cipher suite that is enabled, or needs a client certificate"

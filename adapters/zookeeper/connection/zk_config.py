@@ -57,7 +57,7 @@ class ZkTls:
     read_trust_password: Callable[[], Secret | None] = field(default=lambda: None, repr=False, compare=False)
     alias: str | None = None
     """The key to use if the keystore has several."""
-    _restrictions: TlsRestrictions | None = field(default=None, kw_only=True, repr=False, compare=False)
+    restrictions: TlsRestrictions | None = field(default=None, kw_only=True, repr=False, compare=False)
 
     def context(self) -> ssl.SSLContext:
         """Create a client SSL context. Raises ConfigError if a file cannot be used."""
@@ -82,7 +82,7 @@ class ZkTls:
             checks_host_name=self.checks_host_name,
             key_password_name=_KEY_PASSWORD,
             source=self.identity or self.trusted or "zookeeper.ssl",
-            _restrictions=self._restrictions,
+            restrictions=self.restrictions,
         )
         return create_ssl_context(settings)
 
@@ -183,7 +183,7 @@ def _parse_tls(properties: Mapping[str, str], label: str) -> ZkTls | None:
         checks_host_name=_checks_host_name(properties),
         read_trust_password=partial(_store_password, properties, "truststore", label),
         alias=properties.get("zookeeper.ssl.keystore.alias") or None,
-        _restrictions=parse_restrictions(partial(_ssl_property, properties)),
+        restrictions=parse_restrictions(partial(_ssl_property, properties)),
     )
     try:
         tls.context()
