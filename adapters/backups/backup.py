@@ -68,10 +68,10 @@ class BackupResult:
     file_bytes: int
     header: Header
     trailer: Trailer
-    _file_end: FileEnd | None = field(default=None, repr=False, compare=False)
-    _leader_epochs: tuple[int, ...] = field(default=(), repr=False, compare=False)
+    file_end: FileEnd | None = field(default=None, repr=False, compare=False)
+    leader_epochs: tuple[int, ...] = field(default=(), repr=False, compare=False)
     """The leader epoch of each partition when the backup began."""
-    _unexplained_offsets: int = field(default=0, repr=False, compare=False)
+    unexplained_offsets: int = field(default=0, repr=False, compare=False)
     """The number of offsets without a record that neither transactions nor the cleanup policy account for."""
 
     @property
@@ -161,7 +161,7 @@ async def back_up_topic(
             limiter = BandwidthLimiter(options.bytes_per_s)
             await download.run(limiter, retry.within_s, progress)
             sizes = SizeCheck(client, topic, limiter)
-            download._gaps += await sizes.find_gaps(ranges, download._sizes_to_check)
+            download.gaps += await sizes.find_gaps(ranges, download.sizes_to_check)
             await _check_same_topic(client, reader, download)
             holes = await _count_unexplained(sizes, header, download)
             trailer = download.trailer(
@@ -174,7 +174,7 @@ async def back_up_topic(
             path = _incomplete_path(options.path) if trailer.gaps else options.path
             file_bytes = await asyncio.to_thread(writer.finish, trailer, path)
             epochs = tuple(partition.leader_epoch for partition in topic.partitions)
-            return BackupResult(path, file_bytes, header, trailer, writer._file_end, epochs, holes)
+            return BackupResult(path, file_bytes, header, trailer, writer.file_end, epochs, holes)
     except OSError as error:
         raise ConfigError(f"Cannot write {options.path}: {error.strerror or error}.") from None
 
@@ -253,7 +253,7 @@ async def _check_same_topic(client: KafkaClient, reader: PartitionReader, downlo
     current = await client.describe_topic(topic.name)
     if current is not None and current.id != topic.id:
         raise AdapterError(f"{topic.name} was deleted and recreated during the backup.")
-    if current is not None and topic.id is None and await was_replaced(reader, download._first_records):
+    if current is not None and topic.id is None and await was_replaced(reader, download.first_records):
         raise AdapterError(f"{topic.name} was recreated or truncated during the backup. Back it up again.")
 
 
@@ -280,9 +280,9 @@ async def _compaction_notes(reader: PartitionReader, header: Header) -> list[str
 async def _count_unexplained(sizes: SizeCheck, header: Header, download: Download) -> int:
     """Count the offsets that only look compacted. Some damage looks the same, and so does very slow storage."""
     if not topic_settings(header.effective_configs).is_compacted:
-        return sum(account.compacted for account in download._offsets)
-    skipped = download._skipped_at_ends
-    fully_read = await sizes.find_fully_read({index: download._log_bytes[index] for index in skipped})
+        return sum(account.compacted for account in download.offsets)
+    skipped = download.skipped_at_ends
+    fully_read = await sizes.find_fully_read({index: download.log_bytes[index] for index in skipped})
     return sum(count for index, count in skipped.items() if index not in fully_read)
 
 

@@ -69,13 +69,13 @@ class Download:
         self._counts = [0] * len(ranges)
         self._source_bytes = [0] * len(ranges)
         self._codec_bytes: Counter[int] = Counter({0: 0})
-        self._gaps: list[Gap] = []
-        self._offsets = [OffsetAccount()] * len(ranges)
-        self._skipped_at_ends: Counter[int] = Counter()
+        self.gaps: list[Gap] = []
+        self.offsets = [OffsetAccount()] * len(ranges)
+        self.skipped_at_ends: Counter[int] = Counter()
         """By partition, the offsets that count as compacted only because the fetches for them stayed empty."""
-        self._log_bytes = [0] * len(ranges)
+        self.log_bytes = [0] * len(ranges)
         """The size of each partition's verified batches, including markers and aborted transactions."""
-        self._first_records: dict[int, RecordMark] = {}
+        self.first_records: dict[int, RecordMark] = {}
         """The first record that was copied from each partition."""
 
     async def run(self, limiter: BandwidthLimiter, stall_s: float, progress: Progress) -> None:
@@ -108,16 +108,16 @@ class Download:
     def trailer(self, notes: list[str]) -> Trailer:
         """Return the results of the pass."""
         ((codec, _),) = self._codec_bytes.most_common(1)
-        return Trailer(self._counts, self._source_bytes, _CODECS[codec], self._gaps, notes)
+        return Trailer(self._counts, self._source_bytes, _CODECS[codec], self.gaps, notes)
 
     @property
-    def _sizes_to_check(self) -> dict[int, int]:
+    def sizes_to_check(self) -> dict[int, int]:
         """The bytes read from each partition that has holes but no known gap."""
-        incomplete = {gap.partition for gap in self._gaps}
+        incomplete = {gap.partition for gap in self.gaps}
         return {
             index: size
-            for index, size in enumerate(self._log_bytes)
-            if self._offsets[index].compacted and index not in incomplete
+            for index, size in enumerate(self.log_bytes)
+            if self.offsets[index].compacted and index not in incomplete
         }
 
     def _remaining(self) -> int:
@@ -170,11 +170,11 @@ class Download:
             gaps.append(
                 Gap(partition, offsets.start, offsets.stop, "records lie outside their batch's offsets")
             )
-        self._offsets[partition] = self._offsets[partition].plus(account)
+        self.offsets[partition] = self.offsets[partition].plus(account)
         if fetched.is_gap:
-            self._skipped_at_ends[partition] += account.compacted
-        self._log_bytes[partition] += sum(batch.end - batch.start for batch in fetched.batches)
-        self._gaps += sorted(gaps, key=lambda gap: gap.start)
+            self.skipped_at_ends[partition] += account.compacted
+        self.log_bytes[partition] += sum(batch.end - batch.start for batch in fetched.batches)
+        self.gaps += sorted(gaps, key=lambda gap: gap.start)
         self._advance(partition, fetched.next_offset)
 
     def _write_batch(self, partition: int, data: bytes, batch: RecordBatch) -> None:
@@ -184,8 +184,8 @@ class Download:
             records = [record for record in chunk if start <= record.offset < end]
             for record in records if self._masks.rules else ():
                 reject_masked(self._masks, self._reader.topic.name, record.headers)
-            if records and partition not in self._first_records:
-                self._first_records[partition] = RecordMark.of(records[0])
+            if records and partition not in self.first_records:
+                self.first_records[partition] = RecordMark.of(records[0])
             self._writer.write(partition, records)
             self._counts[partition] += len(records)
         self._source_bytes[partition] += batch.end - batch.start
@@ -194,7 +194,7 @@ class Download:
     def _add_gap(self, partition: int, end: int, reason: str) -> None:
         start = self._positions[partition]
         self._advance(partition, end)
-        self._gaps.append(Gap(partition, start, self._positions[partition], reason))
+        self.gaps.append(Gap(partition, start, self._positions[partition], reason))
 
     def _advance(self, partition: int, offset: int) -> None:
         self._positions[partition] = min(self._ends[partition], max(self._positions[partition], offset))

@@ -49,7 +49,7 @@ class BackupWriter:
         self._checksum = hashlib.sha256()
         self._gzip = GzipWriter(self._write_compressed)
         self._reserved_bytes = reserved_bytes
-        self._file_end: FileEnd | None = None
+        self.file_end: FileEnd | None = None
         """The means to replace the trailer, once the file is finished."""
         descriptor, name = tempfile.mkstemp(".partial", f"{path.name[:_MAX_NAME_LENGTH]}.", path.parent)
         self._temporary = Path(name)
@@ -84,8 +84,8 @@ class BackupWriter:
         self._flush()
         # The compressor must hold back no records, so that replacing the trailer never rewrites any.
         gzip_state = self._gzip.flush()
-        self._file_end = FileEnd(self._file.tell(), gzip_state, self._checksum)
-        self._file.write(self._file_end.encode(trailer))
+        self.file_end = FileEnd(self._file.tell(), gzip_state, self._checksum)
+        self._file.write(self.file_end.encode(trailer))
         self._file.flush()
         os.fsync(self._file.fileno())
         size = self._file.tell()

@@ -30,6 +30,6 @@ async def save_final_offsets(result: BackupResult, groups: TopicGroups) -> Trail
     final = dict(sorted((earlier | groups.offsets).items())) if moved else None
     trailer = structs.replace(result.trailer, notes=list(dict.fromkeys(notes)), final_groups=final)
     if trailer != result.trailer:
-        assert result._file_end is not None
-        await asyncio.to_thread(result._file_end.rewrite, result.path, trailer)
+        assert result.file_end is not None
+        await asyncio.to_thread(result.file_end.rewrite, result.path, trailer)
     return trailer

@@ -71,7 +71,7 @@ class Upload:
         """Return the new offset of the first record at or after a committed offset, or else the new end."""
         return self._translated.get((partition, committed), self._ends[partition])
 
-    def _rewind_error(self, ends: Mapping[int, int]) -> AdapterError | None:
+    def rewind_error(self, ends: Mapping[int, int]) -> AdapterError | None:
         """Return an error if one of these partitions now ends before the records that it has acknowledged.
 
         Other producers, retention and compaction never lower an end offset.
@@ -107,7 +107,7 @@ class Upload:
     async def _send(self, producer: Producer, turn: Sequence[_MarkedBatch]) -> None:
         """Send one batch per partition. Each batch's own offset is used, because others may write in between."""
         await producer.send([marked.batch for marked in turn])
-        rewind = self._rewind_error(
+        rewind = self.rewind_error(
             {one.partition: one.base_offset for one, _ in turn if one.base_offset is not None}
         )
         for batch, marks in turn:

@@ -132,10 +132,10 @@ async def _take_backup(context: ApplyContext, change: DeleteTopic, options: Back
             reason = next(backup_warnings(result.header, result.trailer))
             raise AdapterError(f"{reason} The partial backup is {result.path}. {_OVERRIDE}")
         await verify_backup(result.path, partial(report, "Verifying the backup of"))
-        if result._unexplained_offsets and not change.assumes_compaction:
+        if result.unexplained_offsets and not change.assumes_compaction:
             raise AdapterError(
                 f"{counted(sum(result.trailer.records), 'record')} saved, but the brokers returned nothing at "
-                f"{counted(result._unexplained_offsets, 'offset')}. A log segment may be damaged or slow to load. "
+                f"{counted(result.unexplained_offsets, 'offset')}. A log segment may be damaged or slow to load. "
                 f"The backup was kept in {result.path}. If compaction is the cause, run `ktui topic delete` "
                 "with --backup and --assume-compacted."
             )
@@ -190,7 +190,7 @@ async def _check_not_rewritten(admin: AdminClient, topic: TopicDescription, back
     """
     reader = PartitionReader(admin.client, topic, read_committed=False)
     for partition, epoch, saved in zip(
-        topic.partitions, backup._leader_epochs, backup.header.partitions, strict=True
+        topic.partitions, backup.leader_epochs, backup.header.partitions, strict=True
     ):
         if (
             partition.leader_epoch != epoch

@@ -159,7 +159,7 @@ class RestoreRun:
         ranges = await best_effort(read_ranges(admin, topic), within_s=timeout_s)
         if ranges is UNKNOWN:
             return None
-        if error := upload._rewind_error({index: offsets.end for index, offsets in enumerate(ranges)}):
+        if error := upload.rewind_error({index: offsets.end for index, offsets in enumerate(ranges)}):
             raise error
         return ranges
 

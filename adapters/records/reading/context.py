@@ -202,7 +202,7 @@ class TailContext:
             self._withdraw_note(self._filter_notes.pop())
         for cursor in self.cursors.values():
             cursor.lost, cursor.damaged, cursor.was_truncated = 0, 0, False
-            cursor._offsets, cursor._is_start_compacted = OffsetAccount(), False
+            cursor.offsets, cursor._is_start_compacted = OffsetAccount(), False
             cursor._has_structural_damage = False
 
     def reset_positions(self) -> None:

@@ -92,7 +92,7 @@ class PartitionCursor:
     """The records that a probe for gaps has just fetched from the start, so that the reader need not fetch them."""
     end_withheld_at: tuple[int, int | None] | None = None
     """The leader epoch and high watermark at which the leader last withheld the end. `first_end` is None meanwhile."""
-    _offsets: OffsetAccount = field(default_factory=OffsetAccount)
+    offsets: OffsetAccount = field(default_factory=OffsetAccount)
     """The account of the offsets scanned since `start`."""
     _is_start_compacted: bool = False
     _has_structural_damage: bool = False
@@ -242,7 +242,7 @@ class PartitionCursor:
             was_truncated=self.was_truncated,
             log_start=self.log_start,
             seen=self.seen,
-            offsets=self._offsets,
+            offsets=self.offsets,
             is_start_compacted=self._is_start_compacted,
             has_structural_damage=self._has_structural_damage,
         )

@@ -480,7 +480,7 @@ class BrokerReader:
                     await asyncio.sleep(pause_s)
                     pace.restart()
             if context.generation == generation:
-                cursor._offsets = cursor._offsets.plus(
+                cursor.offsets = cursor.offsets.plus(
                     account_for_offsets(fetched, job.stop).after_reading(seen)
                 )
                 self._end_scan(cursor, fetched)

@@ -158,7 +158,7 @@ def upload(monkeypatch) -> Mock:
         written=1,
         has_unacknowledged=False,
         translate=lambda _, old: old,
-        _rewind_error=lambda _: None,
+        rewind_error=lambda _: None,
     )
     monkeypatch.setattr(restore_steps, "Upload", Mock(return_value=upload))
     monkeypatch.setattr(restore_steps, "read_ranges", AsyncMock(return_value=[OffsetRange(0, 1)]))
